@@ -79,7 +79,9 @@ def _forget(client: Client, conversion: dict[str, Any], description: str) -> Non
     (stored,) = parcels.definition()["spec"]["versions"]
     other = {**stored, "name": "v2", "storage": False, "selectableFields": []}
     other["schema"] = {"openAPIV3Schema": {**stored["schema"]["openAPIV3Schema"], "description": description}}
-    code, told = client.ask("PATCH", _DEFINITION, {"spec": {"versions": [stored, other], "conversion": conversion}}, MERGE_PATCH)
+    code, told = client.ask(
+        "PATCH", _DEFINITION, {"spec": {"versions": [stored, other], "conversion": conversion}}, MERGE_PATCH
+    )
     assert code == _OK, told
 
 

@@ -60,7 +60,9 @@ async def serve(order: dict[str, Any]) -> None:
     """Serve until the process is ended."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(order["certificate"])
-    server = await asyncio.get_running_loop().create_server(lambda: Connection(order["seconds"]), "127.0.0.1", 0, ssl=context)
+    server = await asyncio.get_running_loop().create_server(
+        lambda: Connection(order["seconds"]), "127.0.0.1", 0, ssl=context
+    )
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
 

@@ -34,7 +34,11 @@ class Work:
         """The next request, with names of its own filled in."""
         self.asked += 1
         order = self.order
-        names = {"NAME": f"{order['tag']}-{self.asked}", "PICK": f"seed-{self.asked % order['seeds']}", "COUNT": str(self.asked)}
+        names = {
+            "NAME": f"{order['tag']}-{self.asked}",
+            "PICK": f"seed-{self.asked % order['seeds']}",
+            "COUNT": str(self.asked),
+        }
         path, body = _filled(order["path"], names), _filled(order["body"], names).encode()
         head = (
             f"{order['method']} {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer {order['token']}\r\n"

@@ -82,13 +82,29 @@ def drive(site: Site, load: Load, *, seconds: float, seeds: int = 1) -> Rate:
 
 def _by_wrk(site: Site, load: Load, seconds: float, words: dict[str, str]) -> Rate:
     script = _WRK
-    words |= {"method": load.method, "path": load.path, "body": load.body, "content_type": load.content_type, "token": site.token}
+    words |= {
+        "method": load.method,
+        "path": load.path,
+        "body": load.body,
+        "content_type": load.content_type,
+        "token": site.token,
+    }
     for word, value in words.items():
         script = script.replace(f"@{word}@", value)
     with tempfile.NamedTemporaryFile("w", suffix=".lua") as file:
         file.write(script)
         file.flush()
-        command = ("wrk", "-t1", f"-c{load.connections}", f"-d{round(seconds)}s", "--timeout", "30s", "-s", file.name, site.url)
+        command = (
+            "wrk",
+            "-t1",
+            f"-c{load.connections}",
+            f"-d{round(seconds)}s",
+            "--timeout",
+            "30s",
+            "-s",
+            file.name,
+            site.url,
+        )
         told = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603
     found = _RESULT.search(told.stdout)
     assert found, told.stdout + told.stderr
@@ -121,12 +137,25 @@ def bare_server() -> Iterator[Site]:
     """An application that does nothing, on uvicorn, without TLS: the measure of a machine."""
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "bare_app.py").write_text(_BARE_APP)
-        options = ("--port", "0", "--loop", "uvloop", "--http", "httptools", "--no-access-log", "--lifespan", "off", "--no-use-colors")
+        options = (
+            "--port",
+            "0",
+            "--loop",
+            "uvloop",
+            "--http",
+            "httptools",
+            "--no-access-log",
+            "--lifespan",
+            "off",
+            "--no-use-colors",
+        )
         command = (sys.executable, "-m", "uvicorn", "bare_app:app", *options)
         process = subprocess.Popen(command, cwd=directory, stderr=subprocess.PIPE, text=True)  # noqa: S603
         assert process.stderr is not None
         try:
-            port = next(found[1] for line in process.stderr if (found := re.search(r"running on http://[^:]+:(\d+)", line)))
+            port = next(
+                found[1] for line in process.stderr if (found := re.search(r"running on http://[^:]+:(\d+)", line))
+            )
             yield Site("127.0.0.1", int(port), "", encrypted=False)
         finally:
             process.terminate()

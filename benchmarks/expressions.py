@@ -114,7 +114,10 @@ def _for_untyped(text: str) -> str:
     return text.replace("self.spec.due", "timestamp(self.spec.due)") if text in _TIMES else text
 
 
-OTHERS: Final = (("cel-python", "celpy", cel_python, 100, 20), ("common-expression-language", "cel", common_expression_language, 20, 5))
+OTHERS: Final = (
+    ("cel-python", "celpy", cel_python, 100, 20),
+    ("common-expression-language", "cel", common_expression_language, 20, 5),
+)
 """Engines: name, module, how to get it, and how many times faster than it we aim to be, on average (geometric) and at least."""
 
 

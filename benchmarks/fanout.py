@@ -31,7 +31,14 @@ def events_per_second(server: Served, *, watchers: int, writes: int, seeds: int)
     client.close()
     path = f"{PARCELS}?watch=1&resourceVersion={listed['metadata']['resourceVersion']}"
     site = server.site
-    order = {"host": site.host, "port": site.port, "token": site.token, "path": path, "watchers": watchers, "events": writes}
+    order = {
+        "host": site.host,
+        "port": site.port,
+        "token": site.token,
+        "path": path,
+        "watchers": watchers,
+        "events": writes,
+    }
     command = (sys.executable, "-m", "benchmarks.fanout", json.dumps(order))
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=_ROOT) as process:  # noqa: S603
         assert process.stdout is not None

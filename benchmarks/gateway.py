@@ -27,7 +27,12 @@ def measure(seconds: float) -> Iterator[Row]:
     """Seconds to judge all definitions, most of which is compiling their rules. Raises `Skipped`."""
     if not available():
         raise Skipped("the definitions of Gateway API are not at hand")
-    raw = [found for file in sorted(DEFINITIONS.glob("*.yaml")) for found in yaml.load_all(file.read_bytes(), yaml.CSafeLoader) if found]
+    raw = [
+        found
+        for file in sorted(DEFINITIONS.glob("*.yaml"))
+        for found in yaml.load_all(file.read_bytes(), yaml.CSafeLoader)
+        if found
+    ]
     rules = sum(_count_rules(definition) for definition in raw)
     took: list[float] = []
     end = time.perf_counter() + seconds

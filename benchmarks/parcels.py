@@ -78,7 +78,10 @@ def _spec() -> Schema:
         "extra": {"type": "object", "x-kubernetes-preserve-unknown-fields": True},
     }
     rules = [
-        {"rule": "self.fewest <= self.pieces && self.pieces <= self.most", "message": "pieces must lie between fewest and most"},
+        {
+            "rule": "self.fewest <= self.pieces && self.pieces <= self.most",
+            "message": "pieces must lie between fewest and most",
+        },
         {
             "rule": "!has(self.insurance) || self.insurance.share < 50 || self.service != 'express'",
             "message": "express takes no such share",
@@ -112,7 +115,9 @@ def _status() -> Schema:
 @cache
 def _schema_text() -> str:
     rules = [{"rule": "!has(self.status) || !has(self.status.pieces) || self.status.pieces >= 0"}]
-    return json.dumps(_object({"spec": _spec(), "status": _status()}, required=["spec"], **{"x-kubernetes-validations": rules}))
+    return json.dumps(
+        _object({"spec": _spec(), "status": _status()}, required=["spec"], **{"x-kubernetes-validations": rules})
+    )
 
 
 def schema() -> Schema:
@@ -129,7 +134,11 @@ def definition() -> Schema:
         "storage": True,
         "subresources": {
             "status": {},
-            "scale": {"specReplicasPath": ".spec.pieces", "statusReplicasPath": ".status.pieces", "labelSelectorPath": ".status.selector"},
+            "scale": {
+                "specReplicasPath": ".spec.pieces",
+                "statusReplicasPath": ".status.pieces",
+                "labelSelectorPath": ".status.selector",
+            },
         },
         "selectableFields": [{"jsonPath": ".spec.service"}],
         "additionalPrinterColumns": [
@@ -174,7 +183,11 @@ _PARCEL: Final[Schema] = {
             {"name": "CONTACT", "text": "desk.example.com"},
             {"name": "FLOOR", "text": "5432"},
         ],
-        "stops": [{"number": 80, "name": "port"}, {"number": 443, "name": "hub"}, {"number": 53, "mode": "AIR", "name": "abc"}],
+        "stops": [
+            {"number": 80, "name": "port"},
+            {"number": 443, "name": "hub"},
+            {"number": 53, "mode": "AIR", "name": "abc"},
+        ],
         "regions": ["a", "b", "c"],
         "handling": {"temperature": "cold", "side": "up"},
         "size": {"limits": {"weight": "500g", "volume": "256l"}, "actual": {"weight": 1, "volume": "128l"}},

@@ -37,9 +37,15 @@ CLAIMS: Final = {
     "create, refused": Claim(Load("POST", PARCELS, parcel_text(pieces=30), refused=True), 0.18, 0.036),
     "create, dry run": Claim(Load("POST", f"{PARCELS}?dryRun=All", parcel_text()), 0.18, 0.021),
     "merge patch": Claim(
-        Load("PATCH", f"{PARCELS}/PICK", '{"spec":{"pieces":4},"metadata":{"annotations":{"n":"COUNT"}}}', MERGE_PATCH), 0.12, 0.011
+        Load("PATCH", f"{PARCELS}/PICK", '{"spec":{"pieces":4},"metadata":{"annotations":{"n":"COUNT"}}}', MERGE_PATCH),
+        0.12,
+        0.011,
     ),
-    "apply": Claim(Load("PATCH", f"{PARCELS}/PICK?fieldManager=bench&force=true", _APPLIED, "application/apply-patch+yaml"), 0.08, 0.010),
+    "apply": Claim(
+        Load("PATCH", f"{PARCELS}/PICK?fieldManager=bench&force=true", _APPLIED, "application/apply-patch+yaml"),
+        0.08,
+        0.010,
+    ),
     "status patch": Claim(Load("PATCH", f"{PARCELS}/PICK/status", _STATUS, MERGE_PATCH), 0.12, 0.010),
 }
 _FANOUT: Final = "watch fan-out"
@@ -58,7 +64,9 @@ def measure(seconds: float, *, only: frozenset[str] = frozenset(), seeds: int = 
                 rate = _rate(server, name, claim, seconds, seeds)
                 yield Row(name, rate, "/s", rate / calibrate(bare, seconds), claim.goal, claim.real)
         if not only or _FANOUT in only:
-            events = events_per_second(server, watchers=50 if seconds >= 1 else 3, writes=400 if seconds >= 1 else 8, seeds=seeds)
+            events = events_per_second(
+                server, watchers=50 if seconds >= 1 else 3, writes=400 if seconds >= 1 else 8, seeds=seeds
+            )
             yield Row(_FANOUT, events, "events/s", events / calibrate(bare, seconds), 1.5, 0.5)
         if not only:
             yield Row(_MEMORY, server.memory(), "MiB", goal=150, real=1153)

@@ -23,7 +23,16 @@ from benchmarks import parcels
 
 READY_WITHIN: Final = 30.0
 CREATED: Final = 201
-SERVE: Final = (sys.executable, "-c", "from crdkit.cli.main import main; main()", "serve", "--memory", "--port", "0", "--json")
+SERVE: Final = (
+    sys.executable,
+    "-c",
+    "from crdkit.cli.main import main; main()",
+    "serve",
+    "--memory",
+    "--port",
+    "0",
+    "--json",
+)
 _CACHE: Final = "PYTHONPYCACHEPREFIX"
 _RESIDENT = re.compile(r"VmRSS:\s+(\d+)")
 
@@ -58,11 +67,15 @@ class Client:
         self._token = site.token
         if site.encrypted:
             context = ssl._create_unverified_context()  # noqa: S323, SLF001 (a server on this machine, started here)
-            self._connection: http.client.HTTPConnection = http.client.HTTPSConnection(site.host, site.port, timeout=60, context=context)
+            self._connection: http.client.HTTPConnection = http.client.HTTPSConnection(
+                site.host, site.port, timeout=60, context=context
+            )
         else:
             self._connection = http.client.HTTPConnection(site.host, site.port, timeout=60)
 
-    def ask(self, method: str, path: str, body: Any = None, content_type: str = "application/json") -> tuple[int, bytes]:
+    def ask(
+        self, method: str, path: str, body: Any = None, content_type: str = "application/json"
+    ) -> tuple[int, bytes]:
         """The code and the body of an answer."""
         sent = body if isinstance(body, str | None) else json.dumps(body)
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": content_type, "Accept": "application/json"}

@@ -15,7 +15,9 @@ from benchmarks.rows import Row
 from benchmarks.serving import Served, as_installed, install, served
 
 _IMPORT: Final = "import sys, time; began = time.perf_counter(); import {module}; print((time.perf_counter() - began) * 1000, *sys.modules)"
-_NOT_AT_START: Final = frozenset(("crdkit.cel.environment", "rich.console", "httpx", "prometheus_client", "ruamel.yaml", "grpc"))
+_NOT_AT_START: Final = frozenset(
+    ("crdkit.cel.environment", "rich.console", "httpx", "prometheus_client", "ruamel.yaml", "grpc")
+)
 """What a server does without until somebody needs it."""
 _SETTLED: Final = 1.0
 """Seconds after which a server has done what it does at its own leisure."""

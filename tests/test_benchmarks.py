@@ -35,12 +35,20 @@ def test_tells_what_is_skipped(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(gateway, "DEFINITIONS", tmp_path / "none")
     monkeypatch.setattr("sys.argv", ["benchmarks", "gateway"])
     command.main()
-    assert " ".join(capsys.readouterr().out.split()) == "gateway skipped: the definitions of Gateway API are not at hand"
+    assert (
+        " ".join(capsys.readouterr().out.split()) == "gateway skipped: the definitions of Gateway API are not at hand"
+    )
 
 
 def test_measures_a_start():
     names = [row.name for row in starting.measure(BRIEFLY)]
-    assert names == ["start until ready", "definition to first object", "memory when idle", "import crdkit", "import the server"]
+    assert names == [
+        "start until ready",
+        "definition to first object",
+        "memory when idle",
+        "import crdkit",
+        "import the server",
+    ]
 
 
 def test_measures_requests_of_every_kind():

@@ -9,7 +9,16 @@ import pytest
 
 import crdkit
 
-NAMES = ["ConversionFailed", "Definition", "DefinitionRefused", "KubeVersion", "NeedsWebhook", "Problem", "Verdict", "load"]
+NAMES = [
+    "ConversionFailed",
+    "Definition",
+    "DefinitionRefused",
+    "KubeVersion",
+    "NeedsWebhook",
+    "Problem",
+    "Verdict",
+    "load",
+]
 
 
 def test_the_public_names_are_these() -> None:
@@ -25,4 +34,6 @@ def test_another_name_is_none() -> None:
 
 def test_importing_loads_no_rooms() -> None:
     code = "import sys, crdkit; print([name for name in sys.modules if name.startswith('crdkit.')])"
-    assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.strip() == "[]"
+    assert (
+        subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.strip() == "[]"
+    )

@@ -14,7 +14,16 @@ if TYPE_CHECKING:
     from crdkit.offline.definition import Definition, DefinitionRefused, NeedsWebhook, load
     from crdkit.offline.verdict import Problem, Verdict
 
-__all__ = ["ConversionFailed", "Definition", "DefinitionRefused", "KubeVersion", "NeedsWebhook", "Problem", "Verdict", "load"]
+__all__ = [
+    "ConversionFailed",
+    "Definition",
+    "DefinitionRefused",
+    "KubeVersion",
+    "NeedsWebhook",
+    "Problem",
+    "Verdict",
+    "load",
+]
 
 _HOMES: Final = {
     "ConversionFailed": "crdkit.conversion.converter",

@@ -28,7 +28,9 @@ class Rights:
 
     async def bind(self, name: str, role: str, *subjects: dict[str, str], namespace: str = "", kind: str = "") -> None:
         role_kind = kind or ("Role" if namespace else "ClusterRole")
-        await self._put("rolebinding", name, namespace, {"subjects": list(subjects), "roleRef": {"kind": role_kind, "name": role}})
+        await self._put(
+            "rolebinding", name, namespace, {"subjects": list(subjects), "roleRef": {"kind": role_kind, "name": role}}
+        )
 
     async def _put(self, kind: str, name: str, namespace: str, content: dict[str, Any]) -> None:
         key = f"/registry/{kind}s/{namespace}/{name}" if namespace else f"/registry/cluster{kind}s/{name}"

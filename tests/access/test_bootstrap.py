@@ -18,7 +18,12 @@ def rules_of(group: str) -> list[Rule]:
         for binding in bootstrap.cluster_role_bindings()
         if any(subject["name"] == group for subject in binding["subjects"])
     }
-    return [Rule.of(rule) for role in bootstrap.cluster_roles() if role["metadata"]["name"] in bound for rule in role["rules"] or ()]
+    return [
+        Rule.of(rule)
+        for role in bootstrap.cluster_roles()
+        if role["metadata"]["name"] in bound
+        for rule in role["rules"] or ()
+    ]
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,9 @@ ALICE = User("alice", ("dev", "system:authenticated"))
 GROUP = "rbac.authorization.k8s.io"
 ROLES, BINDINGS = GroupResource(GROUP, "roles"), GroupResource(GROUP, "rolebindings")
 CREATE = ResourceAction("create", GROUP, "roles", "ns")
-ATTEMPT = 'user "alice" (groups=["dev" "system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n'
+ATTEMPT = (
+    'user "alice" (groups=["dev" "system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n'
+)
 
 
 @pytest.fixture
@@ -49,7 +51,9 @@ def test_more_may_not(escalation: Escalation) -> None:
 
 def test_aggregation_takes_everything(escalation: Escalation) -> None:
     with pytest.raises(Refusal) as refused:
-        escalation.check_role(ALICE, CREATE, ROLES, role(aggregationRule={}, rules=[]) | {"aggregationRule": {"x": 1}}, None)
+        escalation.check_role(
+            ALICE, CREATE, ROLES, role(aggregationRule={}, rules=[]) | {"aggregationRule": {"x": 1}}, None
+        )
     assert refused.value.status["message"] == (
         f'roles.{GROUP} "x" is forbidden: must have cluster-admin privileges to use the aggregationRule: {ATTEMPT}'
         '{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}'
@@ -57,7 +61,9 @@ def test_aggregation_takes_everything(escalation: Escalation) -> None:
 
 
 async def test_the_verb_escalate_lets_everything_be_given(rights: Rights, escalation: Escalation) -> None:
-    await rights.role("held", RULE, {"verbs": ["escalate"], "apiGroups": [GROUP], "resources": ["roles"]}, namespace="ns")
+    await rights.role(
+        "held", RULE, {"verbs": ["escalate"], "apiGroups": [GROUP], "resources": ["roles"]}, namespace="ns"
+    )
     escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["*"]}), None)
 
 
@@ -68,7 +74,11 @@ async def test_only_roles_within_what_is_held_may_be_bound(rights: Rights, escal
         escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
     told = '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a"], Verbs:["delete"]}'
     assert refused.value.status["message"] == f'rolebindings.{GROUP} "x" is forbidden: {ATTEMPT}{told}'
-    await rights.role("held", {"verbs": ["bind"], "apiGroups": [GROUP], "resources": ["roles"], "resourceNames": ["more"]}, namespace="ns")
+    await rights.role(
+        "held",
+        {"verbs": ["bind"], "apiGroups": [GROUP], "resources": ["roles"], "resourceNames": ["more"]},
+        namespace="ns",
+    )
     escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
 
 

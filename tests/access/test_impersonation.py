@@ -27,10 +27,18 @@ LIST = ResourceAction("list", "g", "kites", "ns")
         ([("impersonate-user", "system:anonymous")], User("system:anonymous", ("system:unauthenticated",))),
         (
             [("impersonate-user", "system:serviceaccount:ns:robot")],
-            User("system:serviceaccount:ns:robot", ("system:serviceaccounts", "system:serviceaccounts:ns", "system:authenticated")),
+            User(
+                "system:serviceaccount:ns:robot",
+                ("system:serviceaccounts", "system:serviceaccounts:ns", "system:authenticated"),
+            ),
         ),
         (
-            [("impersonate-user", "carol"), ("impersonate-uid", "7"), ("impersonate-extra-a%2fb", "1"), ("impersonate-extra-a%2fb", "2")],
+            [
+                ("impersonate-user", "carol"),
+                ("impersonate-uid", "7"),
+                ("impersonate-extra-a%2fb", "1"),
+                ("impersonate-extra-a%2fb", "2"),
+            ],
             User("carol", ("system:authenticated",), "7", {"a/b": ("1", "2")}),
         ),
     ],
@@ -46,7 +54,10 @@ def test_who_one_becomes(headers: list[tuple[str, str]], user: User) -> None:
             V1_36,
             'kites.g is forbidden: User "alice" cannot impersonate-on:user-info:list resource "kites" in API group "g" in the namespace "ns"',
         ),
-        (V1_33, 'users "carol" is forbidden: User "alice" cannot impersonate resource "users" in API group "" at the cluster scope'),
+        (
+            V1_33,
+            'users "carol" is forbidden: User "alice" cannot impersonate resource "users" in API group "" at the cluster scope',
+        ),
     ],
 )
 async def test_who_may_not_is_refused(rights: Rights, kube: KubeVersion, message: str) -> None:
@@ -56,7 +67,9 @@ async def test_who_may_not_is_refused(rights: Rights, kube: KubeVersion, message
 
 
 async def test_each_name_must_be_allowed(rights: Rights) -> None:
-    await rights.role("r", {"verbs": ["impersonate"], "apiGroups": [""], "resources": ["users"], "resourceNames": ["carol"]})
+    await rights.role(
+        "r", {"verbs": ["impersonate"], "apiGroups": [""], "resources": ["users"], "resourceNames": ["carol"]}
+    )
     await rights.bind("b", "r", {"kind": "User", "name": "alice"})
     authorizer = RbacAuthorizer(rights.roles)
     assert impersonate(ALICE, [("impersonate-user", "carol")], LIST, authorizer, V1_36).name == "carol"
@@ -91,7 +104,13 @@ def test_in_1_33_that_was_an_internal_error() -> None:
     ("rules", "headers", "groups"),
     [
         (
-            [{"verbs": ["impersonate:serviceaccount"], "apiGroups": ["authentication.k8s.io"], "resources": ["serviceaccounts"]}],
+            [
+                {
+                    "verbs": ["impersonate:serviceaccount"],
+                    "apiGroups": ["authentication.k8s.io"],
+                    "resources": ["serviceaccounts"],
+                }
+            ],
             [("impersonate-user", "system:serviceaccount:ns:robot")],
             ("system:serviceaccounts", "system:serviceaccounts:ns", "system:authenticated"),
         ),
@@ -101,7 +120,13 @@ def test_in_1_33_that_was_an_internal_error() -> None:
             ("system:nodes", "system:authenticated"),
         ),
         (
-            [{"verbs": ["impersonate:user-info"], "apiGroups": ["authentication.k8s.io"], "resources": ["users", "groups"]}],
+            [
+                {
+                    "verbs": ["impersonate:user-info"],
+                    "apiGroups": ["authentication.k8s.io"],
+                    "resources": ["users", "groups"],
+                }
+            ],
             [("impersonate-user", "carol"), ("impersonate-group", "x")],
             ("x", "system:authenticated"),
         ),

@@ -48,7 +48,10 @@ async def test_a_binding_gives_a_role_to_its_subjects(rights: Rights, subject: d
     ("subject", "source"),
     [
         ({"kind": "ServiceAccount", "name": "robot"}, 'RoleBinding "b/ns" of Role "r" to ServiceAccount "robot/ns"'),
-        ({"kind": "ServiceAccount", "name": "robot", "namespace": "ns"}, 'RoleBinding "b/ns" of Role "r" to ServiceAccount "robot/ns"'),
+        (
+            {"kind": "ServiceAccount", "name": "robot", "namespace": "ns"},
+            'RoleBinding "b/ns" of Role "r" to ServiceAccount "robot/ns"',
+        ),
         ({"kind": "ServiceAccount", "name": "robot", "namespace": "other"}, ""),
     ],
 )

@@ -59,7 +59,11 @@ def test_a_rule_allows_what_it_names(rule: Rule, action: Action, allowed: bool) 
         ((GET_KITES._replace(names=("a",)),), GET_KITES._replace(names=("a", "b")), [GET_KITES._replace(names=("b",))]),
         ((GET_KITES._replace(resources=("*/status",)),), GET_KITES._replace(resources=("kites/status",)), []),
         ((GET_KITES,), GET_KITES._replace(verbs=("*",)), [GET_KITES._replace(verbs=("*",))]),
-        ((Rule(verbs=("get",), urls=("/a/*",)),), Rule(verbs=("get",), urls=("/a/b", "/c")), [Rule(verbs=("get",), urls=("/c",))]),
+        (
+            (Rule(verbs=("get",), urls=("/a/*",)),),
+            Rule(verbs=("get",), urls=("/a/b", "/c")),
+            [Rule(verbs=("get",), urls=("/c",))],
+        ),
     ],
 )
 def test_what_is_not_covered_is_missing(held: tuple[Rule, ...], wanted: Rule, lacking: list[Rule]) -> None:
@@ -75,7 +79,10 @@ def test_rules_that_differ_by_verb_are_told_as_one() -> None:
     ("rule", "text"),
     [
         (GET_KITES, '{APIGroups:["g"], Resources:["kites"], Verbs:["get"]}'),
-        (GET_KITES._replace(names=("a", "b")), '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a" "b"], Verbs:["get"]}'),
+        (
+            GET_KITES._replace(names=("a", "b")),
+            '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a" "b"], Verbs:["get"]}',
+        ),
         (Rule(verbs=("get",), urls=("/a",)), '{NonResourceURLs:["/a"], Verbs:["get"]}'),
     ],
 )

@@ -33,7 +33,9 @@ async def test_what_a_webhook_sets_on_a_patch_is_nobodys(api: Admitting, type_: 
     await api.create(spec={"heat": 1}, query="fieldManager=first")
     await api.hook(SETS_GLAZE, kind="Mutating")
     body = kiln("a", spec={"heat": 2})
-    answer = await api.ask("patch", "a", body, type=type_, query="fieldManager=me&force=true" if type_ == APPLY else "fieldManager=me")
+    answer = await api.ask(
+        "patch", "a", body, type=type_, query="fieldManager=me&force=true" if type_ == APPLY else "fieldManager=me"
+    )
     assert answer.body["spec"] == {"heat": 2, "glaze": "blue", "lid": "on"}
     assert owned(answer)["me"] == ["f:heat"]
 
@@ -53,7 +55,9 @@ async def test_owners_that_a_webhook_takes_away_are_gone(api: Admitting) -> None
 
 
 async def test_owners_that_a_webhook_changes_well_are_taken(api: Admitting) -> None:
-    await api.hook(patch({"op": "replace", "path": "/metadata/managedFields/0/manager", "value": "other"}), kind="Mutating")
+    await api.hook(
+        patch({"op": "replace", "path": "/metadata/managedFields/0/manager", "value": "other"}), kind="Mutating"
+    )
     answer = await api.create(spec={"heat": 1}, query="fieldManager=me")
     assert answer.warnings == []
     assert owned(answer) == {"other": [".", "f:heat", "f:lid"]}
@@ -77,6 +81,8 @@ async def test_owners_that_a_webhook_spoils_are_restored(api: Admitting, path: s
 
 
 async def test_a_managers_name_that_is_too_long_is_judged(api: Admitting) -> None:
-    await api.hook(patch({"op": "add", "path": "/metadata/managedFields/0/manager", "value": "x" * 129}), kind="Mutating")
+    await api.hook(
+        patch({"op": "add", "path": "/metadata/managedFields/0/manager", "value": "x" * 129}), kind="Mutating"
+    )
     answer = await api.create(spec={"heat": 1})
     assert answer.causes == ["metadata.managedFields[0].manager: Too long: may not be more than 128 bytes"]

@@ -62,7 +62,10 @@ async def test_an_object_is_chosen_by_what_it_was_or_is(api: Admitting) -> None:
     ("selector", "asked"),
     [
         ({"matchLabels": {"kubernetes.io/metadata.name": "default"}}, True),
-        ({"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "NotIn", "values": ["default"]}]}, False),
+        (
+            {"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "NotIn", "values": ["default"]}]},
+            False,
+        ),
         ({"matchExpressions": [{"key": "team", "operator": "Exists"}]}, False),
     ],
 )
@@ -94,7 +97,10 @@ async def test_a_rule_that_matches_as_it_is_goes_before_others(api: Admitting) -
 
 
 async def test_conditions_must_all_be_true(api: Admitting) -> None:
-    conditions = [{"name": "hot", "expression": "object.spec.heat > 5"}, {"name": "open", "expression": "request.operation == 'CREATE'"}]
+    conditions = [
+        {"name": "hot", "expression": "object.spec.heat > 5"},
+        {"name": "open", "expression": "request.operation == 'CREATE'"},
+    ]
     await api.hook(deny("asked"), matchConditions=conditions)
     assert (await api.create(spec={"heat": 1})).code == 201
     assert (await api.create("b", spec={"heat": 9})).code == 400

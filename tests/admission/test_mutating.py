@@ -66,9 +66,21 @@ async def test_the_name_is_taken_from_a_webhook_but_not_the_namespace(api: Admit
     ("operation", "code", "told"),
     [
         (add("/kind", "Oven"), 422, 'Oven.example.com "a" is invalid: kind: Invalid value: "Oven": must be Kiln'),
-        (add("/apiVersion", "example.com/v9"), 500, "request to convert CR from an invalid group/version: example.com/v9"),
-        (add("/apiVersion", "x/v1"), 500, 'x/v1, Kind=Kiln is unstructured and is not suitable for converting to "example.com/v1"'),
-        (add("/apiVersion", None), 500, '/, Kind=Kiln is unstructured and is not suitable for converting to "example.com/v1"'),
+        (
+            add("/apiVersion", "example.com/v9"),
+            500,
+            "request to convert CR from an invalid group/version: example.com/v9",
+        ),
+        (
+            add("/apiVersion", "x/v1"),
+            500,
+            'x/v1, Kind=Kiln is unstructured and is not suitable for converting to "example.com/v1"',
+        ),
+        (
+            add("/apiVersion", None),
+            500,
+            '/, Kind=Kiln is unstructured and is not suitable for converting to "example.com/v1"',
+        ),
         (add("/apiVersion", "a/b/c"), 500, "Internal error occurred: unexpected GroupVersion string: a/b/c"),
         (
             add("/kind", 7),
@@ -164,7 +176,8 @@ async def test_webhooks_are_asked_in_order_and_see_what_others_changed(api: Admi
     for name in ("a1", "b1", "b2"):
         api.hooks.responses[f"/{name}"] = trace(name)
     await api.put_up(
-        changing(webhook("/b1", "z.example.com"), webhook("/b2", "a.example.com"), name="b"), changing(webhook("/a1"), name="a")
+        changing(webhook("/b1", "z.example.com"), webhook("/b2", "a.example.com"), name="b"),
+        changing(webhook("/a1"), name="a"),
     )
     assert (await api.create(spec={})).body["spec"]["trace"] == ["a1", "b1", "b2"]
 
@@ -178,7 +191,9 @@ async def test_webhooks_are_asked_in_order_and_see_what_others_changed(api: Admi
         ((True, True), ["one", "two", "one", "two"]),
     ],
 )
-async def test_those_before_a_change_are_asked_again_if_they_want(api: Admitting, again: tuple[bool, bool], traced: list[str]) -> None:
+async def test_those_before_a_change_are_asked_again_if_they_want(
+    api: Admitting, again: tuple[bool, bool], traced: list[str]
+) -> None:
     hooks = []
     for name, wanted in zip(("one", "two"), again, strict=True):
         api.hooks.responses[f"/{name}"] = trace(name)
@@ -188,7 +203,12 @@ async def test_those_before_a_change_are_asked_again_if_they_want(api: Admitting
 
 
 async def test_a_definition_is_changed_and_served_as_it_became(api: Admitting) -> None:
-    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["customresourcedefinitions"]}
+    rule = {
+        "apiGroups": ["*"],
+        "apiVersions": ["*"],
+        "operations": ["CREATE"],
+        "resources": ["customresourcedefinitions"],
+    }
     await api.hook(patch(add("/spec/names/shortNames", ["ov"])), kind="Mutating", rules=[rule])
     names = {"plural": "ovens", "kind": "Oven"}
     one = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
@@ -217,9 +237,7 @@ async def test_built_in_kinds_are_changed_too(api: Admitting) -> None:
 async def test_managers_that_a_webhook_spoils_become_what_they_were(api: Admitting) -> None:
     await api.hook(patch(add("/metadata/managedFields", [{"manager": "me", "operation": "Grow"}])), kind="Mutating")
     answer = await api.create(spec={"heat": 1})
-    told = (
-        "this could be caused by an outdated mutating admission controller; please fix your requests: operation must be `Apply` or `Update`"
-    )
+    told = "this could be caused by an outdated mutating admission controller; please fix your requests: operation must be `Apply` or `Update`"
     assert answer.warnings == [f".metadata.managedFields was in an invalid state after admission; {told}"]
     assert all(entry["manager"] != "me" for entry in answer.body["metadata"].get("managedFields", []))
 

@@ -27,12 +27,18 @@ async def bound(api: Admitting, *mutations: Json, **spec: Json) -> None:
             {"heat": 1, "ware": [{"name": "a", "height": 2}, {"name": "b"}]},
         ),
         ("[JSONPatch{op: 'add', path: '/spec/glaze', value: 'red'}]", {"heat": 1, "glaze": "red"}),
-        ("[JSONPatch{op: 'add', path: '/spec/ware', value: [Object.spec.ware{name: 'a'}]}]", {"heat": 1, "ware": [{"name": "a"}]}),
+        (
+            "[JSONPatch{op: 'add', path: '/spec/ware', value: [Object.spec.ware{name: 'a'}]}]",
+            {"heat": 1, "ware": [{"name": "a"}]},
+        ),
         (
             "[JSONPatch{op: 'add', path: '/spec', value: Object.spec{heat: 2, ware: [Object.spec.ware{name: 'a'}]}}]",
             {"heat": 2, "ware": [{"name": "a"}]},
         ),
-        ("[JSONPatch{op: 'test', path: '/spec/heat', value: 7}, JSONPatch{op: 'remove', path: '/spec/heat'}]", {"heat": 1}),
+        (
+            "[JSONPatch{op: 'test', path: '/spec/heat', value: 7}, JSONPatch{op: 'remove', path: '/spec/heat'}]",
+            {"heat": 1},
+        ),
         ("object.spec.heat > 5 ? [JSONPatch{op: 'remove', path: '/spec/heat'}] : []", {"heat": 1}),
     ],
 )
@@ -74,7 +80,10 @@ async def test_a_whole_number_of_a_patch_is_an_integer(api: Admitting) -> None:
         ("string", "type conversion not supported for 'type'"),
         ("Object.spec.glaze{a: [{'b': 1}]}", "proto: invalid type: map[ref.Val]ref.Val"),
         ("Object.spec.glaze{a: null}", "proto: invalid type: structpb.NullValue"),
-        ("Object.spec.glaze{a: {1: 'b'}}", "fail to convert field \"a\": map key '\\x01' is of type types.Int, not string"),
+        (
+            "Object.spec.glaze{a: {1: 'b'}}",
+            "fail to convert field \"a\": map key '\\x01' is of type types.Int, not string",
+        ),
         (
             "double('NaN')",
             "json: error calling MarshalJSON for type *structpb.Value: proto: google.protobuf.Value.number_value: invalid NaN value",
@@ -117,7 +126,10 @@ async def test_fields_of_a_merged_object_have_texts_as_names(api: Admitting) -> 
         ("heat: duration('90s')", ".spec.heat: expected numeric (int or float), got time.Duration"),
         ("ware: duration('90s')", ".spec.ware: expected list, got &{1m30s}"),
         ("ware: duration('-1500us')", ".spec.ware: expected list, got &{-1.5ms}"),
-        ("ware: timestamp('2020-03-04T05:06:07.5-01:30')", ".spec.ware: expected list, got &{2020-03-04 05:06:07.5 -0130 -0130}"),
+        (
+            "ware: timestamp('2020-03-04T05:06:07.5-01:30')",
+            ".spec.ware: expected list, got &{2020-03-04 05:06:07.5 -0130 -0130}",
+        ),
         (
             "glaze: timestamp('2020-03-04T05:06:07Z')",
             ".spec.glaze: expected string, got &value.valueUnstructured{Value:time.Date(2020, time.March, 4, 5, 6, 7, 0, time.UTC)}",
@@ -127,9 +139,15 @@ async def test_fields_of_a_merged_object_have_texts_as_names(api: Admitting) -> 
             "ware: [Object.spec.ware{name: b''}]",
             ".spec.ware[name={{undefined}}].name: expected string, got &value.valueUnstructured{Value:[]uint8{}}",
         ),
-        ("glaze: ['a', 'b']", '.spec.glaze: expected string, got &value.valueUnstructured{Value:[]interface {}{"a", "b"}}'),
+        (
+            "glaze: ['a', 'b']",
+            '.spec.glaze: expected string, got &value.valueUnstructured{Value:[]interface {}{"a", "b"}}',
+        ),
         ("ware: 'a b'.split(' ')", ".spec.ware: expected list, got &{[a b]}"),
-        ("glaze: 'ab'.findAll('.')", '.spec.glaze: expected string, got &value.valueUnstructured{Value:[]string{"a", "b"}}'),
+        (
+            "glaze: 'ab'.findAll('.')",
+            '.spec.glaze: expected string, got &value.valueUnstructured{Value:[]string{"a", "b"}}',
+        ),
     ],
 )
 async def test_what_has_no_form_in_json_is_not_merged(api: Admitting, fields: str, why: str) -> None:
@@ -163,7 +181,10 @@ async def test_items_of_a_list_are_merged_by_their_keys(api: Admitting) -> None:
 async def test_labels_are_set_with_keys_escaped(api: Admitting) -> None:
     key = "jsonpatch.escapeKey('example.com/by')"
     await bound(api, f"[JSONPatch{{op: 'add', path: '/metadata/labels/' + {key}, value: 'policy'}}]")
-    assert (await api.create(metadata={"labels": {"a": "b"}})).body["metadata"]["labels"] == {"a": "b", "example.com/by": "policy"}
+    assert (await api.create(metadata={"labels": {"a": "b"}})).body["metadata"]["labels"] == {
+        "a": "b",
+        "example.com/by": "policy",
+    }
 
 
 @pytest.mark.parametrize(
@@ -209,7 +230,9 @@ async def test_a_mutation_that_fails_refuses_the_request(api: Admitting, mutatio
 
 
 async def test_a_mutation_that_may_fail_is_left_out(api: Admitting) -> None:
-    await bound(api, "Object{spec: Object.spec{heat: 1 / 0}}", "Object{spec: Object.spec{glaze: 'red'}}", failurePolicy="Ignore")
+    await bound(
+        api, "Object{spec: Object.spec{heat: 1 / 0}}", "Object{spec: Object.spec{glaze: 'red'}}", failurePolicy="Ignore"
+    )
     assert (await api.create(spec={})).body["spec"] == {"lid": "on", "glaze": "red"}
 
 
@@ -254,14 +277,18 @@ async def test_a_policy_goes_before_webhooks_and_again_after_them_if_it_wants(ap
     [({"reinvocationPolicy": "IfNeeded"}, ["policy", "policy"]), ({}, ["policy"])],
 )
 async def test_a_policy_that_wants_follows_itself(api: Admitting, wants: Json, trace: Json) -> None:
-    await bound(api, "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]", **wants)
+    await bound(
+        api, "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]", **wants
+    )
     assert (await api.create(spec={})).body["spec"]["trace"] == trace
 
 
 async def test_what_the_last_policy_makes_in_its_version_counts(api: Admitting) -> None:
     await bound(api, "Object{spec: Object.spec{glaze: 'red'}}")
     rule = {"operations": ["*"], "apiGroups": ["example.com"], "apiVersions": ["v2"], "resources": ["kilns"]}
-    second = mutating("Object{spec: Object.spec{lid: object.spec.lid}}", name="q", matchConstraints={"resourceRules": [rule]})
+    second = mutating(
+        "Object{spec: Object.spec{lid: object.spec.lid}}", name="q", matchConstraints={"resourceRules": [rule]}
+    )
     await api.put_up(second, binding("Mutating", name="c", of="q"))
     assert "glaze" not in (await api.create(spec={})).body["spec"]
 
@@ -283,4 +310,7 @@ async def test_a_policy_that_does_not_want_is_not_followed_again(api: Admitting)
 )
 async def test_mutations_are_checked_when_they_are_written(api: Admitting, mutation: str, told: str) -> None:
     answer = await api.configure(mutating(mutation))
-    assert answer.message == f'MutatingAdmissionPolicy.admissionregistration.k8s.io "p" is invalid: spec.mutations[0].{told}'
+    assert (
+        answer.message
+        == f'MutatingAdmissionPolicy.admissionregistration.k8s.io "p" is invalid: spec.mutations[0].{told}'
+    )

@@ -70,7 +70,11 @@ async def test_a_delete_is_told_with_what_is_deleted(api: Admitting) -> None:
     assert (await api.ask("delete", "a", {"propagationPolicy": "Background"})).code == 200
     (request,) = api.hooks.requests
     assert (request["operation"], request["object"], request["oldObject"]["metadata"]["name"]) == ("DELETE", None, "a")
-    assert request["options"] == {"apiVersion": "meta.k8s.io/v1", "kind": "DeleteOptions", "propagationPolicy": "Background"}
+    assert request["options"] == {
+        "apiVersion": "meta.k8s.io/v1",
+        "kind": "DeleteOptions",
+        "propagationPolicy": "Background",
+    }
 
 
 async def test_the_objects_of_a_collection_are_asked_about_without_their_names(api: Admitting) -> None:
@@ -91,7 +95,10 @@ async def test_the_status_is_a_part_of_the_object_and_the_scale_another_object(a
     status, scale = api.hooks.requests
     assert (status["subResource"], status["requestSubResource"], status["kind"]) == ("status", "status", KIND)
     assert status["object"]["status"] == {"phase": "Cold"}
-    assert (scale["subResource"], scale["kind"]) == ("scale", {"group": "autoscaling", "version": "v1", "kind": "Scale"})
+    assert (scale["subResource"], scale["kind"]) == (
+        "scale",
+        {"group": "autoscaling", "version": "v1", "kind": "Scale"},
+    )
     assert scale["resource"] == RESOURCE
     assert (scale["object"]["spec"], scale["oldObject"]["spec"]) == ({"replicas": 5}, {"replicas": 1})
 
@@ -120,7 +127,13 @@ async def test_an_older_review_is_sent_to_those_that_want_it(api: Admitting) -> 
 
 
 async def test_a_namespace_stands_in_itself(api: Admitting) -> None:
-    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["namespaces"], "scope": "Cluster"}
+    rule = {
+        "apiGroups": [""],
+        "apiVersions": ["v1"],
+        "operations": ["*"],
+        "resources": ["namespaces"],
+        "scope": "Cluster",
+    }
     await api.hook(allow, rules=[rule], namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "shed"}})
     shed = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shed"}}
     assert (await api.ask("create", body=shed, of=("", "v1", "namespaces"))).code == 201

@@ -12,7 +12,9 @@ from tests.admission.test_review import ALL
 from tests.registry.conftest import MERGE, Answer
 
 Json = Any
-UNREGISTERED = 'no kind "Foo" is registered for version "x/v1" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{}"'
+UNREGISTERED = (
+    'no kind "Foo" is registered for version "x/v1" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{}"'
+)
 OWNER = {
     "manager": "me",
     "operation": "Update",
@@ -24,7 +26,13 @@ OWNER = {
 
 
 def scale(**fields: Json) -> Json:
-    return {"kind": "Scale", "apiVersion": "autoscaling/v1", "metadata": {"name": "a"}, "spec": {"replicas": 5}, **fields}
+    return {
+        "kind": "Scale",
+        "apiVersion": "autoscaling/v1",
+        "metadata": {"name": "a"},
+        "spec": {"replicas": 5},
+        **fields,
+    }
 
 
 def replacing(value: Json, path: str = "") -> Respond:
@@ -75,7 +83,11 @@ async def test_a_scale_that_does_not_tell_its_type_is_shown_with_it(api: Admitti
     await api.hook(allow, kind="Mutating", rules=[ALL])
     await put(api, {"metadata": {"name": "a"}, "spec": {"replicas": 5}})
     shown = api.hooks.requests[0]["object"]
-    assert (shown["kind"], shown["apiVersion"], shown["metadata"]) == ("Scale", "autoscaling/v1", {"name": "a", "namespace": "default"})
+    assert (shown["kind"], shown["apiVersion"], shown["metadata"]) == (
+        "Scale",
+        "autoscaling/v1",
+        {"name": "a", "namespace": "default"},
+    )
 
 
 async def test_an_absent_time_is_told_by_earlier_versions(old_api: Admitting) -> None:
@@ -89,7 +101,11 @@ async def test_an_absent_time_is_told_by_earlier_versions(old_api: Admitting) ->
     ("change", "code", "told"),
     [
         (replacing({"apiVersion": "x/v1", "kind": "Foo"}), 500, UNREGISTERED.format(82)),
-        (replacing({"apiVersion": "v1", "kind": "ConfigMap"}), 500, "converting (v1.ConfigMap) to (v1.Scale): unknown conversion"),
+        (
+            replacing({"apiVersion": "v1", "kind": "ConfigMap"}),
+            500,
+            "converting (v1.ConfigMap) to (v1.Scale): unknown conversion",
+        ),
         (replacing("", "/apiVersion"), 500, "Object 'apiVersion' is missing in 'unstructured object has no version'"),
         (replacing("a/b/c", "/apiVersion"), 500, "Internal error occurred: unexpected GroupVersion string: a/b/c"),
         (

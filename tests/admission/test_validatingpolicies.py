@@ -70,7 +70,9 @@ async def test_an_expression_without_a_value_denies_unless_failures_are_ignored(
     told = "expression 'object.spec.heat < 10' resulted in error: no such key: heat"
     assert (await api.create(spec={})).message == forbidden(DENIED + told)
     ignoring = {"spec": {"failurePolicy": "Ignore"}}
-    await api.ask("patch", "p", ignoring, type=MERGE, of=("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies"))
+    await api.ask(
+        "patch", "p", ignoring, type=MERGE, of=("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies")
+    )
     assert (await api.create(spec={})).code == 201
 
 
@@ -110,7 +112,8 @@ async def test_a_delete_has_no_object(api: Admitting) -> None:
 
 async def test_warnings_are_given_for_all_that_fails(api: Admitting) -> None:
     await api.put_up(
-        policy({"expression": "false", "message": "one"}, "object.spec.none == 1"), binding(validationActions=["Warn", "Audit"])
+        policy({"expression": "false", "message": "one"}, "object.spec.none == 1"),
+        binding(validationActions=["Warn", "Audit"]),
     )
     answer = await api.create(spec={})
     head = "Validation failed for ValidatingAdmissionPolicy 'p' with binding 'b': "
@@ -190,12 +193,20 @@ async def test_expressions_ask_for_rights() -> None:
 
 
 async def limit(api: Admitting, name: str, most: int, namespace: str = "default") -> None:
-    body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "labels": {"limits": "yes"}}, "data": {"most": str(most)}}
+    body = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": name, "labels": {"limits": "yes"}},
+        "data": {"most": str(most)},
+    }
     assert (await api.ask("create", body=body, of=CONFIG_MAPS, namespace=namespace)).code == 201
 
 
 async def limited(api: Admitting, **ref: Json) -> None:
-    told = {"expression": "object.spec.heat <= int(params.data.most)", "messageExpression": "'at most ' + params.data.most"}
+    told = {
+        "expression": "object.spec.heat <= int(params.data.most)",
+        "messageExpression": "'at most ' + params.data.most",
+    }
     await api.put_up(
         policy(told, paramKind={"apiVersion": "v1", "kind": "ConfigMap"}),
         binding(paramRef={"parameterNotFoundAction": "Deny", **ref}),
@@ -305,11 +316,19 @@ async def test_conditions_that_stay_as_they_are_are_not_checked_again(api: Admit
 
 
 async def test_audits_are_told_what_policies_note(api: Admitting) -> None:
-    annotations = [{"key": "heat", "valueExpression": "string(object.spec.heat)"}, {"key": "none", "valueExpression": "null"}]
-    await api.put_up(policy({"expression": "false", "message": "no"}, auditAnnotations=annotations), binding(validationActions=["Audit"]))
+    annotations = [
+        {"key": "heat", "valueExpression": "string(object.spec.heat)"},
+        {"key": "none", "valueExpression": "null"},
+    ]
+    await api.put_up(
+        policy({"expression": "false", "message": "no"}, auditAnnotations=annotations),
+        binding(validationActions=["Audit"]),
+    )
     request = Request("create", "example.com", "v1", "kilns", namespace="default", content_type="application/json")
     request.body = json.dumps(kiln(spec={"heat": 5})).encode()
     await api.registry.handle(request)
     failures = request.annotations.pop("validation.policy.admission.k8s.io/validation_failure")
     assert request.annotations == {"p/heat": "5"}
-    assert json.loads(failures) == [{"message": "no", "policy": "p", "binding": "b", "expressionIndex": 0, "validationActions": ["Audit"]}]
+    assert json.loads(failures) == [
+        {"message": "no", "policy": "p", "binding": "b", "expressionIndex": 0, "validationActions": ["Audit"]}
+    ]

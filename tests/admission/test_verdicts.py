@@ -125,13 +125,18 @@ async def test_before_1_34_an_unreadable_patch_is_no_failure_that_may_be_ignored
 @pytest.mark.parametrize(
     ("operation", "told"),
     [
-        ({"op": "remove", "path": "/spec/no"}, "error in remove for path: '/spec/no': Unable to remove nonexistent key: no: missing value"),
+        (
+            {"op": "remove", "path": "/spec/no"},
+            "error in remove for path: '/spec/no': Unable to remove nonexistent key: no: missing value",
+        ),
         ({"op": "test", "path": "/spec/heat", "value": 9}, "testing value /spec/heat failed: test failed"),
         ({"op": "jump"}, "Unexpected kind: jump"),
         ({"op": "replace", "path": "", "value": "x"}, "replace operation value must be object or array: %!w(<nil>)"),
     ],
 )
-async def test_a_patch_that_does_not_fit_is_refused_whatever_the_failure_policy(api: Admitting, operation: Json, told: str) -> None:
+async def test_a_patch_that_does_not_fit_is_refused_whatever_the_failure_policy(
+    api: Admitting, operation: Json, told: str
+) -> None:
     await api.hook(patch(operation), kind="Mutating", failurePolicy="Ignore")
     answer = await api.create(spec={"heat": 1})
     assert (answer.code, answer.message) == (500, f"Internal error occurred: {told}")
@@ -149,7 +154,9 @@ async def test_a_webhook_with_side_effects_is_not_asked_in_dry_runs(api: Admitti
     key = "/registry/validatingwebhookconfigurations/c"
     entry = api.registry.cache.get(key)
     assert entry is not None
-    await api.registry.cache.put(key, entry.value.replace(b'"sideEffects":"None"', b'"sideEffects":"Some"'), expected=entry.revision)
+    await api.registry.cache.put(
+        key, entry.value.replace(b'"sideEffects":"None"', b'"sideEffects":"Some"'), expected=entry.revision
+    )
     answer = await api.create(query="dryRun=All")
     assert (answer.code, answer.message) == (400, 'admission webhook "check.example.com" does not support dry run')
     assert (await api.create()).code == 201
@@ -163,7 +170,10 @@ async def test_authorities_that_are_none_keep_a_webhook_from_being_called(api: A
 
 
 async def test_warnings_come_in_the_order_of_the_webhooks_and_with_denials(api: Admitting) -> None:
-    api.hooks.responses |= {"/one": respond(warnings=["first"]), "/two": lambda _: {"allowed": False, "warnings": ["second"]}}
+    api.hooks.responses |= {
+        "/one": respond(warnings=["first"]),
+        "/two": lambda _: {"allowed": False, "warnings": ["second"]},
+    }
     await api.put_up(configuration(webhook("/one", "one.example.com"), webhook("/two", "two.example.com")))
     answer = await api.create()
     assert (answer.code, answer.warnings) == (400, ["first", "second"])

@@ -31,9 +31,15 @@ def encoded(text: str) -> str:
         ({"data": {".": "x"}}, ["data[.]: Invalid value: \".\": must not be '.'"]),
         ({"data": {"..": "x"}}, ["data[..]: Invalid value: \"..\": must not be '..'"]),
         ({"binaryData": {"..x": "eA=="}}, ["binaryData[..x]: Invalid value: \"..x\": must not start with '..'"]),
-        ({"data": {"k": "x"}, "binaryData": {"k": "eA=="}}, ['data[k]: Invalid value: "k": duplicate of key present in binaryData']),
+        (
+            {"data": {"k": "x"}, "binaryData": {"k": "eA=="}},
+            ['data[k]: Invalid value: "k": duplicate of key present in binaryData'],
+        ),
         ({"data": {"k": "x" * SIZE_LIMIT}}, []),
-        ({"data": {"k": "x" * (SIZE_LIMIT - 2)}, "binaryData": {"l": "AAAA"}}, ["[]: Too long: may not be more than 1048576 bytes"]),
+        (
+            {"data": {"k": "x" * (SIZE_LIMIT - 2)}, "binaryData": {"l": "AAAA"}},
+            ["[]: Too long: may not be more than 1048576 bytes"],
+        ),
     ],
 )
 def test_keys_and_size(obj: dict[str, Any], texts: list[str]) -> None:
@@ -96,7 +102,11 @@ def test_text_in_a_secret_becomes_data() -> None:
                 )
             ],
         ),
-        ("kubernetes.io/service-account-token", {}, ["metadata.annotations[kubernetes.io/service-account.name]: Required value"]),
+        (
+            "kubernetes.io/service-account-token",
+            {},
+            ["metadata.annotations[kubernetes.io/service-account.name]: Required value"],
+        ),
     ],
 )
 def test_known_types_have_their_keys(kind: str, data: dict[str, str], texts: list[str]) -> None:

@@ -57,7 +57,10 @@ def test_an_event_is_stored_under_the_names_of_core() -> None:
         ({"type": "Odd"}, ['type: Invalid value: "": has invalid value: Odd']),
         ({"deprecatedCount": 2}, ['count: Invalid value: "": needs to be unset']),
         ({"deprecatedSource": {"component": "c"}}, ['source: Invalid value: "": needs to be unset']),
-        ({"series": {"count": 1}}, ['series.count: Invalid value: "": should be at least 2', "series.lastObservedTime: Required value"]),
+        (
+            {"series": {"count": 1}},
+            ['series.count: Invalid value: "": should be at least 2', "series.lastObservedTime: Required value"],
+        ),
         ({"eventTime": None}, ["eventTime: Required value"]),
     ],
 )
@@ -86,7 +89,10 @@ def test_any_event_is_judged_by_core(fields: dict[str, Any], texts: list[str]) -
     ("kube", "shown"),
     [
         (V1_36, '{"Kind":"","Namespace":"ns","Name":"x","UID":"","APIVersion":"","ResourceVersion":"","FieldPath":""}'),
-        (V1_33, 'core.ObjectReference{Kind:"", Namespace:"ns", Name:"x", UID:"", APIVersion:"", ResourceVersion:"", FieldPath:""}'),
+        (
+            V1_33,
+            'core.ObjectReference{Kind:"", Namespace:"ns", Name:"x", UID:"", APIVersion:"", ResourceVersion:"", FieldPath:""}',
+        ),
     ],
 )
 def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:

@@ -18,7 +18,9 @@ NAME: Final = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "kite")])
 
 
 def written(key: ec.EllipticCurvePrivateKey | ed25519.Ed25519PrivateKey) -> bytes:
-    return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
 
 
 def certificate(key: ec.EllipticCurvePrivateKey) -> bytes:
@@ -50,7 +52,11 @@ OTHER: Final = b"-----BEGIN OTHER-----\neA==\n-----END OTHER-----\n"
         (CERTIFICATE, b"", "tls: failed to find any PEM data in key input"),
         (CERTIFICATE, CERTIFICATE, "tls: found a certificate rather than a key in the PEM for the private key"),
         (CERTIFICATE, written(ec.generate_private_key(ec.SECP256R1())), "tls: private key does not match public key"),
-        (CERTIFICATE, written(ed25519.Ed25519PrivateKey.generate()), "tls: private key type does not match public key type"),
+        (
+            CERTIFICATE,
+            written(ed25519.Ed25519PrivateKey.generate()),
+            "tls: private key type does not match public key type",
+        ),
         (OTHER.replace(b"OTHER", b"CERTIFICATE"), written(KEY), "x509: malformed certificate"),
         (CERTIFICATE, OTHER.replace(b"OTHER", b"RSA PRIVATE KEY"), "tls: failed to parse private key"),
     ],

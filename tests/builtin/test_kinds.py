@@ -4,7 +4,18 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.builtin.kinds import CONFIG_MAP, DEFINITION, EVENT, EVENT_OF_EVENTS, KINDS, LEASE, NAMESPACE, TOKEN_REVIEW, BuiltinKind, kinds
+from crdkit.builtin.kinds import (
+    CONFIG_MAP,
+    DEFINITION,
+    EVENT,
+    EVENT_OF_EVENTS,
+    KINDS,
+    LEASE,
+    NAMESPACE,
+    TOKEN_REVIEW,
+    BuiltinKind,
+    kinds,
+)
 from crdkit.meta.version import V1_33, V1_36
 
 

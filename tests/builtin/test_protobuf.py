@@ -41,7 +41,9 @@ def values(table: MessageTable, kind: str, depth: int) -> st.SearchStrategy[Any]
     if kind in SCALARS:
         return SCALARS[kind]
     if kind.startswith("map[string]"):
-        return st.dictionaries(st.text(string.printable, max_size=3), values(table, kind[11:], depth), min_size=1, max_size=2)
+        return st.dictionaries(
+            st.text(string.printable, max_size=3), values(table, kind[11:], depth), min_size=1, max_size=2
+        )
     if kind.startswith("[]"):
         return st.lists(values(table, kind[2:], depth), min_size=1, max_size=2)
     return messages(owner(table, kind), kind, depth)
@@ -71,7 +73,11 @@ def messages(table: MessageTable, name: str, depth: int = 0) -> st.SearchStrateg
         elif depth < 4 or kind.removeprefix("*") in SCALARS:
             fields[field] = st.deferred(lambda kind=kind: values(table, kind, depth + 1))
     own = st.fixed_dictionaries({}, optional=fields)
-    return own if not inlined else st.tuples(own, *inlined).map(lambda parts: {key: value for part in parts for key, value in part.items()})
+    return (
+        own
+        if not inlined
+        else st.tuples(own, *inlined).map(lambda parts: {key: value for part in parts for key, value in part.items()})
+    )
 
 
 def told(value: Any) -> Any:
@@ -82,8 +88,15 @@ def told(value: Any) -> Any:
 
 
 def round_trips() -> list[Any]:
-    found = [(kind.api_version, name) for kind in KINDS for name in (kind.kind, *([kind.list_kind] if kind.prefix else []))]
-    found += [("v1", "Status"), ("v1", "DeleteOptions"), ("autoscaling/v1", "Scale"), ("meta.k8s.io/v1", "PartialObjectMetadataList")]
+    found = [
+        (kind.api_version, name) for kind in KINDS for name in (kind.kind, *([kind.list_kind] if kind.prefix else []))
+    ]
+    found += [
+        ("v1", "Status"),
+        ("v1", "DeleteOptions"),
+        ("autoscaling/v1", "Scale"),
+        ("meta.k8s.io/v1", "PartialObjectMetadataList"),
+    ]
     return [pytest.param(*one, id="-".join(one)) for one in found]
 
 
@@ -113,11 +126,16 @@ def test_a_status_has_the_bytes_of_a_real_server() -> None:
         "code": 406,
     }
     raw = b'\n\x06\n\x00\x12\x00\x1a\x00\x12\x07Failure\x1a\x02no"\rNotAcceptable0\x96\x03'
-    assert envelope.encode(status) == b"k8s\x00\n\x0c\n\x02v1\x12\x06Status\x12" + bytes((len(raw),)) + raw + b'\x1a\x00"\x00'
+    assert (
+        envelope.encode(status)
+        == b"k8s\x00\n\x0c\n\x02v1\x12\x06Status\x12" + bytes((len(raw),)) + raw + b'\x1a\x00"\x00'
+    )
 
 
 def test_an_event_is_framed() -> None:
-    framed = envelope.frame({"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}})
+    framed = envelope.frame(
+        {"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}}
+    )
     assert int.from_bytes(framed[:4], "big") == len(framed) - 4
     assert framed[4:11] == b"\n\x05ADDED"
     assert b"k8s\x00\n\x0f\n\x02v1\x12\tConfigMap" in framed
@@ -177,7 +195,9 @@ def test_what_nests_too_deep_is_refused() -> None:
 
 
 def test_a_message_that_comes_in_parts_is_put_together() -> None:
-    assert META.read("PartialObjectMetadata", b"\x0a\x03\x0a\x01a\x0a\x03\x1a\x01n") == {"metadata": {"name": "a", "namespace": "n"}}
+    assert META.read("PartialObjectMetadata", b"\x0a\x03\x0a\x01a\x0a\x03\x1a\x01n") == {
+        "metadata": {"name": "a", "namespace": "n"}
+    }
 
 
 def test_fields_that_are_not_known_are_passed_over() -> None:

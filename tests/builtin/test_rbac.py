@@ -22,8 +22,14 @@ ROLE_REF = {"apiGroup": GROUP, "kind": "Role", "name": "r"}
     [
         (RULE, []),
         ({**RULE, "verbs": []}, ["rules[0].verbs: Required value: verbs must contain at least one value"]),
-        ({**RULE, "apiGroups": []}, ["rules[0].apiGroups: Required value: resource rules must supply at least one api group"]),
-        ({**RULE, "resources": []}, ["rules[0].resources: Required value: resource rules must supply at least one resource"]),
+        (
+            {**RULE, "apiGroups": []},
+            ["rules[0].apiGroups: Required value: resource rules must supply at least one api group"],
+        ),
+        (
+            {**RULE, "resources": []},
+            ["rules[0].resources: Required value: resource rules must supply at least one resource"],
+        ),
         (
             {**RULE, "nonResourceURLs": ["/a"]},
             [
@@ -51,7 +57,11 @@ def test_aggregation_needs_selectors() -> None:
 
 
 def test_bindings_are_of_this_group() -> None:
-    found = read(ROLE_BINDING, "RoleBinding", {"subjects": [{"kind": "User", "name": "a"}], "roleRef": {"kind": "Role", "name": "r"}})
+    found = read(
+        ROLE_BINDING,
+        "RoleBinding",
+        {"subjects": [{"kind": "User", "name": "a"}], "roleRef": {"kind": "Role", "name": "r"}},
+    )
     assert found["subjects"] == [{"kind": "User", "apiGroup": GROUP, "name": "a"}]
     assert found["roleRef"] == ROLE_REF
 
@@ -61,9 +71,15 @@ def test_bindings_are_of_this_group() -> None:
     [
         ({"kind": "User", "name": "a"}, []),
         ({"kind": "ServiceAccount", "name": "a"}, []),
-        ({"kind": "Pod", "name": "a"}, ['subjects[0].kind: Unsupported value: "Pod": supported values: "ServiceAccount", "User", "Group"']),
+        (
+            {"kind": "Pod", "name": "a"},
+            ['subjects[0].kind: Unsupported value: "Pod": supported values: "ServiceAccount", "User", "Group"'],
+        ),
         ({"kind": "Group", "name": ""}, ["subjects[0].name: Required value"]),
-        ({"kind": "User", "name": "a", "apiGroup": "x"}, [f'subjects[0].apiGroup: Unsupported value: "x": supported values: "{GROUP}"']),
+        (
+            {"kind": "User", "name": "a", "apiGroup": "x"},
+            [f'subjects[0].apiGroup: Unsupported value: "x": supported values: "{GROUP}"'],
+        ),
     ],
 )
 def test_subjects(subject: dict[str, str], texts: list[str]) -> None:
@@ -95,19 +111,26 @@ def test_a_binding_keeps_its_role(kube: KubeVersion, shown: str) -> None:
     ("requirement", "texts"),
     [
         ({"key": "a", "operator": "In", "values": ["x"]}, []),
-        ({"key": "a", "operator": "Near"}, ['s.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator']),
+        (
+            {"key": "a", "operator": "Near"},
+            ['s.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator'],
+        ),
         (
             {"key": "a", "operator": "In"},
             ["s.matchExpressions[0].values: Required value: must be specified when `operator` is 'In' or 'NotIn'"],
         ),
         (
             {"key": "a", "operator": "Exists", "values": ["x"]},
-            ["s.matchExpressions[0].values: Forbidden: may not be specified when `operator` is 'Exists' or 'DoesNotExist'"],
+            [
+                "s.matchExpressions[0].values: Forbidden: may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
+            ],
         ),
     ],
 )
 def test_label_selectors(requirement: dict[str, Any], texts: list[str]) -> None:
-    assert [error.text() for error in label_selectors.check({"matchExpressions": [requirement]}, ROOT / "s", V1_36)] == texts
+    assert [
+        error.text() for error in label_selectors.check({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
+    ] == texts
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,19 @@
 
 from __future__ import annotations
 
-from crdkit.cel.ast import Broken, Call, Entry, Fold, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
+from crdkit.cel.ast import (
+    Broken,
+    Call,
+    Entry,
+    Fold,
+    Ident,
+    ListLiteral,
+    Literal,
+    MapLiteral,
+    Node,
+    ObjectLiteral,
+    Select,
+)
 from crdkit.cel.values import Uint
 
 _BINARY = {

@@ -36,7 +36,9 @@ def test_types(text: str, type_: str) -> None:
 
 def test_a_leading_dot_does_not_pass_the_variables_of_folds_over() -> None:
     assert evaluated("[1, 2].all(x, .x > 0)") is True
-    assert first_message("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)) == "type 'int' does not support field selection"
+    assert (
+        first_message("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)) == "type 'int' does not support field selection"
+    )
 
 
 @pytest.mark.parametrize(
@@ -50,7 +52,10 @@ def test_a_leading_dot_does_not_pass_the_variables_of_folds_over() -> None:
         ("(1).a", "type 'int' does not support field selection"),
         ("1 && true", "expected type 'bool' but found 'int'"),
         ("true ? 1 : 'a'", "found no matching overload for '_?_:_' applied to '(bool, int, string)'"),
-        ("1.all(x, true)", "expression of type 'int' cannot be range of a comprehension (must be list, map, or dynamic)"),
+        (
+            "1.all(x, true)",
+            "expression of type 'int' cannot be range of a comprehension (must be list, map, or dynamic)",
+        ),
         ("[1, 'a']", "expected type 'int' but found 'string'"),
         ("{'a': 1, 2: 2}", "expected type 'string' but found 'int'"),
         ("[?1]", "expected type 'optional_type(int)' but found 'int'"),
@@ -80,7 +85,10 @@ def test_errors_stand_in_the_order_of_their_places() -> None:
 
 
 def test_marks_under_wide_characters_are_wide() -> None:
-    assert refusal("'é' + x") == "ERROR: <input>:1:7: undeclared reference to 'x' (in container '')\n | 'é' + x\n | .\uff0e....^"
+    assert (
+        refusal("'é' + x")
+        == "ERROR: <input>:1:7: undeclared reference to 'x' (in container '')\n | 'é' + x\n | .\uff0e....^"
+    )
 
 
 def test_the_101st_error_is_only_counted() -> None:

@@ -50,7 +50,11 @@ def test_values(text: str, values: list[Value], written: str) -> None:
                 'error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax'
             ),
         ),
-        ("%.5", [1.0], "could not parse formatting clause: error while parsing precision: could not find end of precision specifier"),
+        (
+            "%.5",
+            [1.0],
+            "could not parse formatting clause: error while parsing precision: could not find end of precision specifier",
+        ),
         ("%d", ["a"], "error during formatting: decimal clause can only be used on integers, was given string"),
         ("%f", [1], "error during formatting: fixed-point clause can only be used on doubles, was given int"),
         ("%s", [[Optional(1)]], "error during formatting: no formatting function for optional_type"),

@@ -19,7 +19,10 @@ SCHEMA = {
         "b": {"type": "boolean"},
         "o": {"type": "object", "properties": {"s": {"type": "string"}, "i": {"type": "integer"}}},
         "l": {"type": "array", "items": {"type": "string"}},
-        "lo": {"type": "array", "items": {"type": "object", "properties": {"s": {"type": "string"}, "i": {"type": "integer"}}}},
+        "lo": {
+            "type": "array",
+            "items": {"type": "object", "properties": {"s": {"type": "string"}, "i": {"type": "integer"}}},
+        },
         "m": {"type": "object", "additionalProperties": {"type": "string"}},
     },
 }
@@ -45,7 +48,16 @@ strings = st.recursive(
 booleans = st.recursive(
     st.one_of(
         st.sampled_from(
-            ["self.b", "true", "has(self.o)", "has(self.o.s)", "has(self.m.k)", "self.s in self.l", "'k' in self.m", "dyn(self.b)"]
+            [
+                "self.b",
+                "true",
+                "has(self.o)",
+                "has(self.o.s)",
+                "has(self.m.k)",
+                "self.s in self.l",
+                "'k' in self.m",
+                "dyn(self.b)",
+            ]
         ),
         st.builds("{} {} {}".format, ints, st.sampled_from(["<", "<=", "==", "!=", ">"]), ints).map("({})".format),
         st.builds("{} {} {}".format, strings, st.sampled_from(["<", "==", "!="]), strings).map("({})".format),
@@ -57,8 +69,12 @@ booleans = st.recursive(
         st.builds("({} {} {})".format, below, st.sampled_from(["&&", "||"]), below),
         st.builds("!{}".format, below),
         st.builds("({} ? {} : {})".format, below, below, below),
-        st.builds("self.l.{}(x, x == {} || {})".format, st.sampled_from(["all", "exists", "exists_one"]), strings, below),
-        st.builds("self.lo.{}(e, e.i > {} && {})".format, st.sampled_from(["all", "exists", "exists_one"]), ints, below),
+        st.builds(
+            "self.l.{}(x, x == {} || {})".format, st.sampled_from(["all", "exists", "exists_one"]), strings, below
+        ),
+        st.builds(
+            "self.lo.{}(e, e.i > {} && {})".format, st.sampled_from(["all", "exists", "exists_one"]), ints, below
+        ),
         st.builds("self.m.all(k, self.m[k] == {} || {})".format, strings, below),
         st.builds("self.l.map(x, {}, x + 'z').exists(y, y == {})".format, below, strings),
         st.builds("(self.b ? self.o : self.lo[0]).i > 0 && {}".format, below).map("({})".format),

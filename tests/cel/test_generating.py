@@ -78,7 +78,9 @@ def test_generated_code_agrees_with_the_closures(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", GENERATED)
-@pytest.mark.parametrize("raw", [{}, {**FULL, "s": 1, "o": [], "l": {}, "m": []}, {**FULL, "l": [None, {"name": 2}], "names": [1]}])
+@pytest.mark.parametrize(
+    "raw", [{}, {**FULL, "s": 1, "o": [], "l": {}, "m": []}, {**FULL, "l": [None, {"name": 2}], "names": [1]}]
+)
 def test_it_gives_up_or_agrees_where_data_is_missing_or_wrong(text: str, raw: object) -> None:
     rule = Rule(SCHEMA, text)
     evaluate = fast(rule)
@@ -90,7 +92,9 @@ def test_it_gives_up_or_agrees_where_data_is_missing_or_wrong(text: str, raw: ob
     assert found == rule.evaluate(raw)
 
 
-@pytest.mark.parametrize("text", ["dyn(self) == self", "self.o == self.o", "self.l", "self.l.transformList(i, e, e.name)"])
+@pytest.mark.parametrize(
+    "text", ["dyn(self) == self", "self.o == self.o", "self.l", "self.l.transformList(i, e, e.name)"]
+)
 def test_what_it_has_no_way_for_is_left_to_the_closures(text: str) -> None:
     assert fast(Rule(SCHEMA, text)) is None
 
@@ -105,7 +109,9 @@ def test_users_text_is_never_part_of_the_source(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(source, "compile", recording, raising=False)
     hostile = "'); import os #"
     schema = {"type": "object", "properties": {"s": {"type": "string"}}, "additionalProperties": False}
-    assert callable(fast(Rule(schema, f'self.s == "{hostile}" || self.s in ["{hostile}"] || self.s.matches("{hostile[2:]}")')))
+    assert callable(
+        fast(Rule(schema, f'self.s == "{hostile}" || self.s in ["{hostile}"] || self.s.matches("{hostile[2:]}")'))
+    )
     assert len(sources) == 1
     assert "import os" not in sources[0]
 

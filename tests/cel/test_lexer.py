@@ -11,7 +11,10 @@ def kinds(text: str) -> list[str]:
 
 
 def errors(text: str) -> list[tuple[int, str]]:
-    return [(issue.at, issue.message.removeprefix("Syntax error: token recognition error at: ")) for issue in tokenize(text).issues()]
+    return [
+        (issue.at, issue.message.removeprefix("Syntax error: token recognition error at: "))
+        for issue in tokenize(text).issues()
+    ]
 
 
 @pytest.mark.parametrize(
@@ -47,7 +50,9 @@ def test_the_longest_token_wins(text: str, expected: list[str]) -> None:
         (r"`a\x4", [(0, r"'`a\'")]),
     ],
 )
-def test_what_no_token_begins_with_is_told_up_to_the_character_that_does_not_fit(text: str, expected: list[tuple[int, str]]) -> None:
+def test_what_no_token_begins_with_is_told_up_to_the_character_that_does_not_fit(
+    text: str, expected: list[tuple[int, str]]
+) -> None:
     assert errors(text) == expected
 
 

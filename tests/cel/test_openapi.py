@@ -65,7 +65,11 @@ def test_formats(read: object, text: str, value: object) -> None:
             "2024-2-1",
             'Invalid date formatted string 2024-2-1: parsing time "2024-2-1" as "2006-01-02": cannot parse "2-1" as "01"',
         ),
-        (read_date, "2024-13-01", 'Invalid date formatted string 2024-13-01: parsing time "2024-13-01": month out of range'),
+        (
+            read_date,
+            "2024-13-01",
+            'Invalid date formatted string 2024-13-01: parsing time "2024-13-01": month out of range',
+        ),
         (
             read_date_time,
             "2024-02-29",
@@ -113,14 +117,20 @@ def test_declared_types_and_sizes(schema: dict[str, object], type_: str, element
     assert (str(found.type), found.max_elements, found.min_size) == (type_, elements, size)
 
 
-@pytest.mark.parametrize("schema", [{}, {"type": "array"}, {"x-kubernetes-preserve-unknown-fields": True}, {"type": "array", "items": {}}])
+@pytest.mark.parametrize(
+    "schema", [{}, {"type": "array"}, {"x-kubernetes-preserve-unknown-fields": True}, {"type": "array", "items": {}}]
+)
 def test_what_rules_cannot_see_has_no_type(schema: dict[str, object]) -> None:
     assert declare(schema, "Item") is None
 
 
 def test_resources_have_kind_and_a_little_metadata() -> None:
     found = declared(
-        {"type": "object", "properties": {"metadata": {"type": "object", "properties": {"labels": {"type": "object"}}}}}, resource=True
+        {
+            "type": "object",
+            "properties": {"metadata": {"type": "object", "properties": {"labels": {"type": "object"}}}},
+        },
+        resource=True,
     )
     assert sorted(found.fields) == ["apiVersion", "kind", "metadata"]
     assert sorted(found.fields["metadata"].fields) == ["generateName", "name"]

@@ -37,9 +37,18 @@ def calls(below: st.SearchStrategy[Node]) -> st.SearchStrategy[Node]:
     two = ["_+_", "_-_", "_*_", "_/_", "_%_", "_==_", "_!=_", "_<_", "_>=_", "_&&_", "_||_", "@in", "_[_]", "_[?_]"]
     return st.one_of(
         st.builds(lambda f, a, b: make(Call, f, None, [a, b]), st.sampled_from(two), below, below),
-        st.builds(lambda f, a: make(Call, f, None, [a]), st.sampled_from(["!_", "-_", "size", "int", "string", "dyn", "type"]), below),
+        st.builds(
+            lambda f, a: make(Call, f, None, [a]),
+            st.sampled_from(["!_", "-_", "size", "int", "string", "dyn", "type"]),
+            below,
+        ),
         st.builds(lambda a, b, c: make(Call, "_?_:_", None, [a, b, c]), below, below, below),
-        st.builds(lambda f, a, b: make(Call, f, a, [b]), st.sampled_from(["startsWith", "contains", "matches", "or"]), below, below),
+        st.builds(
+            lambda f, a, b: make(Call, f, a, [b]),
+            st.sampled_from(["startsWith", "contains", "matches", "or"]),
+            below,
+            below,
+        ),
         st.builds(lambda a: make(ListLiteral, a, frozenset()), st.lists(below, max_size=3)),
         st.builds(
             lambda pairs: make(MapLiteral, [Entry(ids.next(), 0, k, v, False) for k, v in pairs]),
@@ -50,7 +59,9 @@ def calls(below: st.SearchStrategy[Node]) -> st.SearchStrategy[Node]:
 
 
 nodes = st.recursive(
-    st.one_of(literals.map(lambda value: make(Literal, value)), names.map(lambda name: make(Ident, name))), calls, max_leaves=12
+    st.one_of(literals.map(lambda value: make(Literal, value)), names.map(lambda name: make(Ident, name))),
+    calls,
+    max_leaves=12,
 )
 pieces = st.sampled_from(
     ["1", "a", "b.c", "'x'", "[", "]", "{", "}", "(", ")", ".", ",", "?", ":", "+", "-", "!", "&&", "||", "in", "==", "<", "has(", "x.all(",

@@ -4,7 +4,9 @@ import pytest
 
 from tests.cel.language import refusal
 
-START = "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
+START = (
+    "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
+)
 ARGUMENTS = START.replace("'(', ", "'(', ')', ")
 
 
@@ -22,12 +24,21 @@ ARGUMENTS = START.replace("'(', ", "'(', ')', ")
         ("f(,)", [f"1:3: Syntax error: extraneous input ',' expecting {ARGUMENTS}"]),
         ("a..b", ["1:3: Syntax error: no viable alternative at input '..'"]),
         ("a.true", ["1:3: Syntax error: mismatched input 'true' expecting IDENTIFIER"]),
-        ("a.?1", ["1:4: Syntax error: mismatched input '1' expecting {IDENTIFIER, ESC_IDENTIFIER}", "1:4: unsupported ident kind"]),
+        (
+            "a.?1",
+            [
+                "1:4: Syntax error: mismatched input '1' expecting {IDENTIFIER, ESC_IDENTIFIER}",
+                "1:4: unsupported ident kind",
+            ],
+        ),
         ("== a", [f"1:1: Syntax error: extraneous input '==' expecting {START}"]),
         ("a ? b ? 1 : 2 : 3", ["1:7: Syntax error: mismatched input '?' expecting ':'"]),
         (
             "-",
-            ["1:2: Syntax error: no viable alternative at input '-'", f"1:2: Syntax error: mismatched input '<EOF>' expecting {START}"],
+            [
+                "1:2: Syntax error: no viable alternative at input '-'",
+                f"1:2: Syntax error: mismatched input '<EOF>' expecting {START}",
+            ],
         ),
     ],
 )
@@ -37,7 +48,11 @@ def test_unexpected_missing_and_unfit_tokens(text: str, messages: list[str]) -> 
 
 
 def test_a_macro_refuses_what_could_not_be_read_before_the_first_character() -> None:
-    assert refusal("has(..a)").split("\n")[:3] == ["ERROR: <input>:1:0: invalid argument to has() macro", " | has(..a)", " | ^"]
+    assert refusal("has(..a)").split("\n")[:3] == [
+        "ERROR: <input>:1:0: invalid argument to has() macro",
+        " | has(..a)",
+        " | ^",
+    ]
 
 
 def test_the_sound_parts_are_judged_as_well() -> None:

@@ -4,7 +4,19 @@ import pytest
 
 from crdkit.cel.semvers import SemverError, parse, parse_normalized
 
-ORDERED = ["1.0.0-1", "1.0.0-2", "1.0.0-10", "1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-beta", "1.0.0", "1.0.1", "1.2.0", "1.10.0", "2.0.0"]
+ORDERED = [
+    "1.0.0-1",
+    "1.0.0-2",
+    "1.0.0-10",
+    "1.0.0-alpha",
+    "1.0.0-alpha.1",
+    "1.0.0-beta",
+    "1.0.0",
+    "1.0.1",
+    "1.2.0",
+    "1.10.0",
+    "2.0.0",
+]
 
 
 def test_order() -> None:
@@ -40,7 +52,9 @@ def test_what_is_none(text: str, why: str) -> None:
     assert str(refused.value) == why
 
 
-@pytest.mark.parametrize(("text", "written"), [("v1", "1.0.0"), ("01.002", "1.2.0"), ("v1.2.03-rc", "1.2.3-rc"), ("0.00.0", "0.0.0")])
+@pytest.mark.parametrize(
+    ("text", "written"), [("v1", "1.0.0"), ("01.002", "1.2.0"), ("v1.2.03-rc", "1.2.3-rc"), ("0.00.0", "0.0.0")]
+)
 def test_what_can_be_made_one(text: str, written: str) -> None:
     assert str(parse_normalized(text)) == written
 

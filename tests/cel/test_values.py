@@ -64,8 +64,20 @@ def test_sizes_and_types_while_evaluating() -> None:
 
 
 def test_types_as_messages_print_them() -> None:
-    printed = [types.NULL, types.TIMESTAMP, map_of(types.STRING, list_of(types.DYN)), optional_of(types.INT), wrapper_of(types.INT)]
-    assert [str(type_) for type_ in printed] == ["null", "timestamp", "map(string, list(dyn))", "optional_type(int)", "wrapper(int)"]
+    printed = [
+        types.NULL,
+        types.TIMESTAMP,
+        map_of(types.STRING, list_of(types.DYN)),
+        optional_of(types.INT),
+        wrapper_of(types.INT),
+    ]
+    assert [str(type_) for type_ in printed] == [
+        "null",
+        "timestamp",
+        "map(string, list(dyn))",
+        "optional_type(int)",
+        "wrapper(int)",
+    ]
     assert Type(types.Kind.ERROR, "!error!") == types.ERROR
 
 

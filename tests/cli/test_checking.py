@@ -132,7 +132,10 @@ def test_upgrade_writes_files_in_place(old: Path) -> None:
 
 def test_upgrade_can_only_look(old: Path) -> None:
     result = crdkit("upgrade", "--check", old)
-    assert (result.exit_code, result.stdout) == (1, f"{old}:7: crontabs.example.com is of apiextensions.k8s.io/v1beta1\n")
+    assert (result.exit_code, result.stdout) == (
+        1,
+        f"{old}:7: crontabs.example.com is of apiextensions.k8s.io/v1beta1\n",
+    )
     assert old.read_text() == OLD
 
 
@@ -142,7 +145,8 @@ def test_upgrade_tells_what_is_open(old: Path) -> None:
     assert result.exit_code == 1
     place = "spec.validation.openAPIV3Schema.properties[spec].properties[schedule].type"
     assert (
-        result.stderr == f"{old}: crontabs.example.com: undecided: {place}: Required value: must not be empty for specified object fields\n"
+        result.stderr
+        == f"{old}: crontabs.example.com: undecided: {place}: Required value: must not be empty for specified object fields\n"
     )
 
 

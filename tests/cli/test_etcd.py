@@ -16,7 +16,9 @@ from tests.storage.etcd import Etcd, needs_etcd
 
 
 def crdkit(*arguments: str) -> tuple[int, str]:
-    done = subprocess.run([sys.executable, "-m", "crdkit", *arguments], capture_output=True, text=True, check=False, timeout=30)
+    done = subprocess.run(
+        [sys.executable, "-m", "crdkit", *arguments], capture_output=True, text=True, check=False, timeout=30
+    )
     return done.returncode, done.stdout + done.stderr
 
 
@@ -30,7 +32,10 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
     (tmp_path / "one").mkdir()
     (tmp_path / "two").mkdir()
     where = ("--etcd-endpoints", etcd.endpoint)
-    with serving(tmp_path / "one", "--http", *where) as (_, one), serving(tmp_path / "two", "--http", "--etcd-shared", *where) as (_, two):
+    with (
+        serving(tmp_path / "one", "--http", *where) as (_, one),
+        serving(tmp_path / "two", "--http", "--etcd-shared", *where) as (_, two),
+    ):
         assert namespaces(one) == namespaces(two) != []
         code, told = crdkit("backup", str(tmp_path / "backup"), *where)
         assert code == 0
@@ -47,7 +52,9 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         assert "kube-system" in namespaces(three)
         code, told = crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace")
         assert code == 1
-        assert told.startswith(f"Error: the data directory {tmp_path / 'three' / 'store'} is in use by another process (pid ")
+        assert told.startswith(
+            f"Error: the data directory {tmp_path / 'three' / 'store'} is in use by another process (pid "
+        )
         assert crdkit("backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
 
 
@@ -67,5 +74,7 @@ def test_options_that_do_not_go_together() -> None:
 def test_the_library_that_is_missing_is_told_for_a_clone_and_for_an_index(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
     monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
-    with pytest.raises(StorageError, match=r"pip install -e '\.\[etcd\]' in a clone, else pip install 'crdkit\[etcd\]'$"):
+    with pytest.raises(
+        StorageError, match=r"pip install -e '\.\[etcd\]' in a clone, else pip install 'crdkit\[etcd\]'$"
+    ):
         importlib.import_module("crdkit.storage.etcd.client")

@@ -42,7 +42,9 @@ STEPS = {
     "type": "array",
     "items": {
         "type": "object",
-        "properties": {"name": {"type": "string", "maxLength": 100, "x-kubernetes-validations": [{"rule": "self.contains('xyz')"}]}},
+        "properties": {
+            "name": {"type": "string", "maxLength": 100, "x-kubernetes-validations": [{"rule": "self.contains('xyz')"}]}
+        },
     },
 }
 
@@ -78,10 +80,16 @@ class TestCost:
     def test_programs_get_json(self, jobs: Path) -> None:
         ((version),) = json.loads(crdkit("cost", jobs, "-o", "json").stdout)
         (expression,) = version["expressions"]
-        assert (version["refused"], expression["cost"], expression["remedies"][0]["enough"]) == (True, 42_991_616, 243_902)
+        assert (version["refused"], expression["cost"], expression["remedies"][0]["enough"]) == (
+            True,
+            42_991_616,
+            243_902,
+        )
 
     def test_rules_that_do_not_compile_are_told(self, tmp_path: Path) -> None:
-        file = write(tmp_path / "jobs.json", definition(name={"type": "string", "x-kubernetes-validations": [{"rule": "self"}]}))
+        file = write(
+            tmp_path / "jobs.json", definition(name={"type": "string", "x-kubernetes-validations": [{"rule": "self"}]})
+        )
         result = crdkit("cost", file)
         assert result.exit_code == 1
         assert "cel expression must evaluate to a bool" in result.stdout
@@ -102,7 +110,9 @@ class TestCel:
     def test_types_come_from_a_definition(self, jobs: Path, tmp_path: Path) -> None:
         whole = {"apiVersion": "example.com/v1", "kind": "Job", "spec": {"steps": [{"name": "a"}]}}
         file = write(tmp_path / "job.json", whole)
-        result = crdkit("cel", "self.steps.all(s, s.name == 'a')", "--self", file, "--schema", jobs, "spec", "-o", "json")
+        result = crdkit(
+            "cel", "self.steps.all(s, s.name == 'a')", "--self", file, "--schema", jobs, "spec", "-o", "json"
+        )
         assert json.loads(result.stdout) == {"value": "true", "type": "bool", "cost": 9, "estimate": 6_291_453}
 
     def test_what_does_not_compile_ends_with_1_and_a_caret(self, jobs: Path) -> None:

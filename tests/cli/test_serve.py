@@ -25,7 +25,19 @@ PATIENCE = 20.0
 def serving(directory: Path, *options: str) -> Iterator[tuple[subprocess.Popen[str], dict[str, str]]]:
     ready = directory / "ready.json"
     ready.unlink(missing_ok=True)
-    command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(directory), "--ready-file", str(ready), *options]
+    command = [
+        sys.executable,
+        "-m",
+        "crdkit",
+        "serve",
+        "--port",
+        "0",
+        "--data-dir",
+        str(directory),
+        "--ready-file",
+        str(ready),
+        *options,
+    ]
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         end = time.monotonic() + PATIENCE
@@ -40,11 +52,15 @@ def serving(directory: Path, *options: str) -> Iterator[tuple[subprocess.Popen[s
         process.communicate(timeout=PATIENCE)
 
 
-def get(address: dict[str, str], path: str, *, authority: Path | None = None, token: str | None = None) -> tuple[int, bytes]:
+def get(
+    address: dict[str, str], path: str, *, authority: Path | None = None, token: str | None = None
+) -> tuple[int, bytes]:
     context = ssl.create_default_context(cafile=authority) if authority else None
     headers = {"Authorization": f"Bearer {token or address['token']}"}
     try:
-        with urllib.request.urlopen(urllib.request.Request(address["url"] + path, headers=headers), context=context) as response:
+        with urllib.request.urlopen(
+            urllib.request.Request(address["url"] + path, headers=headers), context=context
+        ) as response:
             return response.status, response.read()
     except urllib.error.HTTPError as refused:
         with refused:
@@ -171,11 +187,23 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
             "token file '{tmp}/broken.csv' must have at least 3 columns (token, user name, user uid), found 1",
         ),
         (["--port", "{taken}"], "cannot serve on 127.0.0.1:{taken}: the address is in use; --port takes another one"),
-        (["--port", "0", "--audit-log-path", "{tmp}/none/audit.log"], "cannot serve: {tmp}/none/audit.log: No such file or directory"),
-        (["--ready-file", "{tmp}/none/ready"], "Invalid value for --ready-file: {tmp}/none/ready: there is no directory {tmp}/none"),
-        (["--service-resolver", "x"], "Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port"),
+        (
+            ["--port", "0", "--audit-log-path", "{tmp}/none/audit.log"],
+            "cannot serve: {tmp}/none/audit.log: No such file or directory",
+        ),
+        (
+            ["--ready-file", "{tmp}/none/ready"],
+            "Invalid value for --ready-file: {tmp}/none/ready: there is no directory {tmp}/none",
+        ),
+        (
+            ["--service-resolver", "x"],
+            "Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port",
+        ),
         (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be switched; these can:"),
-        (["--port", "0", "--client-ca-file", "{tmp}/broken.csv"], "cannot serve: {tmp}/broken.csv: there are no certificates in it"),
+        (
+            ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
+            "cannot serve: {tmp}/broken.csv: there are no certificates in it",
+        ),
     ],
 )
 def test_what_cannot_be_served_is_told_in_a_line(tmp_path: Path, options: list[str], message: str) -> None:
@@ -184,7 +212,9 @@ def test_what_cannot_be_served_is_told_in_a_line(tmp_path: Path, options: list[s
         places = {"tmp": str(tmp_path), "taken": address["url"].rpartition(":")[2]}
         command = [sys.executable, "-m", "crdkit", "serve", "--memory", "--data-dir", str(tmp_path / "other")]
         command += [option.format(**places) for option in options]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, env={**os.environ, "COLUMNS": "200"}, check=False)
+        done = subprocess.run(
+            command, capture_output=True, text=True, timeout=PATIENCE, env={**os.environ, "COLUMNS": "200"}, check=False
+        )
     assert done.returncode != 0
     assert message.format(**places) in done.stderr
     assert "Traceback" not in done.stderr

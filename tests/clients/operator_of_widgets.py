@@ -21,7 +21,12 @@ def prepare(settings: kopf.OperatorSettings, **_: Any) -> None:
 @kopf.on.update("widgets")
 def label(spec: kopf.Spec, name: str, namespace: str, patch: kopf.Patch, body: kopf.Body, **_: Any) -> dict[str, Any]:
     """Keep a ConfigMap beside each widget, and tell in its status what was done."""
-    child = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"{name}-label"}, "data": {"size": str(spec.get("size"))}}
+    child = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": f"{name}-label"},
+        "data": {"size": str(spec.get("size"))},
+    }
     kopf.adopt(child)
     core = client.CoreV1Api()
     try:

@@ -32,7 +32,9 @@ class Helm:
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         folders = {f"HELM_{kind}_HOME": str(self.home / kind) for kind in ("CACHE", "CONFIG", "DATA")}
         environment = {**os.environ, **folders, "KUBECONFIG": str(self.kubeconfig)}
-        return subprocess.run([str(self.program), *arguments], env=environment, capture_output=True, text=True, timeout=60, check=False)
+        return subprocess.run(
+            [str(self.program), *arguments], env=environment, capture_output=True, text=True, timeout=60, check=False
+        )
 
     def __call__(self, *arguments: str) -> str:
         done = self.run(*arguments)
@@ -61,7 +63,10 @@ def spec(server: Server) -> Any:
 def test_a_release_is_installed_upgraded_rolled_back_and_uninstalled(helm: Helm, crdkit: Server) -> None:
     assert "STATUS: deployed" in helm("install", "red", CHART)
     made = crdkit.request("GET", KITE).body
-    assert (made["spec"], made["metadata"]["labels"]) == ({"lines": 1, "color": "red"}, {"app.kubernetes.io/managed-by": "Helm"})
+    assert (made["spec"], made["metadata"]["labels"]) == (
+        {"lines": 1, "color": "red"},
+        {"app.kubernetes.io/managed-by": "Helm"},
+    )
     assert made["metadata"]["annotations"]["meta.helm.sh/release-name"] == "red"
 
     crdkit.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
@@ -73,13 +78,19 @@ def test_a_release_is_installed_upgraded_rolled_back_and_uninstalled(helm: Helm,
     history = json.loads(helm("history", "red", "-o", "json"))
     assert [one["status"] for one in history] == ["superseded", "superseded", "deployed"]
     assert [one["name"] for one in json.loads(helm("list", "-o", "json"))] == ["red"]
-    secrets = crdkit.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm,status=deployed").body["items"]
-    assert [(one["metadata"]["name"], one["type"]) for one in secrets] == [("sh.helm.release.v1.red.v3", "helm.sh/release.v1")]
+    secrets = crdkit.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm,status=deployed").body[
+        "items"
+    ]
+    assert [(one["metadata"]["name"], one["type"]) for one in secrets] == [
+        ("sh.helm.release.v1.red.v3", "helm.sh/release.v1")
+    ]
 
     helm("uninstall", "red")
     assert crdkit.request("GET", KITE).code == 404
     assert crdkit.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm").body["items"] == []
-    assert crdkit.request("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com").code == 200
+    assert (
+        crdkit.request("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com").code == 200
+    )
 
 
 def test_what_the_server_refuses_fails_the_release(helm: Helm, crdkit: Server) -> None:
@@ -115,7 +126,9 @@ def test_what_another_has_set_is_only_taken_by_force(crdkit: Server, tmp_path: P
     helm = Helm(layers()[-1].helm, crdkit.kubeconfig, tmp_path)
     helm("install", "red", CHART)
     crdkit.request("PATCH", f"{KITE}?fieldManager=ann", {"spec": {"lines": 7}}, content_type=MERGE)
-    assert 'conflict with "ann" using example.com/v1: .spec.lines' in helm.refused("upgrade", "red", CHART, "--set", "lines=2")
+    assert 'conflict with "ann" using example.com/v1: .spec.lines' in helm.refused(
+        "upgrade", "red", CHART, "--set", "lines=2"
+    )
     helm("upgrade", "red", CHART, "--set", "lines=2", "--force-conflicts")
     assert spec(crdkit) == {"lines": 2, "color": "red"}
 

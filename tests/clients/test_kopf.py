@@ -33,7 +33,9 @@ def operator(server: Server, tmp_path: Path) -> Iterator[Path]:
     log = tmp_path / "operator.log"
     command = [sys.executable, "-m", "kopf", "run", "--standalone", "--namespace", "default", str(HANDLERS)]
     with log.open("wb") as output:
-        process = subprocess.Popen(command, env={**os.environ, "KUBECONFIG": str(server.kubeconfig)}, stdout=output, stderr=output)
+        process = subprocess.Popen(
+            command, env={**os.environ, "KUBECONFIG": str(server.kubeconfig)}, stdout=output, stderr=output
+        )
     yield log
     process.terminate()
     assert process.wait(SOON) == 0, log.read_text()

@@ -11,7 +11,9 @@ from tests.clients.widgets import GROUP, VERSION, widget
 
 kr8s = pytest.importorskip("kr8s", reason="needs kr8s: pip install kr8s")
 objects = pytest.importorskip("kr8s.asyncio.objects")
-pytestmark = pytest.mark.filterwarnings("ignore:Kubernetes version .* is not supported")  # the newest is not known to it yet
+pytestmark = pytest.mark.filterwarnings(
+    "ignore:Kubernetes version .* is not supported"
+)  # the newest is not known to it yet
 
 
 @pytest.fixture
@@ -23,7 +25,9 @@ async def api(server: Server) -> Any:
 
 @pytest.fixture
 def Widget() -> Any:  # noqa: N802 (a class)
-    return objects.new_class("Widget", f"{GROUP}/{VERSION}", asyncio=True, namespaced=True, scalable=True, scalable_spec="size")
+    return objects.new_class(
+        "Widget", f"{GROUP}/{VERSION}", asyncio=True, namespaced=True, scalable=True, scalable_spec="size"
+    )
 
 
 async def test_an_object_is_created_patched_scaled_and_deleted(api: Any, Widget: Any) -> None:  # noqa: N803

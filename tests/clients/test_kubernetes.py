@@ -101,7 +101,9 @@ def test_patches_of_each_kind(api: Any, make: Any) -> None:
     assert patched["spec"] == {"size": 2, "color": "grey"}
     refused = refusal(api.patch_namespaced_custom_object, **WIDGETS, name="a", body=steps, _content_type=STEPS)
     assert (refused.status, "the server rejected our request" in refused.body) == (422, True)
-    merged = api.patch_namespaced_custom_object(**WIDGETS, name="a", body={"spec": {"size": None, "color": "red"}}, _content_type=MERGE)
+    merged = api.patch_namespaced_custom_object(
+        **WIDGETS, name="a", body={"spec": {"size": None, "color": "red"}}, _content_type=MERGE
+    )
     assert merged["spec"] == {"color": "red"}
 
 
@@ -109,7 +111,9 @@ def test_server_side_apply_owns_what_it_sets(api: Any) -> None:
     def apply(manager: str, body: dict[str, Any], **options: Any) -> Any:
         options = {"field_manager": manager, "_content_type": APPLY, **options}
         api.patch_namespaced_custom_object(**WIDGETS, name="a", body=body, **options)
-        return api.get_namespaced_custom_object(**WIDGETS, name="a")  # the client keeps no answer to a patch that creates
+        return api.get_namespaced_custom_object(
+            **WIDGETS, name="a"
+        )  # the client keeps no answer to a patch that creates
 
     assert apply("one", widget("a", size=1, parts=[{"name": "arm"}]))["spec"]["parts"] == [{"name": "arm"}]
     both = apply("two", widget("a", parts=[{"name": "leg", "count": 2}]))
@@ -119,7 +123,11 @@ def test_server_side_apply_owns_what_it_sets(api: Any) -> None:
     conflict = refusal(lambda: apply("two", widget("a", size=2)))
     assert conflict.status == 409
     assert 'conflict with \\"one\\": .spec.size' in conflict.body
-    assert apply("two", widget("a", size=2), force=True)["spec"] == {"size": 2, "color": "grey", "parts": [{"name": "arm"}]}
+    assert apply("two", widget("a", size=2), force=True)["spec"] == {
+        "size": 2,
+        "color": "grey",
+        "parts": [{"name": "arm"}],
+    }
 
 
 def test_status_and_scale_are_written_apart(api: Any, make: Any) -> None:
@@ -127,7 +135,9 @@ def test_status_and_scale_are_written_apart(api: Any, make: Any) -> None:
     told = {**made, "spec": {"size": 9}, "status": {"size": 1}}
     written = api.replace_namespaced_custom_object_status(**WIDGETS, name="a", body=told)
     assert (written["spec"]["size"], written["status"], written["metadata"]["generation"]) == (1, {"size": 1}, 1)
-    patched = api.patch_namespaced_custom_object_status(**WIDGETS, name="a", body={"status": {"phase": "on"}}, _content_type=MERGE)
+    patched = api.patch_namespaced_custom_object_status(
+        **WIDGETS, name="a", body={"status": {"phase": "on"}}, _content_type=MERGE
+    )
     assert patched["status"] == {"size": 1, "phase": "on"}
     api.patch_namespaced_custom_object_scale(**WIDGETS, name="a", body={"spec": {"replicas": 4}}, _content_type=MERGE)
     scale = api.get_namespaced_custom_object_scale(**WIDGETS, name="a")
@@ -203,12 +213,16 @@ class Mirror:
     def shows(self, **sizes: int) -> bool:
         """Whether it soon shows these objects, and no others."""
         with self._changed:
-            return self._changed.wait_for(lambda: {name: obj["spec"]["size"] for name, obj in self.objects.items()} == sizes, SOON)
+            return self._changed.wait_for(
+                lambda: {name: obj["spec"]["size"] for name, obj in self.objects.items()} == sizes, SOON
+            )
 
     def _follow(self) -> None:
         while not self._stopped:
             try:
-                for event in self._watch.stream(self._api.list_namespaced_custom_object, **WIDGETS, resource_version=self._version):
+                for event in self._watch.stream(
+                    self._api.list_namespaced_custom_object, **WIDGETS, resource_version=self._version
+                ):
                     self._take(event["type"], event["object"])
             except kubernetes.client.ApiException as error:
                 assert error.status == 410  # noqa: PT017 (the loop goes on after it)
@@ -283,7 +297,9 @@ def test_definitions_are_typed_objects(client: Any) -> None:
     read = extensions.read_custom_resource_definition("gears.example.com")
     assert read.spec.versions[0].schema.open_apiv3_schema.properties["spec"].properties["color"].default == "grey"
     extensions.delete_custom_resource_definition("gears.example.com")
-    for event in watch.stream(extensions.list_custom_resource_definition, **chosen, resource_version=read.metadata.resource_version):
+    for event in watch.stream(
+        extensions.list_custom_resource_definition, **chosen, resource_version=read.metadata.resource_version
+    ):
         if event["type"] == "DELETED":
             watch.stop()
     assert refusal(extensions.read_custom_resource_definition, name="gears.example.com").status == 404
@@ -318,5 +334,7 @@ def test_the_dynamic_client_applies(client: Any) -> None:
     widgets.server_side_apply(body=widget("a", size=1), namespace="default", field_manager="one")
     with pytest.raises(kubernetes.dynamic.exceptions.ConflictError):
         widgets.server_side_apply(body=widget("a", size=2), namespace="default", field_manager="two")
-    applied = widgets.server_side_apply(body=widget("a", size=2), namespace="default", field_manager="two", force_conflicts=True)
+    applied = widgets.server_side_apply(
+        body=widget("a", size=2), namespace="default", field_manager="two", force_conflicts=True
+    )
     assert applied.spec.size == 2

@@ -38,7 +38,10 @@ def test_an_object_is_created_replaced_patched_and_deleted(client: Any, Widget: 
     made = client.create(Widget(widget("a", size=1)))
     made["spec"]["size"] = 2
     assert client.replace(made).metadata.generation == 2
-    assert client.patch(Widget, "a", {"spec": {"color": "red"}}, patch_type=PatchType.MERGE).spec == {"size": 2, "color": "red"}
+    assert client.patch(Widget, "a", {"spec": {"color": "red"}}, patch_type=PatchType.MERGE).spec == {
+        "size": 2,
+        "color": "red",
+    }
     steps = [{"op": "remove", "path": "/spec/size"}]
     assert client.patch(Widget, "a", steps, patch_type=PatchType.JSON).spec == {"color": "red"}
     client.delete(Widget, "a")
@@ -76,7 +79,10 @@ def test_a_watch_tells_what_happens(client: Any, Widget: Any) -> None:  # noqa: 
     client.patch(Widget, "a", {"spec": {"size": 1}}, patch_type=PatchType.MERGE)
     client.delete(Widget, "a")
     told = client.watch(Widget, resource_version=version, server_timeout=10)
-    assert [(kind, obj.metadata.name) for kind, obj in (next(told), next(told))] == [("MODIFIED", "a"), ("DELETED", "a")]
+    assert [(kind, obj.metadata.name) for kind, obj in (next(told), next(told))] == [
+        ("MODIFIED", "a"),
+        ("DELETED", "a"),
+    ]
     told.close()
 
 

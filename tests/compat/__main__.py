@@ -19,7 +19,10 @@ def main() -> None:
         verdicts = recorded.play(run)
         good = {case for case, same in verdicts.items() if same}
         lost = {case for case in passing if case in verdicts} - good
-        print(f"{run.kube} {run.area:12} {len(good):5} of {len(verdicts):5}" + (f"  lost: {', '.join(sorted(lost))}" if lost else ""))
+        print(
+            f"{run.kube} {run.area:12} {len(good):5} of {len(verdicts):5}"
+            + (f"  lost: {', '.join(sorted(lost))}" if lost else "")
+        )
         passing |= good
     if options.accept:
         recorded.PASSING.write_text("".join(f"{case}\n" for case in sorted(passing)))

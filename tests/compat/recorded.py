@@ -35,7 +35,12 @@ class Run:
 
 def runs() -> list[Run]:
     areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
-    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if area != WITH_CONTROLLERS or kube == KUBE_VERSIONS[0]]
+    return [
+        Run(kube, area)
+        for kube in KUBE_VERSIONS
+        for area in areas
+        if area != WITH_CONTROLLERS or kube == KUBE_VERSIONS[0]
+    ]
 
 
 def passing() -> frozenset[str]:
@@ -90,7 +95,18 @@ def lost(run: Run) -> list[str]:
 @contextmanager
 def _server(run: Run) -> Iterator[dict[str, str]]:
     with tempfile.TemporaryDirectory() as folder:
-        command = [sys.executable, "-m", "crdkit", "serve", "--memory", "--port", "0", "--json", "--kube-version", run.kube]
+        command = [
+            sys.executable,
+            "-m",
+            "crdkit",
+            "serve",
+            "--memory",
+            "--port",
+            "0",
+            "--json",
+            "--kube-version",
+            run.kube,
+        ]
         command += ["--token-file", str(HERE / "tokens.csv"), "--data-dir", folder]
         if run.area != WITH_CONTROLLERS:
             command.append("--no-controllers")

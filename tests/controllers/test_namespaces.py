@@ -58,7 +58,9 @@ def test_a_condition_keeps_the_time_of_its_last_change() -> None:
     assert (times["NamespaceContentRemaining"], times["NamespaceFinalizersRemaining"]) == ("now", "then")
 
 
-async def test_a_namespace_goes_with_all_it_holds(api: Api, registry: Registry, controller: NamespaceController) -> None:
+async def test_a_namespace_goes_with_all_it_holds(
+    api: Api, registry: Registry, controller: NamespaceController
+) -> None:
     await hold(api, "n")
     answer = await api.ask("delete", "n", of=NAMESPACES)
     assert (answer.code, answer.body["status"]["phase"]) == (200, "Terminating")
@@ -68,7 +70,9 @@ async def test_a_namespace_goes_with_all_it_holds(api: Api, registry: Registry, 
     assert refused.message == (
         'kilns.example.com "late" is forbidden: unable to create new content in namespace n because it is being terminated'
     )
-    await api.ask("patch", "held", {"metadata": {"finalizers": None}}, type="application/merge-patch+json", namespace="n")
+    await api.ask(
+        "patch", "held", {"metadata": {"finalizers": None}}, type="application/merge-patch+json", namespace="n"
+    )
     await until(lambda: registry.cache.get("/registry/namespaces/n") is None)
 
 
@@ -81,6 +85,9 @@ async def test_without_a_controller_it_stays(api: Api) -> None:
 
 async def test_the_namespaces_of_the_start_stay(api: Api) -> None:
     answer = await api.ask("delete", "default", of=NAMESPACES)
-    assert (answer.code, answer.message) == (403, 'namespaces "default" is forbidden: this namespace may not be deleted')
+    assert (answer.code, answer.message) == (
+        403,
+        'namespaces "default" is forbidden: this namespace may not be deleted',
+    )
     another = await api.ask("delete", "default", {"preconditions": {"uid": "x"}}, of=NAMESPACES)
     assert another.code == 409

@@ -68,7 +68,9 @@ async def test_a_definition_that_waited_for_its_objects_waits_on(store: Path) ->
 async def test_a_namespace_goes_with_what_it_holds(store: Path) -> None:
     async with running(store, controllers=False) as api:
         await api.define()
-        await api.ask("create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES)
+        await api.ask(
+            "create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES
+        )
         await api.ask("create", body=kiln(), namespace="n")
         await api.ask("delete", "n", of=NAMESPACES)
     async with running(store) as api:
@@ -81,7 +83,13 @@ async def test_dependents_go_with_their_owner(store: Path, policy: str) -> None:
     async with running(store, controllers=False) as api:
         await api.define()
         uid = (await api.ask("create", body=kiln("owner"))).body["metadata"]["uid"]
-        owner = {"apiVersion": "example.com/v1", "kind": "Kiln", "name": "owner", "uid": uid, "blockOwnerDeletion": True}
+        owner = {
+            "apiVersion": "example.com/v1",
+            "kind": "Kiln",
+            "name": "owner",
+            "uid": uid,
+            "blockOwnerDeletion": True,
+        }
         await api.ask("create", body=kiln("dependent", metadata={"ownerReferences": [owner]}))
         await api.ask("delete", "owner", query=f"propagationPolicy={policy}")
     async with running(store) as api:

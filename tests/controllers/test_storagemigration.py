@@ -74,7 +74,9 @@ async def outcome(api: Api, name: str = "m") -> list[tuple[str, str, str, str]]:
     async with asyncio.timeout(5):
         while True:
             status = (await api.ask("get", name, of=MIGRATIONS)).body["status"]
-            found = [(one["type"], one["status"], one["reason"], one["message"]) for one in status.get("conditions") or ()]
+            found = [
+                (one["type"], one["status"], one["reason"], one["message"]) for one in status.get("conditions") or ()
+            ]
             if found and found[0][1] == "False":
                 return found
             await asyncio.sleep(0.01)
@@ -88,7 +90,9 @@ async def told(api: Api) -> tuple[list[str], str, int]:
 
 
 async def switch(api: Api, stored: str = "v1") -> None:
-    assert (await api.ask("patch", NAME, {"spec": {"versions": versions(stored)}}, of=DEFINITIONS, type=MERGE)).code == 200
+    assert (
+        await api.ask("patch", NAME, {"spec": {"versions": versions(stored)}}, of=DEFINITIONS, type=MERGE)
+    ).code == 200
 
 
 COMPLETED = ("Running", "False", "MigrationCompleted", "Migration completed")
@@ -138,7 +142,10 @@ async def test_an_object_that_cannot_be_converted_fails_it(api, webhook):
     await api.define(versions=versions("v1beta1"), conversion=conversion())
     await api.ask("create", body=kiln("a", version="v1beta1"), version="v1beta1")
     await switch(api)
-    webhook.change = lambda review: {**review, "response": {**review["response"], "result": {"status": "Failed", "message": "no"}}}
+    webhook.change = lambda review: {
+        **review,
+        "response": {**review["response"], "result": {"status": "Failed", "message": "no"}},
+    }
     await begin(api)
     why = "migration encountered unhandled error: conversion webhook for example.com/v1beta1, Kind=Kiln failed: no"
     assert await outcome(api) == [COMPLETED, failed(why)]
@@ -158,7 +165,9 @@ async def test_a_migration_goes_on_after_a_restart():
         await begin(api)
         while webhook.converted[-1:] != ["b"]:  # noqa: ASYNC110
             await asyncio.sleep(0.001)
-        assert [one["type"] for one in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == ["Running"]
+        assert [one["type"] for one in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
+            "Running"
+        ]
     del webhook.held["b"]
     async with migrating(cache, webhook) as api:
         assert await outcome(api) == [COMPLETED, SUCCEEDED]
@@ -183,12 +192,16 @@ async def test_one_after_the_other(api):
         (
             "",
             "componentstatuses",
-            failed('resource "/v1, Resource=componentstatuses" does not support discovery operations: [update patch list]'),
+            failed(
+                'resource "/v1, Resource=componentstatuses" does not support discovery operations: [update patch list]'
+            ),
         ),
         (
             "authentication.k8s.io",
             "tokenreviews",
-            failed('resource "authentication.k8s.io/v1, Resource=tokenreviews" does not support discovery operations: [update patch list]'),
+            failed(
+                'resource "authentication.k8s.io/v1, Resource=tokenreviews" does not support discovery operations: [update patch list]'
+            ),
         ),
         ("", "limitranges", SUCCEEDED),
         ("", "configmaps", SUCCEEDED),
@@ -227,19 +240,36 @@ async def test_migrations_are_served_where_somebody_migrates_or_asks_for_them(sw
 
 
 async def status(api: Api, **fields: Json) -> Json:
-    return await api.ask("patch", "m", {"status": fields}, of=MIGRATIONS, subresource="status", type=MERGE, query="dryRun=All")
+    return await api.ask(
+        "patch", "m", {"status": fields}, of=MIGRATIONS, subresource="status", type=MERGE, query="dryRun=All"
+    )
 
 
 def condition(kind: str, **fields: Json) -> Json:
-    return {"type": kind, "status": "True", "reason": "A", "message": "", "lastTransitionTime": "2024-01-01T00:00:00Z", **fields}
+    return {
+        "type": kind,
+        "status": "True",
+        "reason": "A",
+        "message": "",
+        "lastTransitionTime": "2024-01-01T00:00:00Z",
+        **fields,
+    }
 
 
 @pytest.mark.parametrize(
     ("given", "causes"),
     [
-        ({"resourceVersion": "012"}, ['status.resourceVersion: Invalid value: "012": resource version is not well formed: 012']),
         (
-            {"conditions": [condition("Succeeded"), condition("Succeeded", status="", reason="-", lastTransitionTime=None)]},
+            {"resourceVersion": "012"},
+            ['status.resourceVersion: Invalid value: "012": resource version is not well formed: 012'],
+        ),
+        (
+            {
+                "conditions": [
+                    condition("Succeeded"),
+                    condition("Succeeded", status="", reason="-", lastTransitionTime=None),
+                ]
+            },
             [
                 'status.conditions[1].type: Duplicate value: "Succeeded"',
                 'status.conditions[1].status: Unsupported value: "": supported values: "False", "True", "Unknown"',

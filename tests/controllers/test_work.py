@@ -83,7 +83,9 @@ async def test_nothing_happens_before_it_is_opened() -> None:
     await due.close()
 
 
-@pytest.mark.parametrize(("error", "traced"), [(ValueError("not yet"), [True, False]), (Unavailable("not yet"), [False, False])])
+@pytest.mark.parametrize(
+    ("error", "traced"), [(ValueError("not yet"), [True, False]), (Unavailable("not yet"), [False, False])]
+)
 async def test_what_failed_is_looked_at_again(
     error: Exception, traced: list[bool], monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:

@@ -90,7 +90,10 @@ class Webhook:
 def conversion(*reviews: str, ca_bundle: str = "", url: str = "https://hooks.example/convert") -> Json:
     """A definition's ``spec.conversion``."""
     client = {"url": url, **({"caBundle": ca_bundle} if ca_bundle else {})}
-    return {"strategy": "Webhook", "webhook": {"clientConfig": client, "conversionReviewVersions": list(reviews or ("v1",))}}
+    return {
+        "strategy": "Webhook",
+        "webhook": {"clientConfig": client, "conversionReviewVersions": list(reviews or ("v1",))},
+    }
 
 
 def converter(webhook: Webhook, *reviews: str) -> WebhookConverter:

@@ -15,7 +15,13 @@ from crdkit.meta.version import V1_36
 
 Json = Any
 FIELDS = {"f:spec": {"f:host": {}, 'k:{"manager":"a"}': {".": {}}}}
-OWNER = {"apiVersion": "example.com/v1", "fieldsType": "FieldsV1", "fieldsV1": FIELDS, "manager": "a", "operation": "Apply"}
+OWNER = {
+    "apiVersion": "example.com/v1",
+    "fieldsType": "FieldsV1",
+    "fieldsV1": FIELDS,
+    "manager": "a",
+    "operation": "Apply",
+}
 
 
 def compact(value: Json, *, sort: bool = False) -> bytes:
@@ -32,7 +38,9 @@ def answer(*objects: Json) -> Json:
 
 
 def test_fields_are_found_and_left_out():
-    obj = {"metadata": {"managedFields": [OWNER, {**OWNER, "manager": "b", "fieldsV1": {"f:metadata": {}}}], "name": "x"}}
+    obj = {
+        "metadata": {"managedFields": [OWNER, {**OWNER, "manager": "b", "fieldsV1": {"f:metadata": {}}}], "name": "x"}
+    }
     taken, fields = take_fields(compact(obj["metadata"], sort=True))
     assert [text.partition(b":")[2] for text in fields] == [compact(FIELDS), b'{"f:metadata":{}}']
     shortened = shorten(compact(obj, sort=True), fields)
@@ -42,7 +50,8 @@ def test_fields_are_found_and_left_out():
 
 
 @pytest.mark.parametrize(
-    "owner", [{**OWNER, "fieldsV1": {"a": {"b": {}, "manager": 1}}}, {"fieldsV1": {}}, {**OWNER, "fieldsV1": {"fieldsV1": {}}}]
+    "owner",
+    [{**OWNER, "fieldsV1": {"a": {"b": {}, "manager": 1}}}, {"fieldsV1": {}}, {**OWNER, "fieldsV1": {"fieldsV1": {}}}],
 )
 def test_an_odd_owner_is_read_all_the_same(owner):
     obj = {"metadata": {"managedFields": [owner]}, "spec": owner}
@@ -54,7 +63,9 @@ def test_the_same_text_elsewhere_stays():
     other = {"spec": {"template": obj}}
     assert review.read(compact(answer(other)), "v1", V1_36, [sent(obj)]).objects("u") == [other]
     told = '{"fieldsV1":"'
-    assert review.read(compact(answer({"spec": {told: told}})), "v1", V1_36, [sent(obj)]).objects("u") == [{"spec": {told: told}}]
+    assert review.read(compact(answer({"spec": {told: told}})), "v1", V1_36, [sent(obj)]).objects("u") == [
+        {"spec": {told: told}}
+    ]
 
 
 def test_what_is_wrong_is_told_of_the_whole_answer():
@@ -68,9 +79,17 @@ def test_what_is_wrong_is_told_of_the_whole_answer():
 
 
 names = st.sampled_from(["fieldsV1", "manager", "managedFields", "metadata", "spec", "f:a", '"', '{"fieldsV1":{'])
-values = st.recursive(st.sampled_from([None, 1, "a", '"fieldsV1":{},"manager":']), lambda below: st.dictionaries(names, below, max_size=3))
-owners = st.builds(lambda fields, more: {**OWNER, "fieldsV1": fields, **more}, values, st.dictionaries(names, values, max_size=1))
-objects = st.builds(lambda found, spec: {"metadata": {"managedFields": found}, "spec": spec}, st.lists(owners, max_size=2), values | owners)
+values = st.recursive(
+    st.sampled_from([None, 1, "a", '"fieldsV1":{},"manager":']), lambda below: st.dictionaries(names, below, max_size=3)
+)
+owners = st.builds(
+    lambda fields, more: {**OWNER, "fieldsV1": fields, **more}, values, st.dictionaries(names, values, max_size=1)
+)
+objects = st.builds(
+    lambda found, spec: {"metadata": {"managedFields": found}, "spec": spec},
+    st.lists(owners, max_size=2),
+    values | owners,
+)
 
 
 def without_owners(obj: Json) -> Json:

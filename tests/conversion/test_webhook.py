@@ -49,7 +49,8 @@ async def test_the_review_that_is_sent():
 
 
 @pytest.mark.parametrize(
-    ("reviews", "sent"), [(["v1", "v1beta1"], "v1"), (["v1beta1", "v1"], "v1beta1"), (["v9", "v1beta1"], "v1beta1"), (["v2", "v1"], "v1")]
+    ("reviews", "sent"),
+    [(["v1", "v1beta1"], "v1"), (["v1beta1", "v1"], "v1beta1"), (["v9", "v1beta1"], "v1beta1"), (["v2", "v1"], "v1")],
 )
 async def test_the_first_known_version_of_reviews_is_sent(reviews, sent):
     webhook = Webhook()
@@ -100,7 +101,10 @@ def metadata(**fields: Json) -> Any:
         (response(uid="x"), 'expected response.uid="{uid}", got "x"'),
         (response(uid=None), 'expected response.uid="{uid}", got ""'),
         (review(response=None), "no response provided"),
-        (review(response=[]), "json: cannot unmarshal array into Go struct field ConversionReview.response of type v1.ConversionResponse"),
+        (
+            review(response=[]),
+            "json: cannot unmarshal array into Go struct field ConversionReview.response of type v1.ConversionResponse",
+        ),
         (
             review(apiVersion=None),
             "expected webhook response of apiextensions.k8s.io/v1, Kind=ConversionReview, got /, Kind=ConversionReview",
@@ -125,7 +129,10 @@ def metadata(**fields: Json) -> Any:
             'no kind "Pod" is registered for version "apiextensions.k8s.io/v1" in scheme "k8s.io/apiserver/pkg/util/webhook/client.go:71"',
         ),
         (review(kind="Status"), "converting (v1.Status) to (v1.ConversionReview): unknown conversion"),
-        (review(kind="APIGroup", apiVersion="any/v9"), "converting (v1.APIGroup) to (v1.ConversionReview): unknown conversion"),
+        (
+            review(kind="APIGroup", apiVersion="any/v9"),
+            "converting (v1.APIGroup) to (v1.ConversionReview): unknown conversion",
+        ),
         (
             review(kind="ListOptions", apiVersion="apiextensions.k8s.io/v1beta1"),
             "converting (v1.ListOptions) to (v1.ConversionReview): unknown conversion",
@@ -185,15 +192,27 @@ async def test_an_answer_that_is_no_success(change, told):
             converted(lambda obj: {**obj, "apiVersion": "/v1"}),
             "invalid object at index 0: invalid groupVersion (expected example.com/v1, received v1)",
         ),
-        (converted(lambda obj: {**obj, "kind": "Canoe"}), "invalid object at index 0: invalid kind (expected Ferry, received Canoe)"),
+        (
+            converted(lambda obj: {**obj, "kind": "Canoe"}),
+            "invalid object at index 0: invalid kind (expected Ferry, received Canoe)",
+        ),
         (metadata(name="z"), "invalid object: must have the same name: a != z"),
         (metadata(namespace="z"), "invalid object: must have the same namespace: default != z"),
         (metadata(uid="z"), "invalid object: must have the same UID: uid-of-a != z"),
         (converted(lambda obj: {**obj, "metadata": "a"}), "invalid object: must have the same name: a != "),
-        (metadata(labels={"a": 1}), "invalid metadata: metadata.labels[a] must be a string, but is int64 in converted object"),
-        (metadata(labels={"a": 1.5}), "invalid metadata: metadata.labels[a] must be a string, but is float64 in converted object"),
+        (
+            metadata(labels={"a": 1}),
+            "invalid metadata: metadata.labels[a] must be a string, but is int64 in converted object",
+        ),
+        (
+            metadata(labels={"a": 1.5}),
+            "invalid metadata: metadata.labels[a] must be a string, but is float64 in converted object",
+        ),
         (metadata(labels="a"), "invalid metadata: invalid metadata.labels of type string in converted object"),
-        (metadata(annotations=[]), "invalid metadata: invalid metadata.annotations of type []interface {} in converted object"),
+        (
+            metadata(annotations=[]),
+            "invalid metadata: invalid metadata.annotations of type []interface {} in converted object",
+        ),
         (
             metadata(annotations={"-": ""}),
             (
@@ -215,7 +234,10 @@ async def test_objects_that_are_not_those_asked_for(change, told):
         (b'"x"', "json: cannot unmarshal string into Go value of type map[string]interface {}"),
         (b"[ ]", "json: cannot unmarshal array into Go value of type map[string]interface {}"),
         (b'{ "a": [1, {"b": "}"}] }', """Object 'Kind' is missing in '{ "a": [1, {"b": "}"}] }'"""),
-        (b'{"kind":"Ferry","apiVersion":"a/b/c"}', """Object 'Kind' is missing in '{"kind":"Ferry","apiVersion":"a/b/c"}'"""),
+        (
+            b'{"kind":"Ferry","apiVersion":"a/b/c"}',
+            """Object 'Kind' is missing in '{"kind":"Ferry","apiVersion":"a/b/c"}'""",
+        ),
     ],
 )
 async def test_what_is_no_object_is_told_as_it_stood_there(value, told):
@@ -231,16 +253,26 @@ async def test_reviews_of_v1beta1_may_say_less():
         del good["apiVersion"], good["kind"], good["response"]["uid"]
         return good
 
-    assert await converter(Webhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [ferry(version=V1, host="a", port="1")]
+    assert await converter(Webhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [
+        ferry(version=V1, host="a", port="1")
+    ]
     assert await words(review(response=None), "v1beta1") == FAILED + "no response provided"
 
 
 async def test_labels_and_annotations_are_the_webhooks_and_nothing_else():
-    change = metadata(labels={"new": "1"}, annotations=None, finalizers=["x/y"], generation=9, creationTimestamp="never")
+    change = metadata(
+        labels={"new": "1"}, annotations=None, finalizers=["x/y"], generation=9, creationTimestamp="never"
+    )
     obj = ferry(labels={"old": "1"})
     obj["metadata"]["annotations"] = {"old": "1"}
     (after,) = await converter(Webhook(change)).convert([obj], V1)
-    assert after["metadata"] == {"name": "a", "namespace": "default", "uid": "uid-of-a", "generation": 1, "labels": {"new": "1"}}
+    assert after["metadata"] == {
+        "name": "a",
+        "namespace": "default",
+        "uid": "uid-of-a",
+        "generation": 1,
+        "labels": {"new": "1"},
+    }
 
 
 async def test_labels_that_were_bad_before_may_stay():
@@ -258,10 +290,14 @@ async def test_the_objects_given_stay_as_they_are():
 async def test_an_answer_in_yaml():
     def change(good: Json) -> bytes:
         (obj,) = good["response"]["convertedObjects"]
-        answer = f"apiVersion: {good['apiVersion']}\nkind: ConversionReview\nresponse: {{uid: {good['response']['uid']}, "
+        answer = (
+            f"apiVersion: {good['apiVersion']}\nkind: ConversionReview\nresponse: {{uid: {good['response']['uid']}, "
+        )
         return f"{answer}result: {{status: Success}}, convertedObjects: [{json.dumps(obj)}]}}\n".encode()
 
-    assert await converter(Webhook(change)).convert([ferry(hostPort="a:1")], V1) == [ferry(version=V1, host="a", port="1")]
+    assert await converter(Webhook(change)).convert([ferry(hostPort="a:1")], V1) == [
+        ferry(version=V1, host="a", port="1")
+    ]
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,13 @@ from tests.definitions.widgets import version, widget
 
 
 def with_schema(**fields):
-    return widget(version(schema={"openAPIV3Schema": {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}}))
+    return widget(
+        version(
+            schema={
+                "openAPIV3Schema": {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
+            }
+        )
+    )
 
 
 def spec_field(definition):
@@ -36,7 +42,9 @@ def test_names_of_unknown_fields_are_quoted():
 
 
 def test_below_items_and_additional_properties_unknown_fields_vanish_silently():
-    decoded = decoding.decode(with_schema(v={"items": {"readOnly": True}, "additionalProperties": {"xml": {}}}), kube=V1_36)
+    decoded = decoding.decode(
+        with_schema(v={"items": {"readOnly": True}, "additionalProperties": {"xml": {}}}), kube=V1_36
+    )
     assert decoded.problems == []
     assert spec_field(decoded.value) == {"items": {}, "additionalProperties": {}}
 
@@ -82,12 +90,18 @@ SCHEMA = "JSONSchemaProps.spec.versions.schema.openAPIV3Schema.properties.proper
     [
         ({"maxLength": "3"}, f"string into Go struct field {SCHEMA}.maxLength of type int64"),
         ({"maxLength": 5.0}, f"number 5.0 into Go struct field {SCHEMA}.maxLength of type int64"),
-        ({"maxLength": float(2**63)}, f"number 9223372036854775808 into Go struct field {SCHEMA}.maxLength of type int64"),
+        (
+            {"maxLength": float(2**63)},
+            f"number 9223372036854775808 into Go struct field {SCHEMA}.maxLength of type int64",
+        ),
         ({"type": ["string"]}, f"array into Go struct field {SCHEMA}.type of type string"),
         ({"enum": "a"}, f"string into Go struct field {SCHEMA}.enum of type []v1.JSON"),
         ({"anyOf": {}}, f"object into Go struct field {SCHEMA}.anyOf of type []v1.JSONSchemaProps"),
         ({"not": []}, f"array into Go struct field {SCHEMA}.not of type v1.JSONSchemaProps"),
-        ({"x-kubernetes-validations": {}}, f"object into Go struct field {SCHEMA}.x-kubernetes-validations of type v1.ValidationRules"),
+        (
+            {"x-kubernetes-validations": {}},
+            f"object into Go struct field {SCHEMA}.x-kubernetes-validations of type v1.ValidationRules",
+        ),
     ],
 )
 def test_a_schema_of_the_wrong_type(field, text):
@@ -96,7 +110,9 @@ def test_a_schema_of_the_wrong_type(field, text):
     assert str(refused.value) == f"json: cannot unmarshal {text}"
 
 
-@pytest.mark.parametrize(("kube", "place"), [(V1_36, "items.additionalProperties.maxLength"), (V1_33, "items")], ids=["1.36", "1.33"])
+@pytest.mark.parametrize(
+    ("kube", "place"), [(V1_36, "items.additionalProperties.maxLength"), (V1_33, "items")], ids=["1.36", "1.33"]
+)
 def test_older_versions_tell_no_field_below_a_type_that_decodes_itself(kube, place):
     with pytest.raises(DecodeError) as refused:
         decoding.decode(with_schema(v={"items": {"additionalProperties": {"maxLength": "3"}}}), kube=kube)
@@ -117,7 +133,13 @@ def test_a_bundle_must_be_base64():
 
 def test_what_is_empty_is_seen_by_checks_but_not_written():
     sent = with_schema(
-        v={"type": "string", "required": [], "nullable": False, "x-kubernetes-preserve-unknown-fields": False, "default": None}
+        v={
+            "type": "string",
+            "required": [],
+            "nullable": False,
+            "x-kubernetes-preserve-unknown-fields": False,
+            "default": None,
+        }
     )
     sent["spec"]["preserveUnknownFields"] = False
     sent["spec"]["versions"][0] |= {"subresources": {}, "additionalPrinterColumns": []}
@@ -140,7 +162,9 @@ def test_fields_are_written_in_the_order_of_go_with_those_that_are_always_there(
 
 
 def test_a_conversion_keeps_no_empty_webhook():
-    written = decoding.written(decoding.decode(widget(conversion={"strategy": "None", "webhook": {}}), kube=V1_36).value, kube=V1_36)
+    written = decoding.written(
+        decoding.decode(widget(conversion={"strategy": "None", "webhook": {}}), kube=V1_36).value, kube=V1_36
+    )
     assert written["spec"]["conversion"] == {"strategy": "None"}
 
 
@@ -166,6 +190,8 @@ def test_items_of_the_wrong_sort_are_there_until_they_are_written(items):
     assert spec_field(decoding.written(decoded, kube=V1_36)) == {"type": "array"}
 
 
-@pytest.mark.parametrize(("kube", "problems"), [(V1_36, []), (V1_33, ['unknown field "status.observedGeneration"'])], ids=["1.36", "1.33"])
+@pytest.mark.parametrize(
+    ("kube", "problems"), [(V1_36, []), (V1_33, ['unknown field "status.observedGeneration"'])], ids=["1.36", "1.33"]
+)
 def test_newer_versions_know_the_observed_generation(kube, problems):
     assert decoding.decode(widget() | {"status": {"observedGeneration": 3}}, kube=kube).problems == problems

@@ -13,7 +13,19 @@ def definition(*given, established=True, **spec):
 
 
 def test_versions_are_ranked_by_stability_and_number():
-    names = ["foo10", "v1", "v11alpha2", "v2", "v10", "v10beta3", "v12alpha1", "v3beta1", "foo1", "v11beta2", "v99999999999999999999"]
+    names = [
+        "foo10",
+        "v1",
+        "v11alpha2",
+        "v2",
+        "v10",
+        "v10beta3",
+        "v12alpha1",
+        "v3beta1",
+        "foo1",
+        "v11beta2",
+        "v99999999999999999999",
+    ]
     assert versions.ranked(names) == [
         "v10", "v2", "v1", "v11beta2", "v10beta3", "v3beta1", "v12alpha1", "v11alpha2", "foo1", "foo10", "v99999999999999999999",
     ]  # fmt: skip
@@ -42,7 +54,11 @@ def test_parts_of_a_version():
     scale = {"specReplicasPath": ".spec.n", "statusReplicasPath": ".status.n"}
     column = {"name": "A", "type": "integer", "jsonPath": ".spec.a", "priority": 1}
     found = definition(
-        version(subresources={"status": {}, "scale": scale}, additionalPrinterColumns=[column], selectableFields=[{"jsonPath": ".spec.a"}]),
+        version(
+            subresources={"status": {}, "scale": scale},
+            additionalPrinterColumns=[column],
+            selectableFields=[{"jsonPath": ".spec.a"}],
+        ),
         version("v2"),
     )
     first, second = found.versions
@@ -83,7 +99,9 @@ def formatted(*names):
 
 def test_unknown_formats_are_warned_of_where_they_are_new():
     assert warnings.create_warnings(formatted("zip-code", "date"), kube=V1_36) == ['unrecognized format "zip-code"']
-    assert warnings.update_warnings(formatted("zip-code", "iban"), formatted("zip-code"), kube=V1_36) == ['unrecognized format "iban"']
+    assert warnings.update_warnings(formatted("zip-code", "iban"), formatted("zip-code"), kube=V1_36) == [
+        'unrecognized format "iban"'
+    ]
     assert warnings.create_warnings(formatted("zip-code"), kube=V1_33) == []
 
 

@@ -8,7 +8,9 @@ LATER = "2026-01-31T13:00:00Z"
 
 def told(definition):
     """The conditions, as type, status and reason."""
-    return [f"{entry['type']}={entry['status']} {entry.get('reason', '')}" for entry in definition["status"]["conditions"]]
+    return [
+        f"{entry['type']}={entry['status']} {entry.get('reason', '')}" for entry in definition["status"]["conditions"]
+    ]
 
 
 def settle(definition, *others):
@@ -45,9 +47,14 @@ def test_a_new_definition_is_written_twice():
 def test_names_without_conflict_are_accepted_beside_those_with():
     other = established(shortNames=["wg", "wd"])
     writes = settle(
-        stored(widget(names={"plural": "gadgets", "kind": "Widget", "singular": "gadget", "shortNames": ["wg", "wd", "x"]})), other
+        stored(
+            widget(names={"plural": "gadgets", "kind": "Widget", "singular": "gadget", "shortNames": ["wg", "wd", "x"]})
+        ),
+        other,
     )
-    assert [told(definition) for definition in writes] == [["NamesAccepted=False ListKindConflict", "Established=False NotAccepted"]]
+    assert [told(definition) for definition in writes] == [
+        ["NamesAccepted=False ListKindConflict", "Established=False NotAccepted"]
+    ]
     assert writes[0]["status"]["acceptedNames"] == {"plural": "gadgets", "singular": "gadget", "kind": ""}
     assert writes[0]["status"]["conditions"][0]["message"] == '"WidgetList" is already in use'
 
@@ -66,7 +73,9 @@ def test_what_was_established_by_hand_gets_a_time_when_its_names_are_settled():
 
 def test_no_schema_is_said_not_to_be_structural():
     by_hand = established()
-    by_hand["status"]["conditions"].insert(1, {"type": "NonStructuralSchema", "status": "True", "lastTransitionTime": NOW, "reason": "R"})
+    by_hand["status"]["conditions"].insert(
+        1, {"type": "NonStructuralSchema", "status": "True", "lastTransitionTime": NOW, "reason": "R"}
+    )
     (write,) = settle(by_hand)
     assert told(write) == told(established())
 
@@ -81,13 +90,18 @@ def test_short_names_are_granted_all_or_none():
 
 def test_names_of_other_groups_do_not_matter():
     other = settle(stored(widget(group="example.org")))[-1]
-    assert told(settle(stored(widget()), other)[-1]) == ["NamesAccepted=True NoConflicts", "Established=True InitialNamesAccepted"]
+    assert told(settle(stored(widget()), other)[-1]) == [
+        "NamesAccepted=True NoConflicts",
+        "Established=True InitialNamesAccepted",
+    ]
 
 
 def test_an_established_definition_stays_so_when_it_asks_for_a_taken_name():
     mine = established()
     mine["spec"]["names"]["shortNames"] = ["gd"]
-    (write,) = settle(mine, settle(stored(widget(names={"plural": "gadgets", "kind": "Gadget", "shortNames": ["gd"]})))[-1])
+    (write,) = settle(
+        mine, settle(stored(widget(names={"plural": "gadgets", "kind": "Gadget", "shortNames": ["gd"]})))[-1]
+    )
     assert told(write) == ["NamesAccepted=False ShortNamesConflict", "Established=True InitialNamesAccepted"]
 
 

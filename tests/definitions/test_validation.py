@@ -33,7 +33,9 @@ def test_an_empty_definition_tells_everything_that_is_missing():
 def test_the_name_is_plural_and_group():
     sent = widget()
     sent["metadata"]["name"] = "gadgets.example.com"
-    assert create_errors(sent) == ['metadata.name: Invalid value: "gadgets.example.com": must be spec.names.plural+"."+spec.group']
+    assert create_errors(sent) == [
+        'metadata.name: Invalid value: "gadgets.example.com": must be spec.names.plural+"."+spec.group'
+    ]
 
 
 @pytest.mark.parametrize(
@@ -75,7 +77,9 @@ NO_SCHEMA = {"name": "v1", "served": True, "storage": True}
 
 @pytest.mark.parametrize(("kube", "text"), [(V1_36, ""), (V1_33, ": schemas are required")], ids=["1.36", "1.33"])
 def test_every_version_needs_a_schema(kube, text):
-    assert create_errors(widget(NO_SCHEMA), kube=kube) == [f"spec.versions[0].schema.openAPIV3Schema: Required value{text}"]
+    assert create_errors(widget(NO_SCHEMA), kube=kube) == [
+        f"spec.versions[0].schema.openAPIV3Schema: Required value{text}"
+    ]
 
 
 def test_a_bad_name_of_the_first_version_is_told_twice():
@@ -97,7 +101,10 @@ def test_versions_are_told_as_the_structs_of_the_server():
 def test_versions_with_parts_of_their_own_in_go_syntax():
     column = {"name": "A", "type": "string", "jsonPath": ".a"}
     error = create_errors(
-        widget(version(additionalPrinterColumns=[column], deprecated=True), version("v1", schema={"openAPIV3Schema": {"type": "object"}})),
+        widget(
+            version(additionalPrinterColumns=[column], deprecated=True),
+            version("v1", schema={"openAPIV3Schema": {"type": "object"}}),
+        ),
         kube=V1_33,
     )[0]
     assert error.startswith(
@@ -122,11 +129,17 @@ def test_versions_with_parts_of_their_own_in_go_syntax():
     ],
 )  # fmt: skip
 def test_deprecation_warnings(fields, errors):
-    assert create_errors(widget(version(**fields))) == [f"spec.versions[0].deprecationWarning: Invalid value: {error}" for error in errors]
+    assert create_errors(widget(version(**fields))) == [
+        f"spec.versions[0].deprecationWarning: Invalid value: {error}" for error in errors
+    ]
 
 
 def test_the_scale_is_told_at_the_top_where_versions_agree():
-    scale = {"specReplicasPath": "spec.replicas", "statusReplicasPath": ".spec.replicas", "labelSelectorPath": ".metadata.labels"}
+    scale = {
+        "specReplicasPath": "spec.replicas",
+        "statusReplicasPath": ".spec.replicas",
+        "labelSelectorPath": ".metadata.labels",
+    }
     assert create_errors(widget(version(subresources={"scale": scale}))) == [
         'spec.subresources.scale.specReplicasPath: Invalid value: "spec.replicas": must be a simple json path starting with .',
         'spec.subresources.scale.statusReplicasPath: Invalid value: ".spec.replicas": should be a json path under .status',
@@ -136,11 +149,16 @@ def test_the_scale_is_told_at_the_top_where_versions_agree():
 
 def test_the_scale_is_told_at_its_version_where_versions_differ():
     other = version("v2", subresources={"scale": {"specReplicasPath": "", "statusReplicasPath": ".status.n"}})
-    assert create_errors(widget(version(), other)) == ["spec.versions[1].subresources.scale.specReplicasPath: Required value"]
+    assert create_errors(widget(version(), other)) == [
+        "spec.versions[1].subresources.scale.specReplicasPath: Required value"
+    ]
 
 
 def test_columns():
-    columns = [{"name": "", "type": "", "jsonPath": ""}, {"name": "A", "type": "int", "format": "name", "jsonPath": "a"}]
+    columns = [
+        {"name": "", "type": "", "jsonPath": ""},
+        {"name": "A", "type": "int", "format": "name", "jsonPath": "a"},
+    ]
     at = "spec.additionalPrinterColumns"
     assert create_errors(widget(version(additionalPrinterColumns=columns))) == [
         f"{at}[0].name: Required value",
@@ -153,14 +171,25 @@ def test_columns():
 
 
 def selectable(*paths, **fields):
-    properties = {name: {"type": "string"} for name in "abcdefghi"} | {"m": {"type": "object", "additionalProperties": {"type": "string"}}}
-    schema = {"type": "object", "properties": {"metadata": {"type": "object"}, "spec": {"type": "object", "properties": properties}}}
-    return version(schema={"openAPIV3Schema": schema}, selectableFields=[{"jsonPath": path} for path in paths], **fields)
+    properties = {name: {"type": "string"} for name in "abcdefghi"} | {
+        "m": {"type": "object", "additionalProperties": {"type": "string"}}
+    }
+    schema = {
+        "type": "object",
+        "properties": {"metadata": {"type": "object"}, "spec": {"type": "object", "properties": properties}},
+    }
+    return version(
+        schema={"openAPIV3Schema": schema}, selectableFields=[{"jsonPath": path} for path in paths], **fields
+    )
 
 
 def test_selectable_fields():
     found = create_errors(
-        widget(selectable(".spec.a", ".spec.m.k", "", "spec.a", ".spec.m['k']", ".", ".status", ".metadata", ".spec", ".spec.a"))
+        widget(
+            selectable(
+                ".spec.a", ".spec.m.k", "", "spec.a", ".spec.m['k']", ".", ".status", ".metadata", ".spec", ".spec.a"
+            )
+        )
     )
     of_type = "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed."
     at = "spec.selectableFields"
@@ -179,7 +208,9 @@ def test_selectable_fields():
 
 def test_at_most_eight_selectable_fields():
     paths = [f".spec.{name}" for name in "abcdefghi"]
-    assert create_errors(widget(selectable(*paths))) == ["spec.selectableFields: Too many: 9: must have at most 8 items"]
+    assert create_errors(widget(selectable(*paths))) == [
+        "spec.selectableFields: Too many: 9: must have at most 8 items"
+    ]
 
 
 def test_selectable_fields_need_to_differ_where_schemas_do():
@@ -191,7 +222,9 @@ def test_selectable_fields_need_to_differ_where_schemas_do():
 
 def webhook(**config):
     reviews = config.pop("reviews", ["v1"])
-    return widget(conversion={"strategy": "Webhook", "webhook": {"clientConfig": config, "conversionReviewVersions": reviews}})
+    return widget(
+        conversion={"strategy": "Webhook", "webhook": {"clientConfig": config, "conversionReviewVersions": reviews}}
+    )
 
 
 @pytest.mark.parametrize(
@@ -232,7 +265,9 @@ def test_a_service_without_a_name_is_told_as_one_without_a_namespace():
     ]
 
 
-@pytest.mark.parametrize(("kube", "value"), [(V1_36, '["v2","v2"]'), (V1_33, '[]string{"v2", "v2"}')], ids=["1.36", "1.33"])
+@pytest.mark.parametrize(
+    ("kube", "value"), [(V1_36, '["v2","v2"]'), (V1_33, '[]string{"v2", "v2"}')], ids=["1.36", "1.33"]
+)
 def test_review_versions(kube, value):
     at = "spec.conversion.conversionReviewVersions"
     assert create_errors(webhook(url="https://a", reviews=["v2", "v2"]), kube=kube) == [
@@ -278,7 +313,12 @@ def test_approval(annotation, errors):
 
 def test_only_a_change_of_the_state_of_approval_is_judged():
     old = stored(approved("unapproved"))
-    assert update_errors(old, lambda new: new["metadata"].update(annotations={"api-approved.kubernetes.io": "unapproved still"})) == []
+    assert (
+        update_errors(
+            old, lambda new: new["metadata"].update(annotations={"api-approved.kubernetes.io": "unapproved still"})
+        )
+        == []
+    )
     assert len(update_errors(old, lambda new: new["metadata"].pop("annotations"))) == 1
 
 
@@ -320,7 +360,9 @@ def test_a_bundle_is_judged_once_the_definition_is_established(kube, value):
     bad = webhook(url="https://a", caBundle="bm90IGEgcGVt")
     assert create_errors(bad, kube=kube) == []
     assert update_errors(stored(bad, kube=kube, established=True), lambda _: None, kube=kube) == []
-    assert update_errors(stored(good, kube=kube, established=True), lambda new: new["spec"].update(bad["spec"]), kube=kube) == [
+    assert update_errors(
+        stored(good, kube=kube, established=True), lambda new: new["spec"].update(bad["spec"]), kube=kube
+    ) == [
         (
             f"spec.conversion.webhookClientConfig.caBundle: Invalid value: {value}: unable to load root certificates:"
             " unable to parse bytes as PEM block"
@@ -332,7 +374,11 @@ def test_the_status_is_checked_for_its_names_only():
     old = stored(widget())
     new = created(widget()) | {"metadata": dict(old["metadata"])}
     preparing.prepare_status_update(new, old)
-    new["status"] |= {"storedVersions": ["nope"], "acceptedNames": {"plural": "W", "kind": ""}, "conditions": [{"type": "", "status": "x"}]}
+    new["status"] |= {
+        "storedVersions": ["nope"],
+        "acceptedNames": {"plural": "W", "kind": ""},
+        "conditions": [{"type": "", "status": "x"}],
+    }
     found = validation.validate_status_update(new, old, kube=V1_36)
     assert [error.text() for error in found] == [f'status.acceptedNames.plural: Invalid value: "W": {LABEL}']
 
@@ -340,7 +386,9 @@ def test_the_status_is_checked_for_its_names_only():
 def test_schemas_are_judged_by_their_room_under_the_path_of_the_internal_form():
     bad = {"openAPIV3Schema": {"type": "object", "properties": {"a": {}}}}
     message = "Required value: must not be empty for specified object fields"
-    assert create_errors(widget(version(schema=bad))) == [f"spec.validation.openAPIV3Schema.properties[a].type: {message}"]
+    assert create_errors(widget(version(schema=bad))) == [
+        f"spec.validation.openAPIV3Schema.properties[a].type: {message}"
+    ]
     assert create_errors(widget(version(schema=bad), version("v2"))) == [
         f"spec.versions[0].schema.openAPIV3Schema.properties[a].type: {message}"
     ]

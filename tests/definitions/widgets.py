@@ -13,7 +13,13 @@ NOW = "2026-01-31T12:00:00Z"
 
 
 def version(name: str = "v1", **fields: Any) -> dict[str, Any]:
-    return {"name": name, "served": True, "storage": name == "v1", "schema": {"openAPIV3Schema": {"type": "object"}}, **fields}
+    return {
+        "name": name,
+        "served": True,
+        "storage": name == "v1",
+        "schema": {"openAPIV3Schema": {"type": "object"}},
+        **fields,
+    }
 
 
 def widget(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
@@ -26,7 +32,12 @@ def widget(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spe
         **spec,
     }
     name = f"{full['names']['plural']}.{full['group']}"
-    return {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": name}, "spec": full}
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": name},
+        "spec": full,
+    }
 
 
 def created(sent: dict[str, Any], *, kube: KubeVersion = V1_36) -> dict[str, Any]:
@@ -44,7 +55,9 @@ def stored(sent: dict[str, Any], *, kube: KubeVersion = V1_36, established: bool
     if established:
         status = definition["status"]
         status["acceptedNames"] = dict(definition["spec"]["names"])
-        status["conditions"] = [{"type": kind, "status": "True", "lastTransitionTime": NOW} for kind in ("NamesAccepted", "Established")]
+        status["conditions"] = [
+            {"type": kind, "status": "True", "lastTransitionTime": NOW} for kind in ("NamesAccepted", "Established")
+        ]
     return definition
 
 

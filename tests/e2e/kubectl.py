@@ -51,7 +51,9 @@ class Kubectl:
         """Run a command; ``given`` is written to its standard input as YAML, a list as several documents."""
         documents = given if isinstance(given, list) else [given]
         text = given if isinstance(given, str) else yaml.safe_dump_all(documents) if given is not None else ""
-        return subprocess.run([*self.command, *arguments], input=text, capture_output=True, text=True, timeout=60, check=False)
+        return subprocess.run(
+            [*self.command, *arguments], input=text, capture_output=True, text=True, timeout=60, check=False
+        )
 
     def __call__(self, *arguments: str, given: object = None) -> str:
         """Standard output of a command that must succeed."""

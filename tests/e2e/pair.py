@@ -27,7 +27,10 @@ BROKEN: Final = (OSError, EOFError, IndexError)
 
 def definition(storage: str = "v1") -> dict[str, Any]:
     schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"turn": {"type": "integer"}}}}}
-    versions = [{"name": name, "served": True, "storage": name == storage, "schema": {"openAPIV3Schema": schema}} for name in ("v1", "v2")]
+    versions = [
+        {"name": name, "served": True, "storage": name == storage, "schema": {"openAPIV3Schema": schema}}
+        for name in ("v1", "v2")
+    ]
     names = {"plural": "kites", "singular": "kite", "kind": "Kite", "listKind": "KiteList"}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -42,7 +45,12 @@ def kites(version: str = "v1") -> str:
 
 
 def kite(name: str, turn: int, version: str = "v1", **metadata: str) -> dict[str, Any]:
-    return {"apiVersion": f"example.com/{version}", "kind": "Kite", "metadata": {"name": name, **metadata}, "spec": {"turn": turn}}
+    return {
+        "apiVersion": f"example.com/{version}",
+        "kind": "Kite",
+        "metadata": {"name": name, **metadata},
+        "spec": {"turn": turn},
+    }
 
 
 class Servers:

@@ -46,7 +46,8 @@ def test_applying_on_the_server(kubectl: Kubectl) -> None:
     kubectl(*apply, "--field-manager=ann", "--force-conflicts", given=widget("a", size=2))
     assert spec(kubectl) == {"size": 2, "color": "grey", "parts": [{"name": "arm"}]}
     owners = [
-        entry["manager"] for entry in json.loads(kubectl("get", ONE, "-o", "json", "--show-managed-fields"))["metadata"]["managedFields"]
+        entry["manager"]
+        for entry in json.loads(kubectl("get", ONE, "-o", "json", "--show-managed-fields"))["metadata"]["managedFields"]
     ]
     assert sorted(owners) == ["ann", "kubectl"]
 
@@ -76,7 +77,9 @@ def test_labels_and_annotations(kubectl: Kubectl) -> None:
     kubectl("label", "wd", "a", "team-")
     assert "labels" not in kubectl.get("wd", "a")["metadata"]
     deleted = kubectl("delete", "wd", "--all").splitlines()
-    assert [line.removesuffix(" from default namespace") for line in deleted] == [f'widget.{GROUP} "{name}" deleted' for name in "ab"]
+    assert [line.removesuffix(" from default namespace") for line in deleted] == [
+        f'widget.{GROUP} "{name}" deleted' for name in "ab"
+    ]
 
 
 def test_an_edit_and_a_replacement(kubectl: Kubectl, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -95,7 +98,9 @@ def test_a_condition_and_the_end_are_waited_for(kubectl: Kubectl) -> None:
     kubectl("patch", "wd", "a", "--subresource=status", "--type=merge", "-p", status)
     assert kubectl("wait", "--for=condition=Ready", "wd/a", "--timeout=10s") == f"{ONE} condition met\n"
     assert kubectl("wait", "--for=jsonpath={.status.phase}=on", "wd/a", "--timeout=10s") == f"{ONE} condition met\n"
-    assert kubectl("wait", "--for=condition=Established", f"crd/widgets.{GROUP}", "--timeout=10s").endswith(" condition met\n")
+    assert kubectl("wait", "--for=condition=Established", f"crd/widgets.{GROUP}", "--timeout=10s").endswith(
+        " condition met\n"
+    )
     kubectl("delete", "wd", "a", "--wait=false")
     kubectl("wait", "--for=delete", "wd/a", "--timeout=10s")
 
@@ -126,7 +131,9 @@ def test_a_long_list_is_read_in_chunks(kubectl: Kubectl) -> None:
 
 
 def test_discovery_tells_of_it(kubectl: Kubectl) -> None:
-    row = next(line for line in kubectl("api-resources", f"--api-group={GROUP}").splitlines() if line.startswith("widgets"))
+    row = next(
+        line for line in kubectl("api-resources", f"--api-group={GROUP}").splitlines() if line.startswith("widgets")
+    )
     assert row.split() == ["widgets", "wd", f"{GROUP}/v1", "true", "Widget"]
     assert f"{GROUP}/v1" in kubectl("api-versions").splitlines()
     assert kubectl("auth", "can-i", "delete", "widgets") == "yes\n"

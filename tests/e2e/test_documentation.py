@@ -15,7 +15,11 @@ def crontabs(
     spec: dict[str, Any], *, version: dict[str, Any] | None = None, names: dict[str, Any] | None = None, **root: Any
 ) -> dict[str, Any]:
     """The page's definition of CronTabs, with what a step of it adds."""
-    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": spec}, **root.pop("properties", {})}, **root}
+    schema = {
+        "type": "object",
+        "properties": {"spec": {"type": "object", "properties": spec}, **root.pop("properties", {})},
+        **root,
+    }
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -23,8 +27,22 @@ def crontabs(
         "spec": {
             "group": GROUP,
             "scope": "Namespaced",
-            "names": {"plural": "crontabs", "singular": "crontab", "kind": "CronTab", "shortNames": ["ct"], **(names or {})},
-            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}, **(version or {})}],
+            "names": {
+                "plural": "crontabs",
+                "singular": "crontab",
+                "kind": "CronTab",
+                "shortNames": ["ct"],
+                **(names or {}),
+            },
+            "versions": [
+                {
+                    "name": "v1",
+                    "served": True,
+                    "storage": True,
+                    "schema": {"openAPIV3Schema": schema},
+                    **(version or {}),
+                }
+            ],
         },
     }
 
@@ -42,20 +60,29 @@ def crontab(name: str = "my-new-cron-object", **spec: Any) -> dict[str, Any]:
 
 
 def test_an_object_is_created_and_found_by_every_name(kubectl: Kubectl) -> None:
-    assert kubectl("apply", "-f", "-", given=crontabs(PLAIN)) == f"customresourcedefinition.apiextensions.k8s.io/crontabs.{GROUP} created\n"
+    assert (
+        kubectl("apply", "-f", "-", given=crontabs(PLAIN))
+        == f"customresourcedefinition.apiextensions.k8s.io/crontabs.{GROUP} created\n"
+    )
     assert kubectl("apply", "-f", "-", given=crontab()) == f"crontab.{GROUP}/my-new-cron-object created\n"
     for name in ("crontab", "crontabs", "ct", "CronTab", f"crontabs.v1.{GROUP}", f"ct.{GROUP}"):
         assert kubectl("get", name, "-o", "name") == f"crontab.{GROUP}/my-new-cron-object\n"
-    assert kubectl.get("ct", "my-new-cron-object")["spec"] == {"cronSpec": "* * * * */5", "image": "my-awesome-cron-image"}
+    assert kubectl.get("ct", "my-new-cron-object")["spec"] == {
+        "cronSpec": "* * * * */5",
+        "image": "my-awesome-cron-image",
+    }
 
 
 def test_deleting_a_definition_deletes_its_objects_and_it_comes_back_empty(kubectl: Kubectl) -> None:
     kubectl("apply", "-f", "-", given=crontabs(PLAIN))
     kubectl("apply", "-f", "-", given=crontab())
     assert (
-        kubectl("delete", "-f", "-", given=crontabs(PLAIN)) == f'customresourcedefinition.apiextensions.k8s.io "crontabs.{GROUP}" deleted\n'
+        kubectl("delete", "-f", "-", given=crontabs(PLAIN))
+        == f'customresourcedefinition.apiextensions.k8s.io "crontabs.{GROUP}" deleted\n'
     )
-    assert "the server could not find the requested resource (get crontabs.stable.example.com)" in kubectl.refused("get", "crontabs")
+    assert "the server could not find the requested resource (get crontabs.stable.example.com)" in kubectl.refused(
+        "get", "crontabs"
+    )
     kubectl("apply", "-f", "-", given=crontabs(PLAIN))
     assert kubectl.get("crontabs")["items"] == []
 
@@ -71,7 +98,12 @@ def test_unknown_fields_are_pruned_and_told(kubectl: Kubectl) -> None:
 
 
 def test_unknown_fields_are_kept_where_the_schema_says_so(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs({**PLAIN, "any": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}))
+    kubectl(
+        "apply",
+        "-f",
+        "-",
+        given=crontabs({**PLAIN, "any": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}),
+    )
     kubectl("apply", "-f", "-", given=crontab(any={"thing": [1, {"goes": True}]}))
     assert kubectl.get("ct", "my-new-cron-object")["spec"]["any"] == {"thing": [1, {"goes": True}]}
 
@@ -113,7 +145,9 @@ def test_defaults_and_nulls(kubectl: Kubectl) -> None:
 
 
 def test_explain_shows_the_schema(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs({**PLAIN, "replicas": {"type": "integer", "description": "How many run."}}))
+    kubectl(
+        "apply", "-f", "-", given=crontabs({**PLAIN, "replicas": {"type": "integer", "description": "How many run."}})
+    )
     told = kubectl("explain", "crontabs.spec.replicas")
     assert "FIELD: replicas <integer>" in told
     assert "How many run." in told
@@ -139,26 +173,48 @@ def test_selectable_fields(kubectl: Kubectl) -> None:
     definition = crontabs(spec, version={"selectableFields": [{"jsonPath": ".spec.color"}, {"jsonPath": ".spec.size"}]})
     kubectl("apply", "-f", "-", given=definition)
     for name, color, size in (("example1", "blue", "S"), ("example2", "blue", "M"), ("example3", "green", "M")):
-        made = {"apiVersion": f"{GROUP}/v1", "kind": "CronTab", "metadata": {"name": name}, "spec": {"color": color, "size": size}}
+        made = {
+            "apiVersion": f"{GROUP}/v1",
+            "kind": "CronTab",
+            "metadata": {"name": name},
+            "spec": {"color": color, "size": size},
+        }
         kubectl("apply", "-f", "-", given=made)
     assert kubectl("get", "ct", "--field-selector", "spec.color=blue", "-o", "name").split() == [
         f"crontab.{GROUP}/example1",
         f"crontab.{GROUP}/example2",
     ]
-    assert kubectl("get", "ct", "--field-selector", "spec.color=green,spec.size=M", "-o", "name").split() == [f"crontab.{GROUP}/example3"]
+    assert kubectl("get", "ct", "--field-selector", "spec.color=green,spec.size=M", "-o", "name").split() == [
+        f"crontab.{GROUP}/example3"
+    ]
     assert "field label not supported: spec.image" in kubectl.refused("get", "ct", "--field-selector", "spec.image=x")
 
 
 def test_status_and_scale(kubectl: Kubectl) -> None:
     status = {"type": "object", "properties": {"replicas": {"type": "integer"}, "labelSelector": {"type": "string"}}}
-    scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas", "labelSelectorPath": ".status.labelSelector"}
-    definition = crontabs(PLAIN, version={"subresources": {"status": {}, "scale": scale}}, properties={"status": status})
+    scale = {
+        "specReplicasPath": ".spec.replicas",
+        "statusReplicasPath": ".status.replicas",
+        "labelSelectorPath": ".status.labelSelector",
+    }
+    definition = crontabs(
+        PLAIN, version={"subresources": {"status": {}, "scale": scale}}, properties={"status": status}
+    )
     kubectl("apply", "-f", "-", given=definition)
     kubectl("apply", "-f", "-", given=crontab(replicas=3))
-    assert kubectl("scale", "--replicas=5", "crontabs/my-new-cron-object") == f"crontab.{GROUP}/my-new-cron-object scaled\n"
+    assert (
+        kubectl("scale", "--replicas=5", "crontabs/my-new-cron-object")
+        == f"crontab.{GROUP}/my-new-cron-object scaled\n"
+    )
     assert kubectl("get", "crontabs", "my-new-cron-object", "-o", "jsonpath={.spec.replicas}") == "5"
     kubectl(
-        "patch", "ct", "my-new-cron-object", "--subresource=status", "--type=merge", "-p", '{"status":{"replicas":5},"spec":{"replicas":9}}'
+        "patch",
+        "ct",
+        "my-new-cron-object",
+        "--subresource=status",
+        "--type=merge",
+        "-p",
+        '{"status":{"replicas":5},"spec":{"replicas":9}}',
     )
     got = kubectl.get("ct", "my-new-cron-object")
     assert (got["spec"]["replicas"], got["status"], got["metadata"]["generation"]) == (5, {"replicas": 5}, 2)

@@ -22,7 +22,11 @@ pytestmark = pytest.mark.skipif(not FOLDER.is_dir(), reason="needs a folder of p
 def accepted() -> list[dict[str, Any]]:
     """The samples that a real server took."""
     verdicts = json.loads(VERDICTS.read_text())["projects"]["gateway-api"]["objects"]
-    return [yaml.safe_load((FOLDER / "objects" / name).read_text()) for name, verdict in verdicts.items() if verdict["code"] == 201]
+    return [
+        yaml.safe_load((FOLDER / "objects" / name).read_text())
+        for name, verdict in verdicts.items()
+        if verdict["code"] == 201
+    ]
 
 
 @pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
@@ -34,7 +38,10 @@ def test_its_definitions_and_samples_are_taken(kubectl: Kubectl) -> None:
     for sample in samples:
         sample["metadata"].pop("namespace", None)
     done = kubectl.run("create", "--validate=warn", "--dry-run=server", "-f", "-", given=samples)
-    assert (done.stdout.count("created (server dry run)"), [line for line in done.stderr.splitlines() if "rror" in line]) == (
+    assert (
+        done.stdout.count("created (server dry run)"),
+        [line for line in done.stderr.splitlines() if "rror" in line],
+    ) == (
         len(samples),
         [],
     )

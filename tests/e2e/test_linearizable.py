@@ -21,8 +21,14 @@ HISTORIES = {
         True,
         [MADE, Operation(update(1, 2), 2, 4), Operation(refused(expected=1), 2, 4), Operation(read(2), 5, 6)],
     ),
-    "two updates of one state cannot both be made": (False, [MADE, Operation(update(1, 2), 2, 4), Operation(update(1, 3), 2, 4)]),
-    "a write of unknown outcome may have been made": (True, [MADE, Operation(update(1, 2), 2, math.inf), Operation(read(2), 5, 6)]),
+    "two updates of one state cannot both be made": (
+        False,
+        [MADE, Operation(update(1, 2), 2, 4), Operation(update(1, 3), 2, 4)],
+    ),
+    "a write of unknown outcome may have been made": (
+        True,
+        [MADE, Operation(update(1, 2), 2, math.inf), Operation(read(2), 5, 6)],
+    ),
     "or not": (True, [MADE, Operation(update(1, 2), 2, math.inf), Operation(read(1), 5, 6)]),
     "but not before it was asked for": (False, [MADE, Operation(update(1, 2), 9, math.inf), Operation(read(2), 5, 6)]),
     "what is deleted is gone": (False, [MADE, Operation(delete(), 2, 3), Operation(read(1), 4, 5)]),

@@ -80,7 +80,10 @@ class Writer:
         turn = 0
         async with connected(self.server) as connection:
             while not over.is_set():
-                name, version = f"n{self.number}-{turn // 20}", await self._version(connection, f"n{self.number}-{turn // 20}")
+                name, version = (
+                    f"n{self.number}-{turn // 20}",
+                    await self._version(connection, f"n{self.number}-{turn // 20}"),
+                )
                 turn += 1
                 if version:
                     path, body = f"{kites()}/{name}", kite(name, turn, resourceVersion=version)
@@ -106,7 +109,9 @@ class Writer:
             if code == 404:
                 return ""
 
-    async def _ask(self, connection: Connection, method: str, path: str, body: dict[str, Any] | None) -> tuple[int, Any]:
+    async def _ask(
+        self, connection: Connection, method: str, path: str, body: dict[str, Any] | None
+    ) -> tuple[int, Any]:
         asked = now()
         code, answer = await connection.exchange(method, path, body)
         self.longest = max(self.longest, now() - asked)
@@ -150,7 +155,9 @@ async def test_a_cluster_that_loses_its_leader_loses_nothing_else(cluster: Clust
             await there.ask("POST", kites(), kite("last", 0))
             told = [await asyncio.wait_for(task, 20) for task in watches]
     longest = max(writer.longest for writer in writers)
-    print(f"{len(told[0])} events, {sum(len(writer.lost) for writer in writers)} of unknown outcome, the longest took {longest:.1f} s")
+    print(
+        f"{len(told[0])} events, {sum(len(writer.lost) for writer in writers)} of unknown outcome, the longest took {longest:.1f} s"
+    )
     assert longest < IN_TIME
     assert ends[0] == ends[1]
     assert told[0] == told[1], "the same for all"

@@ -70,7 +70,10 @@ class Writer:
             while not over.is_set():
                 try:
                     await self._write(
-                        connection, f"busy-{self.side}-{chance.randrange(BUSY)}", chance.choice(("v1", "v2")), chance.random()
+                        connection,
+                        f"busy-{self.side}-{chance.randrange(BUSY)}",
+                        chance.choice(("v1", "v2")),
+                        chance.random(),
                     )
                 except BROKEN:
                     return
@@ -95,7 +98,9 @@ async def fill(servers: Servers) -> None:
             for number in numbers:
                 await connection.ask("POST", kites(), kite(f"still-{number}", number))
 
-    await asyncio.gather(*(create(servers.at[side], range(number, OBJECTS, 4)) for number, side in enumerate(SIDES * 2)))
+    await asyncio.gather(
+        *(create(servers.at[side], range(number, OBJECTS, 4)) for number, side in enumerate(SIDES * 2))
+    )
 
 
 async def until_migrated(changes: list[Change], count: int) -> None:
@@ -128,7 +133,9 @@ async def end_lease(driver: EtcdDriver) -> None:
     await driver.delete(KEY, expected=entry.revision)
 
 
-async def test_another_server_finishes_what_a_killed_one_began(servers: Servers, etcd: Etcd, request: pytest.FixtureRequest) -> None:
+async def test_another_server_finishes_what_a_killed_one_began(
+    servers: Servers, etcd: Etcd, request: pytest.FixtureRequest
+) -> None:
     seed = random.randrange(1 << 32)
     print("seed", seed)
     chance, over = random.Random(seed), asyncio.Event()
@@ -142,7 +149,9 @@ async def test_another_server_finishes_what_a_killed_one_began(servers: Servers,
         await establish(connection)
         await fill(servers)
         stored = asyncio.create_task(stored_since(driver, "last", changes))
-        await connection.ask("PATCH", DEFINITION, {"spec": {"versions": definition("v2")["spec"]["versions"]}}, content_type=MERGE)
+        await connection.ask(
+            "PATCH", DEFINITION, {"spec": {"versions": definition("v2")["spec"]["versions"]}}, content_type=MERGE
+        )
         writers = [Writer(side, servers.at[side]) for side in SIDES]
         writing = [asyncio.create_task(writer.run(over, random.Random(chance.random()))) for writer in writers]
         await connection.ask("POST", MIGRATIONS, migration())
@@ -159,7 +168,9 @@ async def test_another_server_finishes_what_a_killed_one_began(servers: Servers,
         await created(connection, kites(), kite("last", 0))
         await asyncio.wait_for(stored, 20)
         check(changes, killed, str(servers.at[other].pid))
-        found = {entry.key.removeprefix(STORED): json.loads(entry.value) for entry in (await driver.read(STORED)).entries}
+        found = {
+            entry.key.removeprefix(STORED): json.loads(entry.value) for entry in (await driver.read(STORED)).entries
+        }
     assert {obj["apiVersion"] for obj in found.values()} == {"example.com/v2"}
     assert {name: obj["spec"]["turn"] for name, obj in found.items() if name.startswith("still-")} == {
         f"still-{number}": number for number in range(OBJECTS)

@@ -116,7 +116,9 @@ class Client:
             except BROKEN:
                 await asyncio.sleep(0.02)
                 continue
-            deed = self._chance.choices((self._get, self._list, self._create, self._update, self._delete), (30, 10, 20, 30, 10))[0]
+            deed = self._chance.choices(
+                (self._get, self._list, self._create, self._update, self._delete), (30, 10, 20, 30, 10)
+            )[0]
             self._history.count += 1
             try:
                 await deed(connection, self._history.name(self._chance))
@@ -130,7 +132,9 @@ class Client:
         asked = now()
         code, answer = await connection.exchange("GET", f"{kites()}/{name}")
         assert code in (200, 404), answer
-        self._note(name, Operation(read(self._look(name, answer) if code == 200 else ABSENT), asked, now(), f"get: {code}"))
+        self._note(
+            name, Operation(read(self._look(name, answer) if code == 200 else ABSENT), asked, now(), f"get: {code}")
+        )
 
     def _look(self, name: str, obj: dict[str, Any]) -> int:
         turn: int = obj["spec"]["turn"]
@@ -155,12 +159,16 @@ class Client:
         expected, revision = self._seen[name]
         turn = self._history.next_turn()
         outcomes = {200: update(expected, turn), 409: refused(expected=expected), 404: read(ABSENT)}
-        return await self._write(connection, name, ("PUT", f"{kites()}/{name}", kite(name, turn, resourceVersion=revision)), outcomes)
+        return await self._write(
+            connection, name, ("PUT", f"{kites()}/{name}", kite(name, turn, resourceVersion=revision)), outcomes
+        )
 
     async def _delete(self, connection: Connection, name: str) -> None:
         await self._write(connection, name, ("DELETE", f"{kites()}/{name}", None), {200: delete(), 404: read(ABSENT)})
 
-    async def _write(self, connection: Connection, name: str, request: tuple[str, str, Any], outcomes: dict[int, Any]) -> None:
+    async def _write(
+        self, connection: Connection, name: str, request: tuple[str, str, Any], outcomes: dict[int, Any]
+    ) -> None:
         """Write, and note what an answer says; without one it may have happened, as in the first outcome."""
         asked = now()
         try:
@@ -272,7 +280,9 @@ async def write_on(servers: Servers, side: str, number: int, over: asyncio.Event
 
 
 def storage_of(raw: bytes) -> str:
-    return next(f"example.com/{version['name']}" for version in json.loads(raw)["spec"]["versions"] if version["storage"])
+    return next(
+        f"example.com/{version['name']}" for version in json.loads(raw)["spec"]["versions"] if version["storage"]
+    )
 
 
 def check_stored(changes: list[Change]) -> int:
@@ -286,13 +296,18 @@ def check_stored(changes: list[Change]) -> int:
             if change.value is None:
                 there.discard(change.key)
                 continue
-            assert json.loads(change.value)["apiVersion"] == storage, (change, "of the version at that time; none comes back without")
+            assert json.loads(change.value)["apiVersion"] == storage, (
+                change,
+                "of the version at that time; none comes back without",
+            )
             there.add(change.key)
             writes += 1
     return writes
 
 
-async def test_no_object_is_stored_by_a_definition_that_was_another(servers: Servers, etcd: Etcd, request: pytest.FixtureRequest) -> None:
+async def test_no_object_is_stored_by_a_definition_that_was_another(
+    servers: Servers, etcd: Etcd, request: pytest.FixtureRequest
+) -> None:
     driver = await EtcdDriver.open(etcd.settings(root=prefix_of(request), compacts=False))
     changes: list[Change] = []
     stored = asyncio.create_task(stored_since(driver, "last", changes))

@@ -13,7 +13,11 @@ from crdkit.registry.patches.mergepatch import merged, merged_into
 
 NAMES = st.sampled_from(("a", "b", "c"))
 SCALARS = st.sampled_from((None, True, False, 0, 1, 1.0, 2, "", "x"))
-JSON = st.recursive(SCALARS, lambda below: st.one_of(st.lists(below, max_size=2), st.dictionaries(NAMES, below, max_size=3)), max_leaves=8)
+JSON = st.recursive(
+    SCALARS,
+    lambda below: st.one_of(st.lists(below, max_size=2), st.dictionaries(NAMES, below, max_size=3)),
+    max_leaves=8,
+)
 OBJECTS = st.dictionaries(NAMES, JSON, max_size=3)
 MANY = settings(max_examples=100, deadline=None)
 
@@ -42,7 +46,11 @@ def test_what_differs_makes_the_one_out_of_the_other(new: dict[str, Any], old: d
 
 def test_numbers_and_truth_are_told_apart() -> None:
     old = {"a": 1, "b": [1], "c": {"a": 0}}
-    assert changes_of({"a": True, "b": [1.0], "c": {"a": False}}, old) == {"a": WRITTEN, "b": WRITTEN, "c": {"a": WRITTEN}}
+    assert changes_of({"a": True, "b": [1.0], "c": {"a": False}}, old) == {
+        "a": WRITTEN,
+        "b": WRITTEN,
+        "c": {"a": WRITTEN},
+    }
     assert changes_of(copy.deepcopy(old), old) == {}
 
 

@@ -42,7 +42,10 @@ def test_addresses(text: str, address: Parsed) -> None:
         ("1:", 'colon must be followed by more characters (at ":")'),
         ("::%", "zone must be a non-empty string"),
         ("1:2.3.4.5", 'embedded IPv4 address must replace the final 2 fields of the address (at "2.3.4.5")'),
-        ("::1:2:3:4:5:6:7:8.8.8.8", 'too many hex fields to fit an embedded IPv4 at the end of the address (at "8.8.8.8")'),
+        (
+            "::1:2:3:4:5:6:7:8.8.8.8",
+            'too many hex fields to fit an embedded IPv4 at the end of the address (at "8.8.8.8")',
+        ),
     ],
 )
 def test_what_is_no_address(text: str, why: str) -> None:

@@ -11,7 +11,9 @@ LONG = "9" * 5000
 ZEROS = "0" * 5000
 
 
-@pytest.mark.parametrize("text", ["0", "-0", "+7", "007", "-9223372036854775808", "18446744073709551615", "9" * 40, f"-{'1' * 39}"])
+@pytest.mark.parametrize(
+    "text", ["0", "-0", "+7", "007", "-9223372036854775808", "18446744073709551615", "9" * 40, f"-{'1' * 39}"]
+)
 @pytest.mark.parametrize("zeros", ["", "0" * 60])
 def test_numbers_are_read(text: str, zeros: str) -> None:
     sign = text[0] if text[0] in "+-" else ""
@@ -43,7 +45,10 @@ def test_numbers_beyond_64_bits_are_floats_or_texts_in_yaml(text: str, value: ob
 
 
 def test_long_numbers_in_keys_are_written() -> None:
-    assert yaml.decode(yamlwriter.encode({f"a{LONG[:900]}": 1, f"a{ZEROS[:900]}": 2}))[0] == {f"a{LONG[:900]}": 1, f"a{ZEROS[:900]}": 2}
+    assert yaml.decode(yamlwriter.encode({f"a{LONG[:900]}": 1, f"a{ZEROS[:900]}": 2}))[0] == {
+        f"a{LONG[:900]}": 1,
+        f"a{ZEROS[:900]}": 2,
+    }
 
 
 def test_long_numbers_select_nothing() -> None:
@@ -53,7 +58,12 @@ def test_long_numbers_select_nothing() -> None:
 
 @pytest.mark.parametrize(
     ("token", "why"),
-    [(LONG, "value out of range"), (f"-{LONG}", "value out of range"), ("1_0", "invalid syntax"), ("\u0663", "invalid syntax")],
+    [
+        (LONG, "value out of range"),
+        (f"-{LONG}", "value out of range"),
+        ("1_0", "invalid syntax"),
+        ("\u0663", "invalid syntax"),
+    ],
 )
 def test_an_index_is_a_number_as_go_reads_it(token: str, why: str) -> None:
     with pytest.raises(jsonpatch.PatchFailed) as failed:

@@ -32,6 +32,8 @@ def test_what_go_refuses(pattern: str, fault: str) -> None:
     assert fault_of(pattern) == f"error parsing regexp: {fault}"
 
 
-@pytest.mark.parametrize("pattern", ["", "^a$", "(?P<n>a)(?P<n>b)", r"\Q\C\E", r"^\p{L}{1,1000}$", "(?i:a)", r"[\d-]", "[(]" * 1200])
+@pytest.mark.parametrize(
+    "pattern", ["", "^a$", "(?P<n>a)(?P<n>b)", r"\Q\C\E", r"^\p{L}{1,1000}$", "(?i:a)", r"[\d-]", "[(]" * 1200]
+)
 def test_what_go_takes(pattern: str) -> None:
     assert fault_of(pattern) == ""

@@ -10,7 +10,12 @@ from crdkit.meta.objectmeta_fields import OBJECT_META
 TABLE = StructTable(
     "v1",
     {
-        "Secret": {"metadata": "ObjectMeta?", "data": "map[string][]byte?", "type": "SecretType?", "immutable": "*bool?"},
+        "Secret": {
+            "metadata": "ObjectMeta?",
+            "data": "map[string][]byte?",
+            "type": "SecretType?",
+            "immutable": "*bool?",
+        },
         "Lease": {"renewTime": "*MicroTime?", "holders": "[]string", "since": "Time?", "weight": "float64?"},
     },
     aliases={"SecretType": "string"},
@@ -27,7 +32,10 @@ def refused(name, value):
 def test_metadata_alone_begins_at_its_own_struct():
     with pytest.raises(DecodeError) as error:
         OBJECT_META.decode("ObjectMeta", {"ownerReferences": [{"controller": "yes"}]})
-    assert str(error.value) == "json: cannot unmarshal string into Go struct field OwnerReference.ownerReferences.controller of type bool"
+    assert (
+        str(error.value)
+        == "json: cannot unmarshal string into Go struct field OwnerReference.ownerReferences.controller of type bool"
+    )
     with pytest.raises(DecodeError) as error:
         OBJECT_META.decode("ObjectMeta", "x")
     assert str(error.value) == "json: cannot unmarshal string into Go value of type v1.ObjectMeta"
@@ -35,8 +43,14 @@ def test_metadata_alone_begins_at_its_own_struct():
 
 def test_the_first_mismatch_of_the_document_is_told():
     value = {"type": 1, "data": {"a": 2}}
-    assert refused("Secret", value) == "json: cannot unmarshal number into Go struct field Secret.type of type v1.SecretType"
-    assert refused("Secret", {"data": {"a": 2}}) == "json: cannot unmarshal number into Go struct field Secret.data of type []uint8"
+    assert (
+        refused("Secret", value)
+        == "json: cannot unmarshal number into Go struct field Secret.type of type v1.SecretType"
+    )
+    assert (
+        refused("Secret", {"data": {"a": 2}})
+        == "json: cannot unmarshal number into Go struct field Secret.data of type []uint8"
+    )
 
 
 def test_bytes_are_written_as_base64_again():
@@ -53,7 +67,10 @@ def test_times():
     [
         ("", 'parsing time "" as "2006-01-02T15:04:05Z07:00": cannot parse "" as "2006"'),
         ("2020", 'parsing time "2020" as "2006-01-02T15:04:05Z07:00": cannot parse "" as "-"'),
-        ("2020-01-02 03:04:05Z", 'parsing time "2020-01-02 03:04:05Z" as "2006-01-02T15:04:05Z07:00": cannot parse " 03:04:05Z" as "T"'),
+        (
+            "2020-01-02 03:04:05Z",
+            'parsing time "2020-01-02 03:04:05Z" as "2006-01-02T15:04:05Z07:00": cannot parse " 03:04:05Z" as "T"',
+        ),
         ("2020-13-02T03:04:05Z", 'parsing time "2020-13-02T03:04:05Z": month out of range'),
         ("2020-02-30T03:04:05Z", 'parsing time "2020-02-30T03:04:05Z": day out of range'),
         ("2020-02-03T03:04:05Zx", 'parsing time "2020-02-03T03:04:05Zx": extra text: "x"'),

@@ -37,7 +37,10 @@ def test_every_way_of_reading_agrees_with_the_slow_one(value: Any, indent: int |
     assert same(json.decode_strict(text.encode())[0], slow)
 
 
-@given(st.binary(max_size=40) | st.text(st.sampled_from('{}[]",:0123456789.eE-+truefalsn\\u \n'), max_size=30).map(str.encode))
+@given(
+    st.binary(max_size=40)
+    | st.text(st.sampled_from('{}[]",:0123456789.eE-+truefalsn\\u \n'), max_size=30).map(str.encode)
+)
 def test_any_bytes_are_read_alike_or_refused_with_the_same_words(data: bytes) -> None:
     def outcome(read: Any) -> str:
         try:
@@ -141,7 +144,8 @@ def test_a_value_that_nests_deeper_is_not_written() -> None:
 
 
 _UNIQUE = st.dictionaries(
-    st.sampled_from(["a", "b:", ':"', ":", '"', "\\", "<"]), st.sampled_from([1, ":", '":', '\\":', "<:>", 10**18, 2**63, -0.0])
+    st.sampled_from(["a", "b:", ':"', ":", '"', "\\", "<"]),
+    st.sampled_from([1, ":", '":', '\\":', "<:>", 10**18, 2**63, -0.0]),
 )
 _SEPARATORS = st.sampled_from([(",", ":"), (", ", ": "), (" , ", " : "), (",\n\t", ":\r\n ")])
 
@@ -150,7 +154,10 @@ def _escaped(text: str, escapes: set[str]) -> str:
     """The text of a string, in which some characters are told by their numbers."""
     return (
         '"'
-        + "".join(f"\\u{ord(char):04{'x' if char < 'a' else 'X'}}" if char in escapes else stdlib.dumps(char)[1:-1] for char in text)
+        + "".join(
+            f"\\u{ord(char):04{'x' if char < 'a' else 'X'}}" if char in escapes else stdlib.dumps(char)[1:-1]
+            for char in text
+        )
         + '"'
     )
 
@@ -178,7 +185,9 @@ def test_fields_given_twice_are_told_in_whatever_form_they_are_written(
     assert same(value, slow)
 
 
-@pytest.mark.parametrize("digits", ["9223372036854775808", "18446744073709551615", "9" * 19, "1" + "0" * 19, "-" + "9" * 19, "9" * 30])
+@pytest.mark.parametrize(
+    "digits", ["9223372036854775808", "18446744073709551615", "9" * 19, "1" + "0" * 19, "-" + "9" * 19, "9" * 30]
+)
 @pytest.mark.parametrize("shift", range(5))
 def test_long_numbers_are_found_wherever_they_stand(digits: str, shift: int) -> None:
     text = f'{{"{"x" * shift}":[{digits},"2026-01-31T12:00:00Z"]}}'

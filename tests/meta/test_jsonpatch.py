@@ -76,8 +76,14 @@ def test_copies_do_not_multiply_without_bound() -> None:
             {"op": "test", "path": 5},
             "test operation failed to decode path: json: cannot unmarshal number into Go value of type string",
         ),
-        ({"op": "copy", "path": "/a"}, "copy operation failed to decode from: operation, missing from field: missing value"),
-        ({"op": "move", "from": "/a"}, "move operation failed to decode path: operation missing path field: missing value"),
+        (
+            {"op": "copy", "path": "/a"},
+            "copy operation failed to decode from: operation, missing from field: missing value",
+        ),
+        (
+            {"op": "move", "from": "/a"},
+            "move operation failed to decode path: operation missing path field: missing value",
+        ),
     ],
 )
 def test_what_an_operation_lacks_is_told(operation: dict[str, Any], told: str) -> None:

@@ -19,7 +19,8 @@ AT = ROOT / "metadata"
 def created(kube: KubeVersion = V1_36, **metadata: Any) -> list[str]:
     given = {"name": "a", "namespace": "default", **metadata}
     return [
-        error.text(kube) for error in objectmeta.check_create(given, AT, namespaced=True, name_check=names.dns1123_subdomain, kube=kube)
+        error.text(kube)
+        for error in objectmeta.check_create(given, AT, namespaced=True, name_check=names.dns1123_subdomain, kube=kube)
     ]
 
 
@@ -29,7 +30,14 @@ def updated(new: dict[str, Any], old: dict[str, Any], kube: KubeVersion = V1_36)
 
 
 def test_metadata_in_order_is_not_remarked_upon() -> None:
-    assert created(labels={"app": "x", "example.com/tier": ""}, finalizers=["a.io/b"], annotations={"Any.Case/Key": "any value!"}) == []
+    assert (
+        created(
+            labels={"app": "x", "example.com/tier": ""},
+            finalizers=["a.io/b"],
+            annotations={"Any.Case/Key": "any value!"},
+        )
+        == []
+    )
 
 
 def test_a_name_is_needed() -> None:
@@ -38,7 +46,9 @@ def test_a_name_is_needed() -> None:
 
 @pytest.mark.parametrize(("kube", "unit"), [(V1_36, "bytes"), (V1_33, "characters")])
 def test_a_label_that_is_too_long(kube: KubeVersion, unit: str) -> None:
-    assert created(kube, labels={"a": "x" * 64}) == [f'metadata.labels: Invalid value: "{"x" * 64}": must be no more than 63 {unit}']
+    assert created(kube, labels={"a": "x" * 64}) == [
+        f'metadata.labels: Invalid value: "{"x" * 64}": must be no more than 63 {unit}'
+    ]
 
 
 def test_annotations_have_a_size_together() -> None:
@@ -55,7 +65,9 @@ def test_an_owner_needs_a_kind(kube: KubeVersion, words: str) -> None:
 
 def test_one_owner_controls() -> None:
     owners = [{"apiVersion": "v1", "kind": "Pod", "name": name, "uid": name, "controller": True} for name in ("p", "q")]
-    shown = ",".join(f'{{"apiVersion":"v1","kind":"Pod","name":"{name}","uid":"{name}","controller":true}}' for name in ("p", "q"))
+    shown = ",".join(
+        f'{{"apiVersion":"v1","kind":"Pod","name":"{name}","uid":"{name}","controller":true}}' for name in ("p", "q")
+    )
     assert created(ownerReferences=owners) == [
         (
             f"metadata.ownerReferences: Invalid value: [{shown}]: Only one reference can have Controller set to true. "
@@ -71,7 +83,9 @@ def test_finalizers_that_exclude_each_other() -> None:
 
 
 def test_an_object_being_deleted_gains_no_finalizers() -> None:
-    assert updated({"finalizers": ["x/b", "x/a"], "deletionTimestamp": "t"}, {"finalizers": [], "deletionTimestamp": "t"}) == [
+    assert updated(
+        {"finalizers": ["x/b", "x/a"], "deletionTimestamp": "t"}, {"finalizers": [], "deletionTimestamp": "t"}
+    ) == [
         (
             "metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, "
             'found new finalizers []string{"x/a", "x/b"}'
@@ -97,7 +111,21 @@ def test_finalizers_without_a_path_are_warned_of_once() -> None:
 
 
 KEYS = st.sampled_from(
-    ["app", "App", "example.com/tier", "Example.com/tier", "/a", "a/", "a/b/c", "", "-a", "x" * 63, "x" * 64, "ä", f"{'d' * 253}/x"]
+    [
+        "app",
+        "App",
+        "example.com/tier",
+        "Example.com/tier",
+        "/a",
+        "a/",
+        "a/b/c",
+        "",
+        "-a",
+        "x" * 63,
+        "x" * 64,
+        "ä",
+        f"{'d' * 253}/x",
+    ]
 )
 TEXTS = st.dictionaries(KEYS, st.sampled_from(["", "x", "a b", "-", "x" * 63, "x" * 64, "ä"]), max_size=3)
 
@@ -114,7 +142,9 @@ def test_labels_are_known_to_be_in_order_exactly_where_nothing_is_wrong_with_the
 
 @given(TEXTS)
 def test_keys_of_annotations_are_judged_in_lower_case(annotations: dict[str, str]) -> None:
-    assert (created(annotations=annotations) == []) is (not any(names.label_key(key.lower(), V1_36) for key in annotations))
+    assert (created(annotations=annotations) == []) is (
+        not any(names.label_key(key.lower(), V1_36) for key in annotations)
+    )
 
 
 @given(st.from_regex(r"[a-z0-9.A\-]{0,6}", fullmatch=True) | st.sampled_from(["a" * 253, "a" * 254, "a\n", "ä"]))

@@ -47,7 +47,10 @@ def test_a_label_selector_selects(text: str, selected: bool) -> None:
         ("!a=b", "found '=', expected: ',' or 'end of string'"),
         ("!a in (b)", "found 'in', expected: ',' or 'end of string'"),
         ("a,", "found '', expected: identifier after ','"),
-        ("a>x", "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"),
+        (
+            "a>x",
+            "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer",
+        ),
     ],
 )
 def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
@@ -58,7 +61,15 @@ def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
 
 @pytest.mark.parametrize(
     ("text", "selected"),
-    [("", True), ("a=1", True), ("a==1,b!=1", True), ("a!=1", False), ("b=", True), (",,a=1,", True), (r"c=x\,y\=z", True)],
+    [
+        ("", True),
+        ("a=1", True),
+        ("a==1,b!=1", True),
+        ("a!=1", False),
+        ("b=", True),
+        (",,a=1,", True),
+        (r"c=x\,y\=z", True),
+    ],
 )
 def test_a_field_selector_selects(text: str, selected: bool) -> None:
     fields = {"a": "1", "b": "", "c": "x,y=z"}

@@ -14,8 +14,14 @@ from hypothesis import strategies as st
 from crdkit.meta import yaml
 
 JSON_VALUES = st.recursive(
-    st.none() | st.booleans() | st.integers(-(2**66), 2**66) | st.floats(allow_nan=False, allow_infinity=False) | st.text(),
-    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text() | st.sampled_from(["<<", "a b"]), inner, max_size=3),
+    st.none()
+    | st.booleans()
+    | st.integers(-(2**66), 2**66)
+    | st.floats(allow_nan=False, allow_infinity=False)
+    | st.text(),
+    lambda inner: (
+        st.lists(inner, max_size=3) | st.dictionaries(st.text() | st.sampled_from(["<<", "a b"]), inner, max_size=3)
+    ),
     max_leaves=10,
 )
 
@@ -56,7 +62,9 @@ def test_keys_are_text() -> None:
     assert yaml.decode(b"on: 1\n2: 2\n1.5: 4\n")[0] == {"true": 1, "2": 2, "1.5": 4}
 
 
-@pytest.mark.parametrize(("value", "shown"), [("d", '"d"'), ("3", "3"), ("", "<nil>"), ("{a: 1}", 'map[interface {}]interface {}{"a":1}')])
+@pytest.mark.parametrize(
+    ("value", "shown"), [("d", '"d"'), ("3", "3"), ("", "<nil>"), ("{a: 1}", 'map[interface {}]interface {}{"a":1}')]
+)
 def test_null_is_no_key(value: str, shown: str) -> None:
     with pytest.raises(yaml.YamlError) as refused:
         yaml.decode(f"a:\n  ~: {value}\n".encode())
@@ -70,7 +78,10 @@ def test_what_is_merged_in_gives_way() -> None:
 
 
 def test_a_key_that_is_there_twice_is_told_as_what_it_stands_for() -> None:
-    assert yaml.decode(b"n: 1\nno: 2\n5: 3\n5: 4\n")[1] == ["line 2: key false already set in map", "line 4: key 5 already set in map"]
+    assert yaml.decode(b"n: 1\nno: 2\n5: 3\n5: 4\n")[1] == [
+        "line 2: key false already set in map",
+        "line 4: key 5 already set in map",
+    ]
 
 
 def test_the_first_document_counts() -> None:

@@ -33,12 +33,18 @@ spec:
 
 def test_an_error_has_file_line_object_field_and_words() -> None:
     report = check([*inputs(OBJECT, file="b.yaml"), *inputs(definition())], Settings())
-    found = [(finding.file, finding.line, finding.subject.name, finding.field, finding.message) for finding in report.ordered()]
+    found = [
+        (finding.file, finding.line, finding.subject.name, finding.field, finding.message)
+        for finding in report.ordered()
+    ]
     assert found == [
         ("b.yaml", 6, "CronTab jobs/nightly", "spec.replicas", TOO_LOW),
         ("b.yaml", 7, "CronTab jobs/nightly", "spec.color", 'unknown field "spec.color"'),
     ]
-    assert [subject.name for subject in report.checked] == ["CustomResourceDefinition crontabs.example.com", "CronTab jobs/nightly"]
+    assert [subject.name for subject in report.checked] == [
+        "CustomResourceDefinition crontabs.example.com",
+        "CronTab jobs/nightly",
+    ]
 
 
 TOO_LOW = "Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
@@ -76,7 +82,10 @@ def test_errors_in_a_definition_are_found_where_they_stand() -> None:
     raw = json.dumps(definition(version(openapi={"type": "object", "properties": {"spec": {"minimum": 1}}})), indent=1)
     report = check(inputs(raw + "\n", crontab()), Settings())
     assert told(report) == [
-        ("error", "spec.validation.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields")
+        (
+            "error",
+            "spec.validation.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields",
+        )
     ]
     assert raw.splitlines()[report.findings[0].line - 1].strip() == '"spec": {'
     assert report.skipped == {"the definition of CronTab.example.com is refused": 1}
@@ -90,9 +99,13 @@ def test_a_definition_of_old_is_an_error() -> None:
 
 
 def test_against_older_objects_updates_are_checked() -> None:
-    report = check(inputs(definition(), crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0)))
+    report = check(
+        inputs(definition(), crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0))
+    )
     assert report.findings == []
-    report = check(inputs(definition(), crontab(replicas=0)), Settings(), against=inputs(crontab(replicas=0), crontab("b")))
+    report = check(
+        inputs(definition(), crontab(replicas=0)), Settings(), against=inputs(crontab(replicas=0), crontab("b"))
+    )
     assert report.findings == []
     report = check(inputs(definition(), crontab("b", replicas=0)), Settings(), against=inputs(crontab(replicas=0)))
     assert told(report) == [("error", f"spec.replicas: {TOO_LOW}")]
@@ -109,7 +122,9 @@ def test_what_a_webhook_would_convert_is_checked_as_new() -> None:
     hook = {"clientConfig": {"url": "https://localhost"}, "conversionReviewVersions": ["v1"]}
     raw = definition(version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook})
     report = check(inputs(raw, crontab(api="example.com/v2")), Settings(), against=inputs(crontab()))
-    assert told(report) == [("warning", "not compared with its older state: crontabs.example.com converts v1 to v2 by a webhook")]
+    assert told(report) == [
+        ("warning", "not compared with its older state: crontabs.example.com converts v1 to v2 by a webhook")
+    ]
 
 
 def test_warnings_of_the_server_are_told() -> None:

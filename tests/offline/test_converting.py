@@ -34,7 +34,11 @@ def definition(**spec: Json) -> Json:
             "group": "example.com",
             "scope": "Namespaced",
             "names": {"plural": "ferries", "kind": "Ferry"},
-            "versions": [version("v1beta1", "hostPort", storage=True), version("v1", "host", "port"), version("v1alpha1")],
+            "versions": [
+                version("v1beta1", "hostPort", storage=True),
+                version("v1", "host", "port"),
+                version("v1alpha1"),
+            ],
             **spec,
         },
     }
@@ -105,7 +109,10 @@ def written(directory: Path, name: str, *values: Json) -> str:
 def test_the_command_prints_what_a_server_would_show(tmp_path, monkeypatch):
     (tmp_path / "hostports.py").write_text("from tests.conversion.doubles import hostport\n")
     monkeypatch.syspath_prepend(tmp_path)
-    files = [written(tmp_path, "crd.yaml", definition(conversion=conversion())), written(tmp_path, "a.yaml", ferry(hostPort="a:1"))]
+    files = [
+        written(tmp_path, "crd.yaml", definition(conversion=conversion())),
+        written(tmp_path, "a.yaml", ferry(hostPort="a:1")),
+    ]
     code, out, err = run(*files, "--to", "v1", "--using", "hostports:hostport")
     assert (code, err) == (0, "")
     assert out.endswith('spec:\n  class: of v1beta1\n  host: a\n  port: "1"\n')
@@ -113,7 +120,9 @@ def test_the_command_prints_what_a_server_would_show(tmp_path, monkeypatch):
 
 def test_the_command_calls_the_webhook(tmp_path):
     conversion_ = conversion(url="https://127.0.0.1:1/convert")
-    files = [written(tmp_path, "all.yaml", definition(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))]
+    files = [
+        written(tmp_path, "all.yaml", definition(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
+    ]
     code, out, err = run("-f", files[0], "--to", "v1")
     assert code == 1
     assert out.startswith("apiVersion: example.com/v1\n")
@@ -124,12 +133,26 @@ def test_the_command_calls_the_webhook(tmp_path):
 def test_what_keeps_the_command_from_its_work(tmp_path):
     objects = written(tmp_path, "a.yaml", ferry())
     assert run("--to", "v1") == (2, "", "crdkit: no files given\n")
-    assert run(objects, "--to", "v1") == (1, "", f"{objects}:1: no definition of Ferry.example.com is among the files\n")
+    assert run(objects, "--to", "v1") == (
+        1,
+        "",
+        f"{objects}:1: no definition of Ferry.example.com is among the files\n",
+    )
     for unnamed in ("json", "json:", ":loads"):
-        assert run(objects, "--to", "v1", "--using", unnamed) == (2, "", f"crdkit: --using {unnamed}: not of the form MODULE:FUNCTION\n")
-    assert run(written(tmp_path, "alone.yaml", definition()), "--to", "v1") == (0, "", "crdkit: no objects found to convert\n")
+        assert run(objects, "--to", "v1", "--using", unnamed) == (
+            2,
+            "",
+            f"crdkit: --using {unnamed}: not of the form MODULE:FUNCTION\n",
+        )
+    assert run(written(tmp_path, "alone.yaml", definition()), "--to", "v1") == (
+        0,
+        "",
+        "crdkit: no objects found to convert\n",
+    )
     assert run(objects, "--to", "v1", "--using", "json:nothing")[2].startswith("crdkit: --using json:nothing: ")
-    assert run(objects, "--to", "v1", "--using", "json:__name__")[2] == "crdkit: --using json:__name__: not a function\n"
+    assert (
+        run(objects, "--to", "v1", "--using", "json:__name__")[2] == "crdkit: --using json:__name__: not a function\n"
+    )
     code, _, told = run(objects, "--to", "v1", "--service-resolver", "x")
     assert (code, told.splitlines()[-1]) == (
         2,

@@ -44,7 +44,9 @@ def test_a_file_with_no_definition_or_two_is_not_loaded(tmp_path: Path) -> None:
     with pytest.raises(ValueError, match=r"none.yaml holds no definition"):
         crdkit.load(file)
     file.write_text(f"{json.dumps(definition())}\n---\n{json.dumps(definition())}\n")
-    with pytest.raises(ValueError, match=r"holds 2 definitions \(crontabs.example.com, crontabs.example.com\), not one"):
+    with pytest.raises(
+        ValueError, match=r"holds 2 definitions \(crontabs.example.com, crontabs.example.com\), not one"
+    ):
         crdkit.load(file)
     file.write_text("kind: A\n---\nkind: A\n  b: c\n")
     with pytest.raises(ValueError, match=r"none.yaml:4: yaml: mapping values are not allowed in this context$"):
@@ -82,7 +84,11 @@ def test_a_good_object_has_no_problems_and_stays_as_it_is(crontabs: crdkit.Defin
 def test_problems_tell_the_field_and_the_server_s_words(crontabs: crdkit.Definition) -> None:
     problems = crontabs.validate(crontab(replicas="two", tags=["a", "a"]))
     assert [(problem.path, problem.message, problem.reason) for problem in problems] == [
-        ("spec.replicas", 'Invalid value: "string": spec.replicas in body must be of type integer: "string"', "FieldValueTypeInvalid"),
+        (
+            "spec.replicas",
+            'Invalid value: "string": spec.replicas in body must be of type integer: "string"',
+            "FieldValueTypeInvalid",
+        ),
         ("spec.tags[1]", 'Duplicate value: "a"', "FieldValueDuplicate"),
     ]
 
@@ -98,7 +104,10 @@ def test_the_words_are_those_of_the_kubernetes_wanted() -> None:
     told = {kube: crdkit.load(definition(), kube).validate(long)[0].message for kube in ("1.36", "1.33")}
     assert told == dict.fromkeys(told, "Too long: may not be more than 20 bytes")
     twice = version(openapi=schema({**SPEC, "properties": {**SPEC["properties"], "tags": MAP_LIST}}))
-    told = {kube: crdkit.load(definition(twice), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message for kube in told}
+    told = {
+        kube: crdkit.load(definition(twice), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message
+        for kube in told
+    }
     assert told == {"1.36": 'Duplicate value: {"k":"a"}', "1.33": 'Duplicate value: map[string]interface {}{"k":"a"}'}
 
 
@@ -135,7 +144,9 @@ def test_a_refusal_has_the_server_s_message(crontabs: crdkit.Definition) -> None
 def test_unknown_fields_are_refused_where_that_is_wanted(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(unknown=1), field_validation="Strict")
     assert verdict.code == 400
-    assert [(error.path, error.message) for error in verdict.errors] == [("spec.unknown", 'unknown field "spec.unknown"')]
+    assert [(error.path, error.message) for error in verdict.errors] == [
+        ("spec.unknown", 'unknown field "spec.unknown"')
+    ]
     assert verdict.message == (
         'CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.unknown"'
     )
@@ -169,7 +180,10 @@ def test_a_version_that_is_not_served_has_no_match(crontabs: crdkit.Definition) 
 
 def test_the_version_of_the_url_can_be_given(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(api="example.com/v7"), version="v1")
-    assert verdict.message == "the API version in the data (example.com/v7) does not match the expected API version (example.com/v1)"
+    assert (
+        verdict.message
+        == "the API version in the data (example.com/v7) does not match the expected API version (example.com/v1)"
+    )
 
 
 def test_a_name_may_be_generated(crontabs: crdkit.Definition) -> None:
@@ -191,12 +205,21 @@ def test_an_update_keeps_what_was_wrong_before(crontabs: crdkit.Definition) -> N
 
 
 def test_an_update_keeps_the_status_and_counts_changes(crontabs: crdkit.Definition) -> None:
-    old = {**crontab(status={"ready": 1}), "metadata": {"name": "a", "uid": "u", "resourceVersion": "7", "generation": 4}}
+    old = {
+        **crontab(status={"ready": 1}),
+        "metadata": {"name": "a", "uid": "u", "resourceVersion": "7", "generation": 4},
+    }
     verdict = crontabs.admit(crontab(schedule="*", status={"ready": 2}), old)
     assert verdict.code == 200
     assert verdict.object is not None
     assert verdict.object["status"] == {"ready": 1}
-    assert verdict.object["metadata"] == {"name": "a", "namespace": "default", "uid": "u", "resourceVersion": "7", "generation": 5}
+    assert verdict.object["metadata"] == {
+        "name": "a",
+        "namespace": "default",
+        "uid": "u",
+        "resourceVersion": "7",
+        "generation": 5,
+    }
     assert crontabs.admit(crontab(), crontab()).object == crontabs.admit(crontab()).object
 
 
@@ -208,7 +231,9 @@ def test_rules_are_run_and_transitions_on_updates() -> None:
     loaded = crdkit.load(definition(version(openapi=schema({**SPEC, "x-kubernetes-validations": rules}))))
     assert [str(problem) for problem in loaded.validate(crontab(replicas=9))] == ["spec: Invalid value: too many"]
     assert loaded.validate(crontab(replicas=2)) == []
-    assert [str(problem) for problem in loaded.validate(crontab(replicas=2), crontab(replicas=3))] == ["spec: Invalid value: never fewer"]
+    assert [str(problem) for problem in loaded.validate(crontab(replicas=2), crontab(replicas=3))] == [
+        "spec: Invalid value: never fewer"
+    ]
 
 
 def test_a_rule_that_cannot_be_compiled_refuses_its_definition() -> None:
@@ -246,7 +271,9 @@ def test_an_older_object_of_another_version_is_compared() -> None:
 
 def test_conversion_by_a_webhook_needs_one() -> None:
     hook = {"clientConfig": {"url": "https://localhost"}, "conversionReviewVersions": ["v1"]}
-    converted = definition(version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook})
+    converted = definition(
+        version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook}
+    )
     loaded = crdkit.load(converted)
     with pytest.raises(crdkit.NeedsWebhook, match=r"crontabs.example.com converts v1 to v2 by a webhook"):
         loaded.validate(crontab(api="example.com/v2"), crontab())

@@ -59,19 +59,27 @@ def test_json_values_may_follow_each_other() -> None:
 
 
 def test_yaml_that_begins_like_json_is_yaml() -> None:
-    assert [one.value for one in scanned("{kind: A, list: [x]}\n---\nkind: B\n")] == [{"kind": "A", "list": ["x"]}, {"kind": "B"}]
+    assert [one.value for one in scanned("{kind: A, list: [x]}\n---\nkind: B\n")] == [
+        {"kind": "A", "list": ["x"]},
+        {"kind": "B"},
+    ]
 
 
 def test_a_document_that_cannot_be_read_does_not_hide_the_others() -> None:
     text = "kind: A\n---\nkind: [\n---\nkind: B\n---\n- a\n"
-    assert [one.value for one in documents.scan_text(text.encode(), "a") if isinstance(one, Document)] == [{"kind": "A"}, {"kind": "B"}]
+    assert [one.value for one in documents.scan_text(text.encode(), "a") if isinstance(one, Document)] == [
+        {"kind": "A"},
+        {"kind": "B"},
+    ]
     first, second = told(text)
     assert first == ("yaml: did not find expected node content", 3)
     assert second == ('not an object: ["a"]', 7)
 
 
 def test_json_that_cannot_be_read_is_told() -> None:
-    assert told('{"kind": }', "a.json") == [("json parse error: invalid character '}' looking for beginning of value", 1)]
+    assert told('{"kind": }', "a.json") == [
+        ("json parse error: invalid character '}' looking for beginning of value", 1)
+    ]
 
 
 def test_what_is_there_twice_is_told_with_its_line() -> None:
@@ -95,7 +103,10 @@ def test_a_folder_stands_for_its_manifests(folder: Path) -> None:
 
 
 def test_a_pattern_stands_for_what_it_matches(folder: Path) -> None:
-    assert documents.files([f"{folder}/**/*.json", f"{folder}/*.yaml"]) == [str(folder / "sub/c.json"), str(folder / "b.yaml")]
+    assert documents.files([f"{folder}/**/*.json", f"{folder}/*.yaml"]) == [
+        str(folder / "sub/c.json"),
+        str(folder / "b.yaml"),
+    ]
 
 
 def test_a_file_named_twice_is_read_once(folder: Path) -> None:

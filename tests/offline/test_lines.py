@@ -57,7 +57,11 @@ def test_an_empty_text_has_one_line() -> None:
             'Invalid value: "": "spec.addresses[0]" must validate one and only one schema (oneOf). Found none valid',
             "spec.addresses[0]",
         ),
-        ("", "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string", "metadata.annotations"),
+        (
+            "",
+            "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string",
+            "metadata.annotations",
+        ),
         ("<nil>", "Invalid value: null: some validation rules were not checked", ""),
     ],
 )

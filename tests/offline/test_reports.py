@@ -12,7 +12,11 @@ from crdkit.offline import reports
 from crdkit.offline.findings import Finding, Report, Severity, Subject
 from crdkit.offline.reports import Output
 
-GOOD, BAD, FILE = Subject("a.yaml", 1, "CronTab default/good"), Subject("a.yaml", 2, "CronTab default/bad"), Subject("b,c.yaml", 3)
+GOOD, BAD, FILE = (
+    Subject("a.yaml", 1, "CronTab default/good"),
+    Subject("a.yaml", 2, "CronTab default/bad"),
+    Subject("b,c.yaml", 3),
+)
 
 
 @pytest.fixture

@@ -13,7 +13,11 @@ from crdkit.offline.checking import Input, Settings, check
 from tests.offline.crontabs import definition, schema, version
 
 COUNT, LIMIT = 1000, 3.0
-PORT = {"type": "object", "required": ["port"], "properties": {"port": {"type": "integer"}, "name": {"type": "string", "default": "x"}}}
+PORT = {
+    "type": "object",
+    "required": ["port"],
+    "properties": {"port": {"type": "integer"}, "name": {"type": "string", "default": "x"}},
+}
 PORTS = {"type": "array", "items": PORT, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["port"]}
 TEXT = """apiVersion: example.com/v1
 kind: CronTab
@@ -41,7 +45,12 @@ spec:
 @pytest.fixture
 def crds() -> Input:
     nodes = {"type": "object", "additionalProperties": {"type": "string"}}
-    fields = {"image": {"type": "string", "pattern": "^[a-z0-9./:@_-]+$"}, "replicas": {"type": "integer"}, "nodes": nodes, "ports": PORTS}
+    fields = {
+        "image": {"type": "string", "pattern": "^[a-z0-9./:@_-]+$"},
+        "replicas": {"type": "integer"},
+        "nodes": nodes,
+        "ports": PORTS,
+    }
     raw = definition(version(openapi=schema({"type": "object", "properties": fields})))
     (found,) = documents.scan_text(json.dumps(raw).encode(), "crd.json")
     return Input("crd.json", found)
@@ -52,7 +61,9 @@ def test_a_thousand_objects_are_checked_within_a_moment(form: str, crds: Input) 
     texts = [TEXT.replace("{index}", str(index)) for index in range(COUNT)]
     data = "---\n".join(texts)
     if form == "json":
-        values = [found.value for found in documents.scan_text(data.encode(), "") if isinstance(found, documents.Document)]
+        values = [
+            found.value for found in documents.scan_text(data.encode(), "") if isinstance(found, documents.Document)
+        ]
         data = json.dumps({"kind": "List", "apiVersion": "v1", "items": values})
     gc.disable()
     begun = time.process_time()

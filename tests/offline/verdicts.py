@@ -95,7 +95,9 @@ def _differences(where: str, wanted: dict[str, Any], verdict: Verdict, tally: Ta
 
 
 def _told(wanted: dict[str, Any]) -> dict[str, Any]:
-    causes = [f"{cause.get('field', '')}: {cause['message']} ({cause['reason']})" for cause in wanted.get("causes") or ()]
+    causes = [
+        f"{cause.get('field', '')}: {cause['message']} ({cause['reason']})" for cause in wanted.get("causes") or ()
+    ]
     return {
         "code": wanted["code"],
         "causes": sorted(set(causes)),
@@ -106,13 +108,19 @@ def _told(wanted: dict[str, Any]) -> dict[str, Any]:
 
 
 def _said(verdict: Verdict) -> dict[str, Any]:
-    causes = [f"{error.path}: {error.message} ({error.reason})" for error in verdict.errors if error.path and verdict.code != 404]
+    causes = [
+        f"{error.path}: {error.message} ({error.reason})"
+        for error in verdict.errors
+        if error.path and verdict.code != 404
+    ]
     return {
         "code": verdict.code,
         "causes": sorted(set(causes)),
         "message": "" if causes or verdict.code == 404 else verdict.message,
         "warnings": sorted(verdict.warnings),
-        "object": None if verdict.object is None or verdict.object["kind"] == "CustomResourceDefinition" else _plain(verdict.object),
+        "object": None
+        if verdict.object is None or verdict.object["kind"] == "CustomResourceDefinition"
+        else _plain(verdict.object),
     }
 
 

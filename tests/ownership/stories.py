@@ -28,7 +28,12 @@ class Conflict(NamedTuple):
 
 
 def definition(
-    schemas: dict[str, Json], kube: KubeVersion = DEFAULT, *, status: bool = False, scale: str = "", unserved: Collection[str] = ()
+    schemas: dict[str, Json],
+    kube: KubeVersion = DEFAULT,
+    *,
+    status: bool = False,
+    scale: str = "",
+    unserved: Collection[str] = (),
 ) -> Definition:
     """A definition of Things whose versions have these schemas of ``spec``."""
     subresources: Json = {"status": {}} if status else {}
@@ -44,7 +49,11 @@ def definition(
         }
         for name, spec in schemas.items()
     ]
-    raw = {"metadata": {"name": "things.g"}, "spec": {"group": "g", "versions": versions}, "status": {"acceptedNames": names}}
+    raw = {
+        "metadata": {"name": "things.g"},
+        "spec": {"group": "g", "versions": versions},
+        "status": {"acceptedNames": names},
+    }
     return Definition(raw, 1, kube)
 
 
@@ -77,7 +86,9 @@ class Story:
 
     def change_schema(self, schema: Json = None, *, versions: dict[str, Json] | None = None) -> None:
         """From now on the definition has another schema, or other versions."""
-        self.definition = definition(versions or {"v1": schema}, self.kube, status=self._status, unserved=self._unserved)
+        self.definition = definition(
+            versions or {"v1": schema}, self.kube, status=self._status, unserved=self._unserved
+        )
 
     def version(self, name: str) -> DefinitionVersion:
         found = self.definition.version(name)
@@ -128,10 +139,15 @@ class Story:
             return
         outcomes = [applied(sound=sound) for sound in ways]
         assert all(outcome.new == outcomes[0].new for outcome in outcomes)
-        assert all(outcome.changes is None or _covers(outcome.changes, changes_between(outcome.new, live)) for outcome in outcomes)
+        assert all(
+            outcome.changes is None or _covers(outcome.changes, changes_between(outcome.new, live))
+            for outcome in outcomes
+        )
         self._store(outcomes[0].new, live)
 
-    def update(self, who: str, spec: Json = None, *, version: str = "v1", subresource: str = "", more: Json = None) -> None:
+    def update(
+        self, who: str, spec: Json = None, *, version: str = "v1", subresource: str = "", more: Json = None
+    ) -> None:
         """Replace the object, or make it."""
         self._second += 1
         live = self._seen(version)
@@ -196,7 +212,9 @@ def managers_of(*entries_: Json) -> list[Json]:
     return entries.encode(entries.decode(entries_))
 
 
-def entry(manager: str, fields: Json, *, operation: str = "Apply", version: str = "v1", time: str = "", **more: Json) -> Json:
+def entry(
+    manager: str, fields: Json, *, operation: str = "Apply", version: str = "v1", time: str = "", **more: Json
+) -> Json:
     """An entry as a client writes it."""
     written = {
         "manager": manager,
@@ -240,6 +258,7 @@ FREE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 def _covers(told: Changes, real: Changes) -> bool:
     """Whether all that differs is told."""
     return all(
-        name in told and (not isinstance(known := told[name], dict) or (isinstance(below, dict) and _covers(known, below)))
+        name in told
+        and (not isinstance(known := told[name], dict) or (isinstance(below, dict) and _covers(known, below)))
         for name, below in real.items()
     )

@@ -18,7 +18,12 @@ EVERYTHING: Any = obj(
     whole={"type": "object", "additionalProperties": TEXT, "x-kubernetes-map-type": "atomic"},
     order={"type": "array", "items": TEXT},
     tags={"type": "array", "items": TEXT, "x-kubernetes-list-type": "set"},
-    listeners={"type": "array", "items": ITEM, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["port", "proto"]},
+    listeners={
+        "type": "array",
+        "items": ITEM,
+        "x-kubernetes-list-type": "map",
+        "x-kubernetes-list-map-keys": ["port", "proto"],
+    },
     either={"x-kubernetes-int-or-string": True},
     free=FREE,
 )
@@ -33,7 +38,9 @@ _FREE = st.recursive(
     max_leaves=6,
 )
 _LISTENERS = st.lists(
-    st.fixed_dictionaries({"port": _NUMBERS}, optional={"proto": st.sampled_from(("TCP", "UDP")), "note": _TEXTS, "more": _AB}),
+    st.fixed_dictionaries(
+        {"port": _NUMBERS}, optional={"proto": st.sampled_from(("TCP", "UDP")), "note": _TEXTS, "more": _AB}
+    ),
     max_size=4,
     unique_by=lambda item: (item["port"], item.get("proto", "TCP")),
 )

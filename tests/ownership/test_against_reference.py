@@ -133,7 +133,9 @@ def test_a_remembered_shape_gives_what_comparing_with_nothing_gives(first: Any, 
 
 
 @given(SPECS, SPECS, st.sampled_from([{}, {"size": "text"}, {"nested": {"deep": 1}}, {"unknown": 1}]), st.booleans())
-def test_an_old_object_known_to_be_of_the_type_has_the_same_owners_after_a_patch(mine: Any, yours: Any, wrong: Any, whole: Any) -> None:
+def test_an_old_object_known_to_be_of_the_type_has_the_same_owners_after_a_patch(
+    mine: Any, yours: Any, wrong: Any, whole: Any
+) -> None:
     """Also where the new one is not of the type, and has no owners; and where it is known what differs."""
     story = Story(EVERYTHING)
     story.update("ann", mine)

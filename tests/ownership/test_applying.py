@@ -37,7 +37,9 @@ def test_changing_what_another_applied_is_a_conflict() -> None:
 def test_forcing_an_apply_takes_the_field_over() -> None:
     story = Story(PORTS)
     story.apply("helm", {"ports": [{"name": "web", "port": 80}]})
-    story.apply("team", {"ports": [{"name": "web", "port": 81}]}, conflicts=[Conflict('"helm"', '.ports[name="web"].port')])
+    story.apply(
+        "team", {"ports": [{"name": "web", "port": 81}]}, conflicts=[Conflict('"helm"', '.ports[name="web"].port')]
+    )
     story.apply("team", {"ports": [{"name": "web", "port": 81}]}, force=True)
     assert story.owners["helm"] == {'.ports[name="web"]', '.ports[name="web"].name'}
     assert story.owners["team"] == {'.ports[name="web"]', '.ports[name="web"].name', '.ports[name="web"].port'}
@@ -199,7 +201,10 @@ def test_null_does_not_remove_what_others_own() -> None:
 )
 def test_a_configuration_that_is_not_of_the_type_is_refused(spec: object, told: str) -> None:
     story = Story(PORTS)
-    assert refused(lambda: story.apply("ann", spec)) == (500, f"failed to create typed patch object (/a; g/v1, Kind=Thing): {told}")
+    assert refused(lambda: story.apply("ann", spec)) == (
+        500,
+        f"failed to create typed patch object (/a; g/v1, Kind=Thing): {told}",
+    )
 
 
 @pytest.mark.parametrize(
@@ -220,7 +225,10 @@ def test_a_configuration_of_another_kind_is_refused(more: dict[str, str | None],
 def test_a_configuration_tells_of_no_owners() -> None:
     story = Story(SIZES)
     metadata = {"metadata": {"name": "a", "managedFields": []}}
-    assert refused(lambda: story.apply("ann", {"size": 1}, more=metadata)) == (400, "metadata.managedFields must be nil")
+    assert refused(lambda: story.apply("ann", {"size": 1}, more=metadata)) == (
+        400,
+        "metadata.managedFields must be nil",
+    )
 
 
 def test_several_conflicts_are_told_by_owner() -> None:
@@ -242,10 +250,15 @@ def test_a_conflict_tells_the_path_with_its_keys() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kube", "several", "one"), [(V1_36, [{}, {"proto": "UDP"}], [{}]), (V1_33, [{"proto": "UDP"}], None)], ids=["1.36", "1.33"]
+    ("kube", "several", "one"),
+    [(V1_36, [{}, {"proto": "UDP"}], [{}]), (V1_33, [{"proto": "UDP"}], None)],
+    ids=["1.36", "1.33"],
 )
 def test_an_item_that_is_left_with_its_default_key_alone(kube: KubeVersion, several: Any, one: Any) -> None:
-    items = {"type": "object", "properties": {"proto": {"type": "string", "default": "TCP"}, "note": {"type": "string"}}}
+    items = {
+        "type": "object",
+        "properties": {"proto": {"type": "string", "default": "TCP"}, "note": {"type": "string"}},
+    }
     listed = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["proto"], "items": items}
     for named, left in (([{}, {"proto": "UDP"}], several), ([{}], one)):
         story = Story(obj(listed=listed), kube=kube)

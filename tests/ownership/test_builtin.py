@@ -44,12 +44,20 @@ def test_an_unknown_field_of_a_built_in_kind_is_refused() -> None:
 
 def test_owner_references_have_one_owner_each() -> None:
     reference = {"apiVersion": "v1", "kind": "Pod", "name": "p", "uid": "u"}
-    work = manager("ConfigMap").apply(None, config(metadata={"name": "a", "ownerReferences": [reference]}), "ann", force=False, now=NOW)
+    work = manager("ConfigMap").apply(
+        None, config(metadata={"name": "a", "ownerReferences": [reference]}), "ann", force=False, now=NOW
+    )
     assert fields(run(work).new) == [{"f:metadata": {"f:ownerReferences": {'k:{"uid":"u"}': {}}}}]
 
 
 def test_what_go_always_writes_is_nobodys() -> None:
-    made = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "a"}, "spec": {"finalizers": ["kubernetes"]}, "status": {}}
+    made = {
+        "apiVersion": "v1",
+        "kind": "Namespace",
+        "metadata": {"name": "a"},
+        "spec": {"finalizers": ["kubernetes"]},
+        "status": {},
+    }
     manager("Namespace", empty={"spec": {}, "status": {}}).create(made, "upd", NOW)
     assert fields(made) == [{"f:spec": {"f:finalizers": {}}}]
 
@@ -63,7 +71,13 @@ def test_labels_of_a_definition_sent_to_its_status(kube: KubeVersion, tracked: b
 
 
 def test_owners_in_versions_that_are_gone_are_forgotten() -> None:
-    gone = {"manager": "old", "operation": "Update", "apiVersion": "v0", "fieldsType": "FieldsV1", "fieldsV1": {"f:data": {"f:a": {}}}}
+    gone = {
+        "manager": "old",
+        "operation": "Update",
+        "apiVersion": "v0",
+        "fieldsType": "FieldsV1",
+        "fieldsV1": {"f:data": {"f:a": {}}},
+    }
     live = config(data={"a": "1"}, metadata={"name": "a", "uid": "u", "managedFields": [gone]})
     new = config(data={"a": "2"}, metadata={"name": "a", "uid": "u"})
     run(manager("ConfigMap").update(live, new, "upd", NOW))
@@ -74,7 +88,12 @@ def test_who_sets_only_what_go_always_writes_teaches_nothing_about_others() -> N
     owners = manager("ClusterRoleBinding", empty={"roleRef": {"apiGroup": "", "kind": "", "name": ""}})
     for name in ("", "admin"):
         role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": name}
-        made = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "a"}, "roleRef": role}
+        made = {
+            "apiVersion": "rbac.authorization.k8s.io/v1",
+            "kind": "ClusterRoleBinding",
+            "metadata": {"name": "a"},
+            "roleRef": role,
+        }
         owners.create(made, "upd", NOW)
         assert fields(made) == [{"f:roleRef": {}}]
     owners = manager("Lease", empty={"spec": {"holderIdentity": ""}})

@@ -56,7 +56,11 @@ def test_values_of_their_type(schema: Any, value: Any) -> None:
         (TAGS, {"tags": {"a": 1}}, ".tags: expected list, got &{map[a:1]}"),
         (PLAIN, {"l": [{"a": "x"}, {"b": 1}]}, ".l[1].b: field not declared in schema"),
         (TAGS, {"tags": ["a", "a"]}, '.tags: duplicate entries for key [="a"]'),
-        (TAGS, {"tags": ["a", None]}, ".tags: element 1: associative list without keys has an element that's an explicit null"),
+        (
+            TAGS,
+            {"tags": ["a", None]},
+            ".tags: element 1: associative list without keys has an element that's an explicit null",
+        ),
         (TAGS, {"tags": [{}]}, ".tags: element 0: associative list without keys has an element that's a map type"),
         (TAGS, {"tags": [[]]}, ".tags: element 0: not supported: associative list with lists as elements"),
         (PORTS, {"ports": [None]}, ".ports: element 0: associative list with keys may not have a null element"),

@@ -24,7 +24,9 @@ def test_owners_can_be_forgotten(story: Story, given: Any) -> None:
     assert story.entries == []
 
 
-@pytest.mark.parametrize("given", [None, [{}, {}], [entry("eve", SIZE, operation="Take")], [entry("eve", SIZE), entry("eve", {"x": {}})]])
+@pytest.mark.parametrize(
+    "given", [None, [{}, {}], [entry("eve", SIZE, operation="Take")], [entry("eve", SIZE), entry("eve", {"x": {}})]]
+)
 def test_what_is_unusable_is_overlooked(story: Story, given: Any) -> None:
     before = story.entries
     story.edit(given)

@@ -62,7 +62,19 @@ def test_nobody_changes_a_set(one: Any, other: Any) -> None:
 
 
 def test_at_each_level_fields_that_end_there_come_first() -> None:
-    fields = made([("f:b",), ("f:a", "f:x"), ("f:c",), ("f:c", "f:y"), ('k:{"n":10}',), ('k:{"n":9}',), ('v:"a"',), ("v:true",), ("v:3",)])
+    fields = made(
+        [
+            ("f:b",),
+            ("f:a", "f:x"),
+            ("f:c",),
+            ("f:c", "f:y"),
+            ('k:{"n":10}',),
+            ('k:{"n":9}',),
+            ('v:"a"',),
+            ("v:true",),
+            ("v:3",),
+        ]
+    )
     shown = [fieldsets.shown_path(path) for path in fieldsets.paths(fields)]
     assert shown == [".b", ".c", "[n=9]", "[n=10]", "[=3]", '[="a"]', "[=true]", ".a.x", ".c.y"]
 

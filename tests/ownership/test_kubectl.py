@@ -45,7 +45,12 @@ def test_an_annotation_that_cannot_be_read_allows_nothing() -> None:
 def test_the_annotation_holds_no_copy_of_itself() -> None:
     story = Story(SIZES)
     story.update("csa", {"size": 1}, more=annotated('{"size":1}'))
-    story.apply("kubectl", {"size": 1}, force=True, more={"metadata": {"name": "a", "annotations": {ANNOTATION: "old", "a": "<b>"}}})
+    story.apply(
+        "kubectl",
+        {"size": 1},
+        force=True,
+        more={"metadata": {"name": "a", "annotations": {ANNOTATION: "old", "a": "<b>"}}},
+    )
     kept = '{"apiVersion":"g/v1","kind":"Thing","metadata":{"annotations":{"a":"\\u003cb\\u003e"},"name":"a"},"spec":{"size":1}}\n'
     assert story.object["metadata"]["annotations"] == {ANNOTATION: kept, "a": "<b>"}
 

@@ -42,7 +42,9 @@ def test_items_of_both_lists_follow_the_applied_order(live: str, applied: str, m
 def test_items_are_merged_by_their_keys() -> None:
     live = {"ports": [{"name": "a", "port": 1}, {"name": "b", "port": 2}]}
     applied = {"ports": [{"name": "b", "note": "n"}, {"name": "a", "port": 3}]}
-    assert merge(type_of(PORTS), live, applied) == {"ports": [{"name": "b", "port": 2, "note": "n"}, {"name": "a", "port": 3}]}
+    assert merge(type_of(PORTS), live, applied) == {
+        "ports": [{"name": "b", "port": 2, "note": "n"}, {"name": "a", "port": 3}]
+    }
 
 
 @pytest.mark.parametrize(

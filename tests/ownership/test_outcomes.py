@@ -23,7 +23,9 @@ from tests.ownership.strategies import EVERYTHING, SPECS
 HEAD: dict[str, Any] = {"apiVersion": "g/v1", "kind": "Thing"}
 OWNERS = st.sampled_from(("ann", "bob", 'c"d'))
 MINUTES = st.integers(0, 3)
-CHANGES = st.lists(st.tuples(st.sampled_from(("update", "apply", "force")), OWNERS, MINUTES, SPECS), min_size=1, max_size=6)
+CHANGES = st.lists(
+    st.tuples(st.sampled_from(("update", "apply", "force")), OWNERS, MINUTES, SPECS), min_size=1, max_size=6
+)
 
 
 def managing() -> FieldManager:
@@ -47,7 +49,9 @@ def owners_in(text: bytes) -> OwnersText | None:
     return MANAGER.texts.taken_apart(text)
 
 
-def applied(live: dict[str, Any], config: dict[str, Any], owner: str, now: str, *, force: bool) -> dict[str, Any] | None:
+def applied(
+    live: dict[str, Any], config: dict[str, Any], owner: str, now: str, *, force: bool
+) -> dict[str, Any] | None:
     try:
         made = asyncio.run(managing().apply(copy.deepcopy(live), copy.deepcopy(config), owner, force=force, now=now))
     except Refusal:
@@ -55,12 +59,16 @@ def applied(live: dict[str, Any], config: dict[str, Any], owner: str, now: str, 
     return made.new
 
 
-def check_applied(live: dict[str, Any], config: dict[str, Any], owner: str, now: str, *, force: bool) -> dict[str, Any] | None:
+def check_applied(
+    live: dict[str, Any], config: dict[str, Any], owner: str, now: str, *, force: bool
+) -> dict[str, Any] | None:
     """An object as it is once a configuration is applied; None where that is refused."""
     expected = applied(live, config, owner, now, force=force)
     old, text = apart(copy.deepcopy(live))
     owners = owners_in(text)
-    found = None if owners is None else MANAGER.texts.apply(owners, old, copy.deepcopy(config), owner, force=force, now=now)
+    found = (
+        None if owners is None else MANAGER.texts.apply(owners, old, copy.deepcopy(config), owner, force=force, now=now)
+    )
     if found is not None:
         assert expected is not None
         assert apart(expected) == (found.new, found.owners)

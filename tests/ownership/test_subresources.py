@@ -20,7 +20,13 @@ def test_status_is_owned_through_its_own_endpoint_only() -> None:
     story.update("ctl", {"size": 2}, subresource="status", more=STATUS)
     assert story.entries == [
         entry("upd", {"f:spec": {".": {}, "f:size": {}}}, operation="Update", time="2026-01-01T00:00:01Z"),
-        entry("ctl", {"f:status": {".": {}, "f:phase": {}}}, operation="Update", subresource="status", time="2026-01-01T00:00:02Z"),
+        entry(
+            "ctl",
+            {"f:status": {".": {}, "f:phase": {}}},
+            operation="Update",
+            subresource="status",
+            time="2026-01-01T00:00:02Z",
+        ),
     ]
 
 
@@ -60,7 +66,10 @@ def test_a_conflict_tells_the_subresource() -> None:
     story.update("upd", {"size": 1})
     story.update("ctl", {"size": 1}, subresource="status", more=STATUS)
     message = refused(lambda: story.apply("ann", subresource="status", more={"status": {"phase": "y"}}))[1]
-    assert message == 'Apply failed with 1 conflict: conflict with "ctl" with subresource "status" using g/v1: .status.phase'
+    assert (
+        message
+        == 'Apply failed with 1 conflict: conflict with "ctl" with subresource "status" using g/v1: .status.phase'
+    )
 
 
 REPLICAS: Any = {"f:spec": {"f:replicas": {}}}
@@ -79,7 +88,10 @@ def scale(replicas: int, managed: Any = None) -> Any:
 
 
 def test_a_scale_is_told_who_owns_the_replicas(owners: ScaleOwners) -> None:
-    parent = [entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t"), entry("bob", {"f:spec": {"f:size": {}}})]
+    parent = [
+        entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t"),
+        entry("bob", {"f:spec": {"f:size": {}}}),
+    ]
     assert owners.of_scale(parent) == [{**entry("ann", REPLICAS, time="t"), "apiVersion": "autoscaling/v1"}]
 
 

@@ -20,7 +20,9 @@ def test_metadata_that_the_server_keeps_has_no_owner() -> None:
     story = Story(SIZES)
     metadata = {"name": "a", "namespace": "n", "labels": {"a": "b"}, "finalizers": ["g/f"], "generateName": "a-"}
     story.update("upd", more={"metadata": metadata})
-    owned = {"f:metadata": {"f:finalizers": {".": {}, 'v:"g/f"': {}}, "f:generateName": {}, "f:labels": {".": {}, "f:a": {}}}}
+    owned = {
+        "f:metadata": {"f:finalizers": {".": {}, 'v:"g/f"': {}}, "f:generateName": {}, "f:labels": {".": {}, "f:a": {}}}
+    }
     assert story.entries[0]["fieldsV1"] == owned
 
 
@@ -104,7 +106,10 @@ def test_items_of_one_name_are_owned_as_one() -> None:
     story.update("ann", {"ports": [{"name": "a", "port": 1}, {"name": "a", "port": 2}]})
     assert story.owners["ann"] == {".", ".ports", '.ports[name="a"]'}
     story.update("bob", {"ports": [{"name": "a", "port": 1}]})
-    assert story.owners == {"ann": {".", ".ports"}, "bob": {'.ports[name="a"]', '.ports[name="a"].name', '.ports[name="a"].port'}}
+    assert story.owners == {
+        "ann": {".", ".ports"},
+        "bob": {'.ports[name="a"]', '.ports[name="a"].name', '.ports[name="a"].port'},
+    }
 
 
 def test_true_is_not_one() -> None:
@@ -126,7 +131,12 @@ def test_who_creates_twice_of_a_shape_owns_the_same() -> None:
     manager = Story(LISTENERS).manager("v1")
 
     def created(port: int) -> Any:
-        made = {"apiVersion": "g/v1", "kind": "Thing", "metadata": {"name": "a"}, "spec": {"listeners": [{"port": port}]}}
+        made = {
+            "apiVersion": "g/v1",
+            "kind": "Thing",
+            "metadata": {"name": "a"},
+            "spec": {"listeners": [{"port": port}]},
+        }
         manager.create(made, "ann", "2026-01-01T00:00:00Z")
         return made["metadata"]["managedFields"][0]["fieldsV1"]["f:spec"]["f:listeners"]  # type: ignore[index]
 
@@ -137,7 +147,13 @@ def test_who_creates_twice_of_a_shape_owns_the_same() -> None:
 
 def test_a_set_of_objects_cannot_be_tracked() -> None:
     story = Story(
-        obj(s={"type": "array", "x-kubernetes-list-type": "set", "items": {**obj(a={"type": "string"}), "x-kubernetes-map-type": "atomic"}})
+        obj(
+            s={
+                "type": "array",
+                "x-kubernetes-list-type": "set",
+                "items": {**obj(a={"type": "string"}), "x-kubernetes-map-type": "atomic"},
+            }
+        )
     )
     story.update("ann", {"s": [{"a": "x"}]})
     assert story.entries == []

@@ -62,7 +62,10 @@ def test_an_owner_of_a_version_that_is_gone_keeps_others_from_applying() -> None
     story = Story(versions=TWO)
     story.apply("ann", {"size": 1}, version="v2")
     story.change_schema(SIZES)
-    assert refused(lambda: story.apply("bob", {"color": "red"})) == (500, "request to convert CR to an invalid group/version: g/v2")
+    assert refused(lambda: story.apply("bob", {"color": "red"})) == (
+        500,
+        "request to convert CR to an invalid group/version: g/v2",
+    )
     story.update("upd", {"size": 2})
     assert story.entries == []
 
@@ -87,7 +90,9 @@ def test_what_was_given_up_and_cannot_be_converted_is_told_so() -> None:
     story.apply("ann", {"size": 1, "color": "red"})
     story.apply("bob", {"size": 1}, version="v2")
     story.convert = convert
-    told = "failed to prune fields: failed add back owned items: failed to convert pruned object at version g/v2: no color"
+    told = (
+        "failed to prune fields: failed add back owned items: failed to convert pruned object at version g/v2: no color"
+    )
     assert refused(lambda: story.apply("ann", {"size": 1})) == (500, told)
 
 

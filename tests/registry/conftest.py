@@ -29,7 +29,10 @@ DEFINITIONS = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
 def definition(*, schema: Json | None = None, versions: list[Json] | None = None, **spec: Json) -> Json:
     """The definition of kilns.example.com, with a status and counted heat unless told otherwise."""
     properties = {
-        "spec": {"type": "object", "properties": {"heat": {"type": "integer", "maximum": 2000}, "glaze": {"type": "string"}}},
+        "spec": {
+            "type": "object",
+            "properties": {"heat": {"type": "integer", "maximum": 2000}, "glaze": {"type": "string"}},
+        },
         "status": {"type": "object", "properties": {"phase": {"type": "string"}}},
     }
     one = {
@@ -117,7 +120,9 @@ class Api:
             while (await self.ask(verb, name, **dict(more))).code != code:  # noqa: ASYNC110 (others must run)
                 await asyncio.sleep(0)
 
-    async def watch(self, query: str = "", *, count: int, form: tuple[str, str] = ("", "v1"), **more: Json) -> list[Json]:
+    async def watch(
+        self, query: str = "", *, count: int, form: tuple[str, str] = ("", "v1"), **more: Json
+    ) -> list[Json]:
         """The first events of a watch; fewer if it ends before."""
         request = Request(
             verb="watch",

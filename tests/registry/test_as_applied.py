@@ -21,14 +21,22 @@ SCHEMA: Any = {
 
 
 def version(name: str, *, storage: bool) -> Any:
-    return {"name": name, "served": True, "storage": storage, "subresources": {"status": {}}, "schema": {"openAPIV3Schema": SCHEMA}}
+    return {
+        "name": name,
+        "served": True,
+        "storage": storage,
+        "subresources": {"status": {}},
+        "schema": {"openAPIV3Schema": SCHEMA},
+    }
 
 
 @pytest.fixture(autouse=True)
 def _seconds(monkeypatch: pytest.MonkeyPatch) -> None:
     """Every look at the clock is a second later."""
     seconds = iter(range(1, 1000))
-    monkeypatch.setattr("crdkit.meta.time.now", lambda: f"2026-01-01T00:{next(seconds) // 60:02d}:{next(seconds) % 60:02d}Z")
+    monkeypatch.setattr(
+        "crdkit.meta.time.now", lambda: f"2026-01-01T00:{next(seconds) // 60:02d}:{next(seconds) % 60:02d}Z"
+    )
 
 
 @pytest.fixture(autouse=True)
@@ -68,10 +76,16 @@ async def test_what_is_read_as_nothing_changes_an_object_each_time(api: Api, met
     answers = [await apply(api, metadata) for _ in range(3)]
     assert len({written(answer)[0] for answer in answers}) == 3
     assert [answer.body["metadata"]["generation"] for answer in answers] == [1, 1, 1]
-    assert all(metadata.keys().isdisjoint(answer.body["metadata"]) for answer in answers if metadata != {"annotations": {"a": None}})
+    assert all(
+        metadata.keys().isdisjoint(answer.body["metadata"])
+        for answer in answers
+        if metadata != {"annotations": {"a": None}}
+    )
 
 
-@pytest.mark.parametrize("metadata", [{"creationTimestamp": None}, {"generation": 7}, {"uid": ""}, {"managedFields": None}], ids=str)
+@pytest.mark.parametrize(
+    "metadata", [{"creationTimestamp": None}, {"generation": 7}, {"uid": ""}, {"managedFields": None}], ids=str
+)
 async def test_what_the_server_sets_does_not(api: Api, metadata: Any) -> None:
     answers = [await apply(api, metadata) for _ in range(3)]
     assert len({str(written(answer)) for answer in answers}) == 1
@@ -114,7 +128,9 @@ async def test_what_has_a_default_stays_as_it_is(api: Api, subresource: str) -> 
 
 
 async def test_an_applied_object_may_come_into_being_as_one_that_goes(api: Api) -> None:
-    answer = await apply(api, {"deletionTimestamp": "2020-01-01T00:00:00Z", "selfLink": "x", "creationTimestamp": "2020-01-01T00:00:00Z"})
+    answer = await apply(
+        api, {"deletionTimestamp": "2020-01-01T00:00:00Z", "selfLink": "x", "creationTimestamp": "2020-01-01T00:00:00Z"}
+    )
     metadata = answer.body["metadata"]
     assert metadata["deletionTimestamp"] == "2020-01-01T00:00:00Z" != metadata["creationTimestamp"]
     assert "selfLink" not in metadata

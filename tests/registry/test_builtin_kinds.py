@@ -21,9 +21,13 @@ STRATEGIC = "application/strategic-merge-patch+json"
 
 
 async def test_a_configmap_is_kept_and_changed_without_a_revision(api: Api) -> None:
-    created = await api.ask("create", body={"metadata": {"name": "a"}, "data": {"k": "1"}}, of=CONFIG_MAPS, namespace="default")
+    created = await api.ask(
+        "create", body={"metadata": {"name": "a"}, "data": {"k": "1"}}, of=CONFIG_MAPS, namespace="default"
+    )
     assert (created.code, created.body["data"]) == (201, {"k": "1"})
-    put = await api.ask("update", "a", {"metadata": {"name": "a"}, "data": {"k": "2"}}, of=CONFIG_MAPS, namespace="default")
+    put = await api.ask(
+        "update", "a", {"metadata": {"name": "a"}, "data": {"k": "2"}}, of=CONFIG_MAPS, namespace="default"
+    )
     assert (put.code, put.body["data"]) == (200, {"k": "2"})
     assert (await api.ask("update", "b", {"metadata": {"name": "b"}}, of=CONFIG_MAPS, namespace="default")).code == 404
 
@@ -32,13 +36,17 @@ async def test_a_change_of_nothing_leaves_the_revision(api: Api) -> None:
     metadata = {"name": "a", "finalizers": ["example.com/hold"], "labels": {"a": "b"}}
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"k": "v"}}
     created = await api.ask("create", body=body, of=CONFIG_MAPS, namespace="default")
-    patched = await api.ask("patch", "a", {}, type="application/strategic-merge-patch+json", of=CONFIG_MAPS, namespace="default")
+    patched = await api.ask(
+        "patch", "a", {}, type="application/strategic-merge-patch+json", of=CONFIG_MAPS, namespace="default"
+    )
     assert (patched.code, patched.body) == (200, created.body)
 
 
 async def test_the_order_of_keys_is_no_change(api: Api) -> None:
     body = {"metadata": {"name": "a", "labels": {"b": "1", "a": "2"}}, "data": {"y": "1", "x": "2"}}
-    version = (await api.ask("create", body=body, of=CONFIG_MAPS, namespace="default")).body["metadata"]["resourceVersion"]
+    version = (await api.ask("create", body=body, of=CONFIG_MAPS, namespace="default")).body["metadata"][
+        "resourceVersion"
+    ]
     ordered = {"metadata": {"name": "a", "labels": {"a": "2", "b": "1"}}, "data": {"x": "2", "y": "1"}}
     same = await api.ask("update", "a", ordered, of=CONFIG_MAPS, namespace="default")
     assert (same.code, same.body["metadata"]["resourceVersion"]) == (200, version)
@@ -65,7 +73,9 @@ async def test_the_order_of_keys_is_no_change(api: Api) -> None:
     ],
 )
 async def test_another_kind_is_no_configmap(api: Api, api_version: str, kind: str, why: str) -> None:
-    answer = await api.ask("create", body={"apiVersion": api_version, "kind": kind}, of=CONFIG_MAPS, namespace="default")
+    answer = await api.ask(
+        "create", body={"apiVersion": api_version, "kind": kind}, of=CONFIG_MAPS, namespace="default"
+    )
     assert (answer.code, answer.message) == (400, f'{kind} in version "v1" cannot be handled as a ConfigMap: {why}')
 
 
@@ -123,7 +133,9 @@ async def test_an_account_that_is_newly_limited_is_warned_of(api: Api) -> None:
         "metadata.annotations[kubernetes.io/enforce-mountable-secrets]: deprecated in v1.32+; "
         "prefer separate namespaces to isolate access to mounted secrets"
     )
-    changed = await api.ask("patch", "robot", {"metadata": {"labels": {"a": "b"}}}, of=ACCOUNTS, namespace="default", type=MERGE)
+    changed = await api.ask(
+        "patch", "robot", {"metadata": {"labels": {"a": "b"}}}, of=ACCOUNTS, namespace="default", type=MERGE
+    )
     assert (changed.code, changed.warnings) == (200, [])
 
 
@@ -134,7 +146,12 @@ async def test_a_deleted_service_account_is_shown(api: Api) -> None:
 
 
 async def test_an_event_is_seen_through_both_apis(api: Api) -> None:
-    event = {"metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}, "message": "it sank", "source": {"component": "c"}}
+    event = {
+        "metadata": {"name": "e"},
+        "involvedObject": {"namespace": "default"},
+        "message": "it sank",
+        "source": {"component": "c"},
+    }
     await api.ask("create", body=event, of=EVENTS, namespace="default")
     seen = await api.ask("get", "e", of=NEW_EVENTS, namespace="default")
     assert (seen.body["note"], seen.body["deprecatedSource"]) == ("it sank", {"component": "c"})
@@ -168,9 +185,17 @@ async def test_secrets_are_selected_by_type(api: Api) -> None:
 async def test_webhooks_are_merged_by_name_and_counted(api: Api) -> None:
     def webhook(name: str, **more: Any) -> dict[str, Any]:
         client = {"url": "https://h.example.org/x"}
-        return {"name": f"{name}.example.com", "clientConfig": client, "sideEffects": "None", "admissionReviewVersions": ["v1"], **more}
+        return {
+            "name": f"{name}.example.com",
+            "clientConfig": client,
+            "sideEffects": "None",
+            "admissionReviewVersions": ["v1"],
+            **more,
+        }
 
-    created = await api.ask("create", body={"metadata": {"name": "a"}, "webhooks": [webhook("one"), webhook("two")]}, of=HOOKS)
+    created = await api.ask(
+        "create", body={"metadata": {"name": "a"}, "webhooks": [webhook("one"), webhook("two")]}, of=HOOKS
+    )
     assert created.body["metadata"]["generation"] == 1
     patch = {"webhooks": [{"name": "two.example.com", "timeoutSeconds": 7}]}
     changed = await api.ask("patch", "a", patch, of=HOOKS, type=STRATEGIC)
@@ -189,7 +214,10 @@ async def test_roles_are_there_from_the_start(api: Api) -> None:
 @pytest.mark.parametrize(
     ("spec", "text"),
     [
-        ({}, "spec.resourceAttributes: Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified"),
+        (
+            {},
+            "spec.resourceAttributes: Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified",
+        ),
         (
             {"resourceAttributes": {}, "nonResourceAttributes": {"path": "/a"}},
             'spec.nonResourceAttributes: Invalid value: {"Path":"/a","Verb":""}: cannot be specified in combination with resourceAttributes',

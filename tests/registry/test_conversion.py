@@ -66,7 +66,9 @@ async def api(webhook: Webhook) -> AsyncIterator[Api]:
 async def make(api: Api, *names: str) -> None:
     """Create objects in the version in which they are stored."""
     for name in names:
-        answer = await api.ask("create", body=kiln(name, version="v1beta1", spec={"hostPort": f"{name}:1"}), version="v1beta1")
+        answer = await api.ask(
+            "create", body=kiln(name, version="v1beta1", spec={"hostPort": f"{name}:1"}), version="v1beta1"
+        )
         assert answer.code == 201
 
 
@@ -109,8 +111,13 @@ async def test_a_new_state_is_converted_anew(api, webhook):
 async def test_writing_converts_to_what_is_stored_and_back(api, webhook):
     created = await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))
     assert (created.code, created.body["spec"]) == (201, {"host": "a", "port": "1"})
-    assert [review["request"]["desiredAPIVersion"] for review in webhook.asked] == ["example.com/v1beta1", "example.com/v1"]
-    assert all("resourceVersion" not in obj["metadata"] for review in webhook.asked for obj in review["request"]["objects"])
+    assert [review["request"]["desiredAPIVersion"] for review in webhook.asked] == [
+        "example.com/v1beta1",
+        "example.com/v1",
+    ]
+    assert all(
+        "resourceVersion" not in obj["metadata"] for review in webhook.asked for obj in review["request"]["objects"]
+    )
     patched = await api.ask("patch", "a", {"spec": {"port": "2"}}, type=MERGE)
     assert (patched.body["spec"], patched.body["metadata"]["generation"]) == ({"host": "a", "port": "2"}, 2)
     assert (await api.ask("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:2"}
@@ -230,7 +237,9 @@ async def test_a_list_that_nobody_waits_for_any_more_begins_no_new_calls(api, we
 
 async def test_a_webhook_is_sent_the_same_however_much_is_known_of_an_object(api, webhook):
     async def sent(*versions: Json) -> Json:
-        changed = await api.ask("patch", "kilns.example.com", {"spec": {"versions": versions}}, of=DEFINITIONS, type=MERGE)
+        changed = await api.ask(
+            "patch", "kilns.example.com", {"spec": {"versions": versions}}, of=DEFINITIONS, type=MERGE
+        )
         assert changed.code == 200
         assert (await api.ask("get", "a")).body["spec"] == {"host": "a", "port": "1"}
         return webhook.asked[-1]["request"]["objects"][0]
@@ -276,7 +285,10 @@ async def test_an_object_whose_answer_cannot_be_converted_is_stored(api, webhook
 async def test_a_dry_run_finds_out_that_a_name_is_taken_before_it_converts(api, webhook):
     await make(api, "bad")
     webhook.change = spoiled
-    for query, told in (("dryRun=All", 'kilns.example.com "bad" already exists'), ("", FAILED.replace("v1beta1", "v1") + "spoiled: bad")):
+    for query, told in (
+        ("dryRun=All", 'kilns.example.com "bad" already exists'),
+        ("", FAILED.replace("v1beta1", "v1") + "spoiled: bad"),
+    ):
         assert (await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)).message == told
 
 
@@ -323,15 +335,21 @@ async def test_a_watch_waits_until_its_objects_can_be_converted(api, webhook, mo
 
 async def test_objects_of_a_version_that_is_gone_are_not_shown(api):
     await make(api, "a")
-    definition = (await api.ask("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))).body
+    definition = (
+        await api.ask("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
+    ).body
     definition["spec"]["versions"] = [version("v1", "host", "port", storage=True)]
     definition["status"]["storedVersions"] = ["v1"]
     of = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
-    assert (await api.ask("update", definition["metadata"]["name"], definition, of=of, subresource="status")).code == 200
+    assert (
+        await api.ask("update", definition["metadata"]["name"], definition, of=of, subresource="status")
+    ).code == 200
     definition["metadata"].pop("resourceVersion")
     patch = {"spec": {"versions": definition["spec"]["versions"]}}
     assert (await api.ask("patch", definition["metadata"]["name"], patch, of=of, type=MERGE)).code == 200
-    assert (await api.ask("get", "a")).message == "request to convert CR from an invalid group/version: example.com/v1beta1"
+    assert (
+        await api.ask("get", "a")
+    ).message == "request to convert CR from an invalid group/version: example.com/v1beta1"
 
 
 async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_other_readers(tmp_path, monkeypatch):
@@ -348,7 +366,9 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
 
     async def converts_by(running: Hook, api: Api, plural: str, kind: str) -> None:
         names = {"plural": plural, "kind": kind}
-        body = definition(versions=VERSIONS, names=names, conversion=conversion(url=running.url, ca_bundle=authority.ca_bundle))
+        body = definition(
+            versions=VERSIONS, names=names, conversion=conversion(url=running.url, ca_bundle=authority.ca_bundle)
+        )
         body["metadata"]["name"] = f"{plural}.example.com"
         assert (await api.ask("create", body=body, of=DEFINITIONS)).code == 201
         for name in ("a", "b"):
@@ -363,12 +383,19 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
             await converts_by(good, api, "pots", "Pot")
             waiting = [asyncio.create_task(api.ask("get", name)) for name in ("a", "b") for _ in range(20)]
             waiting += [asyncio.create_task(api.watch(count=2))]
-            waiting += [asyncio.create_task(api.ask("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"}))) for n in range(30)]
+            waiting += [
+                asyncio.create_task(api.ask("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"})))
+                for n in range(30)
+            ]
             await until(lambda: hung.at_once == 20)
             async with asyncio.timeout(3):
                 assert len((await api.ask("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
-                assert [event["object"]["metadata"]["name"] for event in await api.watch(count=2, version="v1beta1")] == ["a", "b"]
-                assert (await api.ask("patch", "a", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)).code == 200
+                assert [
+                    event["object"]["metadata"]["name"] for event in await api.watch(count=2, version="v1beta1")
+                ] == ["a", "b"]
+                assert (
+                    await api.ask("patch", "a", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)
+                ).code == 200
                 assert (await api.ask("delete", "b", version="v1beta1")).code == 200
                 assert (await api.ask("get", "kilns.example.com", of=DEFINITIONS)).code == 200
             assert not any(task.done() for task in waiting)
@@ -399,7 +426,9 @@ async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
     async with hook(answer, authority.issue(tmp_path)) as running:
         caller = HttpCaller()
         async for api in serving(Strategies(caller)):
-            await api.define(versions=VERSIONS, conversion=conversion(url=f"{running.url}/convert", ca_bundle=authority.ca_bundle))
+            await api.define(
+                versions=VERSIONS, conversion=conversion(url=f"{running.url}/convert", ca_bundle=authority.ca_bundle)
+            )
             await asyncio.gather(*(client(api, f"client{number}") for number in range(32)))
             assert len((await api.ask("list")).body["items"]) == 96
         await caller.close()

@@ -11,12 +11,21 @@ from .conftest import DEFINITIONS, GROUP, Api, definition, kiln
 
 async def test_a_created_object_has_what_the_server_sets(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body=kiln(metadata={"uid": "mine", "generation": 7}, spec={"heat": 900}, status={"phase": "Done"}))
+    answer = await api.ask(
+        "create", body=kiln(metadata={"uid": "mine", "generation": 7}, spec={"heat": 900}, status={"phase": "Done"})
+    )
     metadata = answer.body.pop("metadata")
     assert answer.code == 201
     assert answer.body == {"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "spec": {"heat": 900}}
     assert metadata.pop("uid") != "mine"
-    assert metadata.keys() == {"name", "namespace", "creationTimestamp", "generation", "resourceVersion", "managedFields"}
+    assert metadata.keys() == {
+        "name",
+        "namespace",
+        "creationTimestamp",
+        "generation",
+        "resourceVersion",
+        "managedFields",
+    }
     assert metadata["generation"] == 1
 
 
@@ -54,17 +63,23 @@ async def test_what_is_wrong_is_told_before_the_name_is_found_taken(api: Api) ->
 
 async def test_a_name_is_generated(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body={"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "metadata": {"generateName": "k-"}})
+    answer = await api.ask(
+        "create", body={"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "metadata": {"generateName": "k-"}}
+    )
     name = answer.body["metadata"]["name"]
     assert name.startswith("k-")
     assert len(name) == len("k-") + 5
 
 
-@pytest.mark.parametrize(("of", "body"), [((GROUP, "v1", "kilns"), kiln()), (("", "v1", "configmaps"), {"metadata": {"name": "a"}})])
+@pytest.mark.parametrize(
+    ("of", "body"), [((GROUP, "v1", "kilns"), kiln()), (("", "v1", "configmaps"), {"metadata": {"name": "a"}})]
+)
 async def test_a_dry_run_keeps_a_resource_version(api: Api, of: tuple[str, str, str], body: JsonObject) -> None:
     await api.define()
     body = {**body, "metadata": {**body["metadata"], "resourceVersion": "5"}}
-    answers = [await api.ask("create", body=body, of=of, namespace="default", query=query) for query in ("dryRun=All", "")]
+    answers = [
+        await api.ask("create", body=body, of=of, namespace="default", query=query) for query in ("dryRun=All", "")
+    ]
     assert (answers[0].code, answers[0].body["metadata"]["resourceVersion"]) == (201, "5")
     assert answers[1].message == "resourceVersion should not be set on objects to be created"
 
@@ -80,7 +95,9 @@ async def test_a_dry_run_stores_nothing(api: Api) -> None:
 async def test_defaults_of_the_status_show_in_the_answer(api: Api) -> None:
     schema = {
         "type": "object",
-        "properties": {"status": {"type": "object", "default": {"phase": "Cold"}, "properties": {"phase": {"type": "string"}}}},
+        "properties": {
+            "status": {"type": "object", "default": {"phase": "Cold"}, "properties": {"phase": {"type": "string"}}}
+        },
     }
     await api.define(schema=schema)
     answer = await api.ask("create", body=kiln(status={"phase": "Hot"}))
@@ -94,13 +111,19 @@ async def test_no_object_is_created_while_its_definition_goes(api: Api) -> None:
     await api.ask("delete", f"kilns.{GROUP}", of=DEFINITIONS)
     answer = await api.ask("create", body=kiln("b"))
     assert answer.code == 403
-    assert answer.message == 'kilns.example.com "b" is forbidden: create not allowed while custom resource definition is terminating'
+    assert (
+        answer.message
+        == 'kilns.example.com "b" is forbidden: create not allowed while custom resource definition is terminating'
+    )
 
 
 async def test_an_object_of_another_kind_is_told_by_its_own(api: Api) -> None:
     await api.define()
     answer = await api.ask("create", body={**kiln("x"), "kind": "Oven"})
-    assert (answer.code, answer.message) == (422, 'Oven.example.com "x" is invalid: kind: Invalid value: "Oven": must be Kiln')
+    assert (answer.code, answer.message) == (
+        422,
+        'Oven.example.com "x" is invalid: kind: Invalid value: "Oven": must be Kiln',
+    )
 
 
 async def test_a_body_that_is_no_object_is_shown(api: Api) -> None:
@@ -121,10 +144,17 @@ async def test_a_definition_that_is_invalid_is_refused(api: Api) -> None:
 
 @pytest.mark.parametrize("kind", [None, "application/apply-patch+yaml"])
 async def test_a_negative_zero_is_kept_as_it_is_read_again(api: Api, kind: str | None) -> None:
-    await api.define(schema={"type": "object", "properties": {"spec": {"type": "object", "properties": {"heat": {"type": "number"}}}}})
+    await api.define(
+        schema={
+            "type": "object",
+            "properties": {"spec": {"type": "object", "properties": {"heat": {"type": "number"}}}},
+        }
+    )
     for name in "abcdefgh":
         body = kiln(name, spec={"heat": -0.0})
-        made = await (api.ask("patch", name, body, type=kind, query="fieldManager=ann") if kind else api.ask("create", body=body))
+        made = await (
+            api.ask("patch", name, body, type=kind, query="fieldManager=ann") if kind else api.ask("create", body=body)
+        )
         assert made.code == 201
         entry = api.registry.cache.get(f"/registry/{GROUP}/kilns/default/{name}")
         assert entry is not None

@@ -30,15 +30,25 @@ STRATEGIC = "application/strategic-merge-patch+json"
 
 async def test_a_definition_is_served_when_it_is_answered(api: Api) -> None:
     answer = await api.define()
-    assert answer.body["status"] == {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}, "storedVersions": ["v1"]}
+    assert answer.body["status"] == {
+        "conditions": None,
+        "acceptedNames": {"plural": "", "kind": ""},
+        "storedVersions": ["v1"],
+    }
     assert (await api.ask("list")).code == 200
 
 
-async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_written(api: Api, registry: Registry) -> None:
+async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_written(
+    api: Api, registry: Registry
+) -> None:
     schema = {
         "type": "object",
         "properties": {
-            "spec": {"type": "object", "required": [], "properties": {"heat": {"type": "number", "maximum": 9.0, "default": 1.0}}}
+            "spec": {
+                "type": "object",
+                "required": [],
+                "properties": {"heat": {"type": "number", "maximum": 9.0, "default": 1.0}},
+            }
         },
     }
     await api.define(schema=schema, conversion={"strategy": "None", "webhook": None})
@@ -116,7 +126,11 @@ async def test_one_established_by_hand_without_a_name_cannot_be_served(api: Api)
     rival["spec"]["names"] = {"plural": "ovens", "kind": "Kiln", "listKind": "OvenList"}
     await api.ask("create", body=rival, of=DEFINITIONS)
     by_hand = {
-        "status": {"conditions": [{"type": "Established", "status": "True", "reason": "Mine", "message": "", "lastTransitionTime": None}]}
+        "status": {
+            "conditions": [
+                {"type": "Established", "status": "True", "reason": "Mine", "message": "", "lastTransitionTime": None}
+            ]
+        }
     }
     await api.ask("patch", f"ovens.{GROUP}", by_hand, type=MERGE, subresource="status", of=DEFINITIONS)
     answer = await api.ask("list", of=(GROUP, "v1", "ovens"), namespace="default")
@@ -140,7 +154,10 @@ async def test_the_status_may_be_written_but_not_the_spec_beside_it(api: Api) ->
 @pytest.mark.parametrize(
     ("field", "told"),
     [
-        ({"items": {"items": {"type": 5}}}, "json: cannot unmarshal number into Go struct field JSONSchemaProps.items.type of type string"),
+        (
+            {"items": {"items": {"type": 5}}},
+            "json: cannot unmarshal number into Go struct field JSONSchemaProps.items.type of type string",
+        ),
         ({"items": [5]}, "json: cannot unmarshal number into Go value of type v1.JSONSchemaProps"),
         ({"additionalProperties": 5}, "boolean or JSON schema expected"),
         ({"maxLength": 1.5}, "cannot convert float64 to int64"),
@@ -172,14 +189,21 @@ async def test_an_applied_definition_that_is_none(api: Api, field: JsonObject, t
 )
 async def test_a_strategic_patch_is_told_of_as_a_map(api: Api, change: JsonObject, told: str) -> None:
     await api.define()
-    answer = await api.ask("patch", NAME, {"spec": change}, type=STRATEGIC, query="fieldValidation=Strict", of=DEFINITIONS)
+    answer = await api.ask(
+        "patch", NAME, {"spec": change}, type=STRATEGIC, query="fieldValidation=Strict", of=DEFINITIONS
+    )
     assert (answer.code, answer.message.rpartition('": ')[2]) == (422, told)
 
 
 async def test_a_strategic_patch_is_warned_of_without_the_keys_of_maps(api: Api) -> None:
     await api.define()
-    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"a": {"type": "string", "odd": 1}}}}}
-    change = {"spec": {"versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}
+    schema = {
+        "type": "object",
+        "properties": {"spec": {"type": "object", "properties": {"a": {"type": "string", "odd": 1}}}},
+    }
+    change = {
+        "spec": {"versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}
+    }
     answer = await api.ask("patch", NAME, change, type=STRATEGIC, of=DEFINITIONS)
     assert answer.warnings == ['unknown field "spec.versions[0].schema.openAPIV3Schema.properties.properties.odd"']
 
@@ -193,11 +217,16 @@ async def test_an_applied_object_that_is_not_there_must_name_a_number_as_its_ver
 
 
 @pytest.mark.parametrize(
-    ("kube", "code", "told"), [(V1_36, 200, ""), (V1_33, 500, ".status.observedGeneration: field not declared in schema")]
+    ("kube", "code", "told"),
+    [(V1_36, 200, ""), (V1_33, 500, ".status.observedGeneration: field not declared in schema")],
 )
 async def test_the_generation_observed_can_be_applied_since_it_is_known(api: Api, code: int, told: str) -> None:
     await api.define()
-    body = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "status": {"observedGeneration": 1}}
+    body = {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "status": {"observedGeneration": 1},
+    }
     answer = await api.ask("patch", NAME, body, type=APPLY, query="fieldManager=me", of=DEFINITIONS)
     about = "failed to create typed patch object (/; apiextensions.k8s.io/v1, Kind=CustomResourceDefinition): "
     assert (answer.code, answer.body.get("message", "")) == (code, told and about + told)
@@ -209,11 +238,16 @@ async def test_a_webhook_without_parts_is_forgotten(api: Api) -> None:
 
 
 async def test_rules_are_taken_without_remark_and_run(api: Api) -> None:
-    schema = {"type": "object", "x-kubernetes-validations": [{"rule": "self.metadata.name != 'bad'", "message": "not so"}]}
+    schema = {
+        "type": "object",
+        "x-kubernetes-validations": [{"rule": "self.metadata.name != 'bad'", "message": "not so"}],
+    }
     answer = await api.define(schema=schema)
     assert answer.warnings == []
     refused = await api.ask("create", body=kiln("bad"))
-    assert refused.body["details"]["causes"] == [{"reason": "FieldValueInvalid", "message": "Invalid value: not so", "field": "<nil>"}]
+    assert refused.body["details"]["causes"] == [
+        {"reason": "FieldValueInvalid", "message": "Invalid value: not so", "field": "<nil>"}
+    ]
 
 
 async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None:
@@ -291,16 +325,23 @@ async def test_a_refused_patch_shows_the_definition_in_the_order_of_its_fields(a
     assert answer.code == 422
     shown = answer.message.replace("\\", "")
     assert (
-        '{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"kilns.example.com","uid":"' in shown
+        '{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"kilns.example.com","uid":"'
+        in shown
     )
     operations = [{"op": "replace", "path": "/spec/scope", "value": 5}]
     assert (await api.ask("patch", NAME, operations, type=JSON_PATCH, of=DEFINITIONS)).message == answer.message
 
 
-@pytest.mark.parametrize(("patch", "how"), [({"kind": None}, MERGE), ({"kind": "Foo"}, STRATEGIC), ({"apiVersion": "x/y"}, STRATEGIC)])
+@pytest.mark.parametrize(
+    ("patch", "how"), [({"kind": None}, MERGE), ({"kind": "Foo"}, STRATEGIC), ({"apiVersion": "x/y"}, STRATEGIC)]
+)
 async def test_a_definition_stays_one_and_keeps_its_owners(api: Api, patch: object, how: str) -> None:
     await api.define()
     before = (await api.ask("get", NAME, of=DEFINITIONS)).body
     answer = await api.ask("patch", NAME, patch, type=how, of=DEFINITIONS)
-    assert (answer.code, answer.body["kind"], answer.body["apiVersion"]) == (200, "CustomResourceDefinition", "apiextensions.k8s.io/v1")
+    assert (answer.code, answer.body["kind"], answer.body["apiVersion"]) == (
+        200,
+        "CustomResourceDefinition",
+        "apiextensions.k8s.io/v1",
+    )
     assert answer.body["metadata"]["managedFields"] == before["metadata"]["managedFields"]

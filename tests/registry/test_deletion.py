@@ -19,7 +19,13 @@ async def test_an_object_without_finalizers_goes_at_once(api: Api) -> None:
     uid = (await api.ask("create", body=kiln())).body["metadata"]["uid"]
     answer = await api.ask("delete", "a")
     details = {"name": "a", "group": GROUP, "kind": "kilns", "uid": uid}
-    assert answer.body == {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
+    assert answer.body == {
+        "kind": "Status",
+        "apiVersion": "v1",
+        "metadata": {},
+        "status": "Success",
+        "details": details,
+    }
     assert (await api.ask("get", "a")).code == 404
 
 
@@ -46,7 +52,10 @@ async def test_a_policy_is_kept_as_a_finalizer(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln(metadata=HOLD))
     policies = ("Orphan", "Foreground", "Background")
-    kept = [(await api.ask("delete", "a", {"propagationPolicy": policy})).body["metadata"]["finalizers"] for policy in policies]
+    kept = [
+        (await api.ask("delete", "a", {"propagationPolicy": policy})).body["metadata"]["finalizers"]
+        for policy in policies
+    ]
     assert kept == [["example.com/hold", "orphan"], ["example.com/hold", "foregroundDeletion"], ["example.com/hold"]]
 
 
@@ -55,7 +64,9 @@ async def test_only_the_object_meant_is_deleted(api: Api) -> None:
     await api.ask("create", body=kiln())
     answer = await api.ask("delete", "a", {"preconditions": {"uid": "other"}})
     assert answer.code == 409
-    assert answer.message.startswith('Operation cannot be fulfilled on Kiln.example.com "a": the UID in the precondition (other)')
+    assert answer.message.startswith(
+        'Operation cannot be fulfilled on Kiln.example.com "a": the UID in the precondition (other)'
+    )
 
 
 @pytest.mark.parametrize(("told", "version"), [({"apiVersion": "v1"}, "v1"), ({}, "meta.k8s.io/v1")])

@@ -74,7 +74,9 @@ async def made_and_listed(api: Api) -> Json:
     await make(api, *"abcde")
     labels = {"metadata": {"labels": {"a": "b"}, "finalizers": ["example.com/f"]}}
     for name in "ab":
-        assert (await api.ask("patch", name, labels, version="v1beta1", type="application/merge-patch+json")).code == 200
+        assert (
+            await api.ask("patch", name, labels, version="v1beta1", type="application/merge-patch+json")
+        ).code == 200
     items = (await api.ask("list")).body["items"]
     assert [item["apiVersion"] for item in items] == ["example.com/v1"] * 5
     assert all(item["metadata"]["managedFields"][0]["fieldsV1"] for item in items)

@@ -8,7 +8,9 @@ from crdkit.registry import forgetting
 from tests.registry.conftest import Api, kiln
 
 
-async def test_how_a_deleted_object_was_answered_is_forgotten_a_while_after(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_how_a_deleted_object_was_answered_is_forgotten_a_while_after(
+    api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(forgetting, "KEPT", 3)
     await api.define()
     resource = api.registry.find("example.com", "v1", "kilns")
@@ -35,4 +37,7 @@ async def test_one_that_was_created_again_is_not(api: Api, monkeypatch: pytest.M
     await api.ask("delete", "b")
     resource = api.registry.find("example.com", "v1", "kilns")
     assert resource is not None
-    assert list(resource.renderings._known) == ["/registry/example.com/kilns/default/a", "/registry/example.com/kilns/default/b"]
+    assert list(resource.renderings._known) == [
+        "/registry/example.com/kilns/default/a",
+        "/registry/example.com/kilns/default/b",
+    ]

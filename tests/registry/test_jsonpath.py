@@ -10,7 +10,10 @@ from crdkit.registry.jsonpath import LookupFailed, Path, PathError
 
 OBJECT = {
     "metadata": {"annotations": {"example.com/mood": "calm"}},
-    "spec": {"parts": [{"kind": "lid", "size": 3}, {"kind": "leg", "size": 5}, {"kind": "leg", "extra": True}], "none": None},
+    "spec": {
+        "parts": [{"kind": "lid", "size": 3}, {"kind": "leg", "size": 5}, {"kind": "leg", "extra": True}],
+        "none": None,
+    },
 }
 
 

@@ -59,7 +59,11 @@ def versions(schema: Json) -> list[Json]:
 
 
 async def redefine(api: Api, schema: Json) -> None:
-    assert (await api.ask("patch", "kilns.example.com", {"spec": {"versions": versions(schema)}}, of=DEFINITIONS, type=MERGE)).code == 200
+    assert (
+        await api.ask(
+            "patch", "kilns.example.com", {"spec": {"versions": versions(schema)}}, of=DEFINITIONS, type=MERGE
+        )
+    ).code == 200
 
 
 async def change(api: Api, heat: int) -> Json:
@@ -153,6 +157,8 @@ async def test_a_judgement_stays_where_the_schema_does(store: Path) -> None:
     async with running(store) as api:
         await use(api)
         more = [*versions(BEFORE), {**versions(AFTER)[0], "name": "v2", "storage": False}]
-        assert (await api.ask("patch", "kilns.example.com", {"spec": {"versions": more}}, of=DEFINITIONS, type=MERGE)).code == 200
+        assert (
+            await api.ask("patch", "kilns.example.com", {"spec": {"versions": more}}, of=DEFINITIONS, type=MERGE)
+        ).code == 200
         await change(api, 30)
         assert is_sound(api)

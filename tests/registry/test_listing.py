@@ -43,12 +43,18 @@ async def test_a_page_of_selected_objects_is_filled(api: Api) -> None:
     first = await api.ask("list", query="limit=2&labelSelector=tier+in+(k03,k09,k15)")
     assert names(first.body) == ["k03", "k09"]
     assert "remainingItemCount" not in first.body["metadata"]
-    rest = await api.ask("list", query=f"limit=2&labelSelector=tier+in+(k03,k09,k15)&continue={first.body['metadata']['continue']}")
+    rest = await api.ask(
+        "list", query=f"limit=2&labelSelector=tier+in+(k03,k09,k15)&continue={first.body['metadata']['continue']}"
+    )
     assert (names(rest.body), rest.body["metadata"]["continue"]) == (["k15"], "")
 
 
-@pytest.mark.parametrize("selector", ["labelSelector=tier+notin+(b{}),tier+in+(b,c)", "fieldSelector=metadata.name=c{}"])
-async def test_a_long_selector_is_read_beside_other_requests(api: Api, monkeypatch: pytest.MonkeyPatch, selector: str) -> None:
+@pytest.mark.parametrize(
+    "selector", ["labelSelector=tier+notin+(b{}),tier+in+(b,c)", "fieldSelector=metadata.name=c{}"]
+)
+async def test_a_long_selector_is_read_beside_other_requests(
+    api: Api, monkeypatch: pytest.MonkeyPatch, selector: str
+) -> None:
     await fill(api, "a", "b", "c")
     threads = threads_of(monkeypatch, listing, "list_options")
     more = "".join(f",metadata.name!=x{number}" if selector[0] == "f" else f",x{number}" for number in range(1000))
@@ -75,7 +81,9 @@ async def test_an_earlier_state_can_be_listed(api: Api) -> None:
 async def test_fields_that_are_not_selectable_are_refused(api: Api) -> None:
     await fill(api, "a", "b")
     assert names((await api.ask("list", query="fieldSelector=metadata.name%3Db")).body) == ["b"]
-    assert (await api.ask("list", query="fieldSelector=spec.heat%3D1")).message == "field label not supported: spec.heat"
+    assert (
+        await api.ask("list", query="fieldSelector=spec.heat%3D1")
+    ).message == "field label not supported: spec.heat"
 
 
 async def test_a_list_that_is_kept_follows_every_change(api: Api, registry: Registry) -> None:
@@ -153,7 +161,13 @@ async def test_a_long_list_is_the_same_however_it_is_asked_for(api: Api, registr
 async def test_a_table_has_the_columns_of_the_definition(api: Api) -> None:
     column = {"name": "Heat", "type": "integer", "jsonPath": ".spec.heat"}
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}, "additionalPrinterColumns": [column]}
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "schema": {"openAPIV3Schema": schema},
+        "additionalPrinterColumns": [column],
+    }
     await api.define(versions=[version])
     await api.ask("create", body=kiln(spec={"heat": 7.9}))
     table = (await api.ask("list", form=("Table", "v1"))).body
@@ -188,7 +202,13 @@ async def test_a_token_of_ones_own_must_have_its_form(api: Api, token: str, why:
 async def test_a_column_of_dates_that_are_none(api: Api, moment: Any, cell: Any) -> None:
     column = {"name": "When", "type": "date", "jsonPath": ".spec.when"}
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}, "additionalPrinterColumns": [column]}
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "schema": {"openAPIV3Schema": schema},
+        "additionalPrinterColumns": [column],
+    }
     await api.define(versions=[version])
     await api.ask("create", body=kiln(spec={"when": moment}))
     table = await api.ask("get", "a", form=("Table", "v1"))

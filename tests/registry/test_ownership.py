@@ -14,15 +14,26 @@ APPLY = "application/apply-patch+yaml"
 CONFIG_MAPS = ("", "v1", "configmaps")
 
 
-def entry(manager: str, fields: Any, *, operation: str = "Update", version: str = f"{GROUP}/v1", subresource: str = "") -> Any:
-    found = {"manager": manager, "operation": operation, "apiVersion": version, "fieldsType": "FieldsV1", "fieldsV1": fields}
+def entry(
+    manager: str, fields: Any, *, operation: str = "Update", version: str = f"{GROUP}/v1", subresource: str = ""
+) -> Any:
+    found = {
+        "manager": manager,
+        "operation": operation,
+        "apiVersion": version,
+        "fieldsType": "FieldsV1",
+        "fieldsV1": fields,
+    }
     return {**found, "subresource": subresource} if subresource else found
 
 
 def owners(answer: Answer) -> Any:
     """The managedFields of an answer, but for the times."""
     assert answer.code in (200, 201), answer.body
-    return [{name: value for name, value in one.items() if name != "time"} for one in answer.body["metadata"].get("managedFields", [])]
+    return [
+        {name: value for name, value in one.items() if name != "time"}
+        for one in answer.body["metadata"].get("managedFields", [])
+    ]
 
 
 async def apply(api: Api, who: str, body: Any, **more: Any) -> Answer:
@@ -47,7 +58,9 @@ async def test_a_creator_owns_all_and_lists_tell_it_too(api: Api) -> None:
 @pytest.mark.parametrize("given", [[], [{}], [{"manager": "bob", "operation": "Take"}]])
 async def test_owners_that_a_creator_gives_count_for_nothing(api: Api, given: Any) -> None:
     body = kiln(spec={"heat": 1}, metadata={"managedFields": given})
-    assert owners(await api.ask("create", body=body, query="fieldManager=ann")) == [entry("ann", {"f:spec": {".": {}, "f:heat": {}}})]
+    assert owners(await api.ask("create", body=body, query="fieldManager=ann")) == [
+        entry("ann", {"f:spec": {".": {}, "f:heat": {}}})
+    ]
 
 
 async def test_a_dry_run_tells_what_would_be_owned(api: Api) -> None:
@@ -73,7 +86,9 @@ async def test_an_update_that_changes_nothing_is_not_stored(api: Api) -> None:
 
 
 @pytest.mark.parametrize(("kube", "labels_are_told_of"), [(V1_33, True), (V1_36, False)])
-async def test_a_status_that_does_not_change_is_stored_only_if_owners_change(api: Api, labels_are_told_of: bool) -> None:
+async def test_a_status_that_does_not_change_is_stored_only_if_owners_change(
+    api: Api, labels_are_told_of: bool
+) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}}))
     first = await api.ask("patch", "a", {"status": {"phase": "x"}}, type=MERGE, subresource="status")
     same = {**first.body, "spec": {"heat": 2}}
@@ -89,7 +104,9 @@ async def test_a_status_that_does_not_change_is_stored_only_if_owners_change(api
 
 async def test_status_has_owners_of_its_own(api: Api) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    answer = await api.ask("patch", "a", {"status": {"phase": "x"}}, type=MERGE, query="fieldManager=ctl", subresource="status")
+    answer = await api.ask(
+        "patch", "a", {"status": {"phase": "x"}}, type=MERGE, query="fieldManager=ctl", subresource="status"
+    )
     assert owners(answer) == [
         entry("ann", {"f:spec": {".": {}, "f:heat": {}}}),
         entry("ctl", {"f:status": {".": {}, "f:phase": {}}}, subresource="status"),
@@ -152,7 +169,13 @@ async def test_a_conflict_tells_whose_field_it_is_and_force_takes_it(api: Api) -
         f'Apply failed with 1 conflict: conflict with "upd" using {GROUP}/v1: .spec.heat',
     )
     assert refused.body["details"] == {
-        "causes": [{"reason": "FieldManagerConflict", "message": f'conflict with "upd" using {GROUP}/v1', "field": ".spec.heat"}]
+        "causes": [
+            {
+                "reason": "FieldManagerConflict",
+                "message": f'conflict with "upd" using {GROUP}/v1',
+                "field": ".spec.heat",
+            }
+        ]
     }
     forced = await apply(api, "ann", kiln(spec={"heat": 2}), query="force=true")
     assert owners(forced) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply"), entry("upd", {"f:spec": {}})]
@@ -161,7 +184,11 @@ async def test_a_conflict_tells_whose_field_it_is_and_force_takes_it(api: Api) -
 async def test_what_is_wrong_with_an_applied_body(api: Api) -> None:
     body = json.dumps(kiln(spec={"odd": 1}))
     for text, code, message in (
-        (body, 500, f"failed to create typed patch object (/a; {GROUP}/v1, Kind=Kiln): .spec.odd: field not declared in schema"),
+        (
+            body,
+            500,
+            f"failed to create typed patch object (/a; {GROUP}/v1, Kind=Kiln): .spec.odd: field not declared in schema",
+        ),
         ("{}", 400, "invalid object type: /, Kind="),
         (
             "[1]",
@@ -210,7 +237,9 @@ async def test_built_in_kinds_are_applied_too(api: Api) -> None:
     assert first.code == 201
     assert owners(first) == [entry("ann", {"f:data": {"f:x": {}}}, operation="Apply", version="v1")]
     assert (await apply(api, "ann", body, of=CONFIG_MAPS, namespace="default")).body == first.body
-    forgotten = await api.ask("patch", "a", {"metadata": {"managedFields": []}}, type=MERGE, of=CONFIG_MAPS, namespace="default")
+    forgotten = await api.ask(
+        "patch", "a", {"metadata": {"managedFields": []}}, type=MERGE, of=CONFIG_MAPS, namespace="default"
+    )
     assert owners(forgotten) == []
 
 

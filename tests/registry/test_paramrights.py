@@ -77,7 +77,10 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
     if kind == "ValidatingAdmissionPolicy":
         spec["validations"] = [{"expression": "true"}]
     else:
-        spec |= {"reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[JSONPatch{}]"}}]}
+        spec |= {
+            "reinvocationPolicy": "Never",
+            "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[JSONPatch{}]"}}],
+        }
     body = {"apiVersion": f"{GROUP}/v1", "kind": kind, "metadata": {"name": "p"}, "spec": spec}
     answer = await api.ask("create", body=body, of=(GROUP, "v1", plural))
     assert answer.code == 201, answer.body
@@ -94,10 +97,10 @@ async def test_parameters_of_a_binding_must_be_readable(api: Api, rights: ParamR
 
 
 async def test_what_a_binding_refers_to_may_be_unknown(api: Api, rights: ParamRights, asked: Asked) -> None:
-    await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", {"apiVersion": "x.org/v1", "kind": "Unknown"})
-    lacks = (
-        f'determine minimum required permissions and user {PRINTED} does not have "list" permission for all groups, versions and resources'
+    await policy(
+        api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", {"apiVersion": "x.org/v1", "kind": "Unknown"}
     )
+    lacks = f'determine minimum required permissions and user {PRINTED} does not have "list" permission for all groups, versions and resources'
     (found,) = rights.check_validating_binding(ALICE, {"policyName": "none", "paramRef": {"selector": {}}}, None)
     assert found.detail == f"unable to get policy none to {lacks}"
     (found,) = rights.check_validating_binding(ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, None)
@@ -115,8 +118,17 @@ async def test_a_registry_refuses_what_may_not_be_read(api: Api) -> None:
     from crdkit.access.gate import Gate
 
     registry = Registry(api.registry.cache, api.registry.kube, gate=Gate(Asked()))
-    ref = {"policyName": "p", "validationActions": ["Deny"], "paramRef": {"name": "c", "parameterNotFoundAction": "Deny"}}
-    body = {"apiVersion": f"{GROUP}/v1", "kind": "ValidatingAdmissionPolicyBinding", "metadata": {"name": "b"}, "spec": ref}
+    ref = {
+        "policyName": "p",
+        "validationActions": ["Deny"],
+        "paramRef": {"name": "c", "parameterNotFoundAction": "Deny"},
+    }
+    body = {
+        "apiVersion": f"{GROUP}/v1",
+        "kind": "ValidatingAdmissionPolicyBinding",
+        "metadata": {"name": "b"},
+        "spec": ref,
+    }
     place = (GROUP, "v1", "validatingadmissionpolicybindings")
     answer = await Api(registry).ask("create", body=body, of=place)
     assert (answer.code, answer.body["details"]["causes"][0]["reason"]) == (422, "FieldValueForbidden")
@@ -134,7 +146,9 @@ async def test_a_told_status_is_checked(api: Api) -> None:
         "conditions": [{"type": "Odd one", "status": "Perhaps", "reason": "", "message": ""}],
     }
     place = (GROUP, "v1", "validatingadmissionpolicies")
-    answer = await api.ask("patch", "p", {"status": status}, of=place, type="application/merge-patch+json", subresource="status")
+    answer = await api.ask(
+        "patch", "p", {"status": status}, of=place, type="application/merge-patch+json", subresource="status"
+    )
     assert answer.code == 422
     assert [cause.partition(": ")[0] for cause in answer.causes] == [
         "status.typeChecking.expressionWarnings[0].warning",

@@ -17,8 +17,19 @@ from tests.registry.test_sound_changes import OF_BOTH, RULES, SPEC, STATUS, SUBR
 Json = Any
 STEPS = 150
 WHOLE = {"scope": "Cluster"}
-HEATS = ({"maximum": 1 << 40}, {"minimum": 0, "maximum": 1 << 31}, {"minimum": 0, "maximum": 9}, {"minimum": 0, "format": "int32"})
-FREE: Json = ({"a": {"b": 1.5}}, {"a": [True, 1.0]}, {"a": -0.0}, {"a": 1e20, "b": None}, {"a": {"c": [1, {"d": "1.0e3"}]}})
+HEATS = (
+    {"maximum": 1 << 40},
+    {"minimum": 0, "maximum": 1 << 31},
+    {"minimum": 0, "maximum": 9},
+    {"minimum": 0, "format": "int32"},
+)
+FREE: Json = (
+    {"a": {"b": 1.5}},
+    {"a": [True, 1.0]},
+    {"a": -0.0},
+    {"a": 1e20, "b": None},
+    {"a": {"c": [1, {"d": "1.0e3"}]}},
+)
 
 
 class Counter:
@@ -67,7 +78,13 @@ async def kilns(
     monkeypatch.setattr("crdkit.meta.time.now", lambda: "2026-01-01T00:00:00Z")
     spec = {**spec, "properties": {**spec["properties"], "share": {"type": "number", "default": 0.5}}}
     schema = {"type": "object", "properties": {"spec": spec, "status": STATUS}, RULES: rules_of_all}
-    version = {"name": "v1", "served": True, "storage": True, "subresources": SUBRESOURCES, "schema": {"openAPIV3Schema": schema}}
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "subresources": SUBRESOURCES,
+        "schema": {"openAPIV3Schema": schema},
+    }
     async with two_running(kube, version, **scope) as apis:
         resource = apis[0].registry.definitions.resource(GROUP, "v1", "kilns")
         assert isinstance(resource, CustomResource)
@@ -78,7 +95,10 @@ async def kilns(
 def any_spec(dice: random.Random) -> Json:
     fields = {
         "glaze": dice.choice(({}, {"a": "y"}, {"b": "z"}, {"a": "z", "b": "y"})),
-        "shelves": [{"name": name, **dice.choice(({}, {"pots": dice.randint(0, 6)}))} for name in dice.choice(("ab", "b", "aa", ""))],
+        "shelves": [
+            {"name": name, **dice.choice(({}, {"pots": dice.randint(0, 6)}))}
+            for name in dice.choice(("ab", "b", "aa", ""))
+        ],
         "marks": dice.choice((["a", "y"], ["b"], ["b", "b"])),
         "notes": {dice.choice("ab"): dice.choice(("c", '"\\\u2603'))},
         "free": dice.choice(FREE),
@@ -91,7 +111,9 @@ def any_spec(dice: random.Random) -> Json:
 
 def any_metadata(dice: random.Random) -> Json:
     fields = {
-        "labels": dice.choice(({"a": "b"}, {"c": "b"}, {"example.com/a": "", "b": "c"}, {"a": "-"}, {"-": "a"}, {}, {"a": 1})),
+        "labels": dice.choice(
+            ({"a": "b"}, {"c": "b"}, {"example.com/a": "", "b": "c"}, {"a": "-"}, {"-": "a"}, {}, {"a": 1})
+        ),
         "annotations": dice.choice(({"a": "plain"}, {"a": "b"}, {"B/c": '\\","uid":"', "a": "\u2603"}, {"-": ""}, {})),
         "namespace": dice.choice(("default", "other")),
         "generateName": "b",
@@ -104,16 +126,23 @@ def any_metadata(dice: random.Random) -> Json:
         "unknown": 1,
     }
     often, seldom = ["labels", "annotations"], list(fields)
-    return {name: fields[name] for name in (*dice.sample(often, dice.randint(0, 2)), *dice.sample(seldom, dice.choice((0, 0, 0, 0, 1))))}
+    return {
+        name: fields[name]
+        for name in (*dice.sample(often, dice.randint(0, 2)), *dice.sample(seldom, dice.choice((0, 0, 0, 0, 1))))
+    }
 
 
 def any_creation(dice: random.Random) -> tuple[Json, dict[str, Any]]:
     """The body of a request to create an object like most, and what else there is to it."""
     body = kiln(
-        dice.choice(("a", "b", "c.d", "-", "", *[f"n-{dice.randint(0, 999)}"] * 5)), spec=any_spec(dice), metadata=any_metadata(dice)
+        dice.choice(("a", "b", "c.d", "-", "", *[f"n-{dice.randint(0, 999)}"] * 5)),
+        spec=any_spec(dice),
+        metadata=any_metadata(dice),
     )
     if dice.random() < 0.1:
-        body |= dice.choice(({"status": {"phase": "x"}}, {"kind": "Other"}, {"apiVersion": f"{GROUP}/v2"}, {"odd": {}}, {"spec": None}))
+        body |= dice.choice(
+            ({"status": {"phase": "x"}}, {"kind": "Other"}, {"apiVersion": f"{GROUP}/v2"}, {"odd": {}}, {"spec": None})
+        )
     query = f"fieldManager={dice.choice(('ann', 'a%22b', ''))}"
     query += dice.choice(("", "", "&dryRun=All", "&fieldValidation=Strict", "&fieldValidation=Ignore"))
     return body, {"query": query, "form": dice.choice((*[("", "v1")] * 7, ("Table", "v1")))}
@@ -133,14 +162,20 @@ async def compare(kilns: list[Api], dice: random.Random, **more: Any) -> None:
 
 
 @pytest.mark.parametrize("seed", range(2))
-async def test_the_quick_way_comes_to_what_the_long_one_does(kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_quick_way_comes_to_what_the_long_one_does(
+    kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     quick = Counter(monkeypatch)
     await compare(kilns, random.Random(seed))
     assert quick.count > STEPS // 8
 
 
-@pytest.mark.parametrize("spec", [{**SPEC, "properties": {**SPEC["properties"], "heat": {"type": "integer", **heat}}} for heat in HEATS])
-async def test_counts_are_looked_at_where_the_schema_says_too_little_of_them(kilns: list[Api], monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    "spec", [{**SPEC, "properties": {**SPEC["properties"], "heat": {"type": "integer", **heat}}} for heat in HEATS]
+)
+async def test_counts_are_looked_at_where_the_schema_says_too_little_of_them(
+    kilns: list[Api], monkeypatch: pytest.MonkeyPatch
+) -> None:
     quick = Counter(monkeypatch)
     await compare(kilns, random.Random(2))
     assert quick.count > STEPS // 8

@@ -55,13 +55,25 @@ def rules_of_all() -> list[Json]:
 
 
 @pytest.fixture
-async def kilns(monkeypatch: pytest.MonkeyPatch, kube: KubeVersion, rules_of_all: list[Json]) -> AsyncIterator[list[Api]]:
+async def kilns(
+    monkeypatch: pytest.MonkeyPatch, kube: KubeVersion, rules_of_all: list[Json]
+) -> AsyncIterator[list[Api]]:
     """Two registries that agree about times and UIDs; the first goes the long way."""
     monkeypatch.setattr("crdkit.meta.uids.new_uid", lambda: "00000000-0000-0000-0000-000000000000")
     monkeypatch.setattr("crdkit.schema.compiled._MANY_CHANGES", 0)
     spec = {**SPEC, "x-kubernetes-validations": RULES}
-    schema = {"type": "object", "properties": {"spec": spec, "status": STATUS}, "x-kubernetes-validations": rules_of_all}
-    version = {"name": "v1", "served": True, "storage": True, "subresources": SUBRESOURCES, "schema": {"openAPIV3Schema": schema}}
+    schema = {
+        "type": "object",
+        "properties": {"spec": spec, "status": STATUS},
+        "x-kubernetes-validations": rules_of_all,
+    }
+    version = {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "subresources": SUBRESOURCES,
+        "schema": {"openAPIV3Schema": schema},
+    }
     async with two_running(kube, version) as apis:
         resource = apis[0].registry.definitions.resource(GROUP, "v1", "kilns")
         assert resource is not None
@@ -76,7 +88,9 @@ def any_spec(dice: random.Random) -> Json:
     fields = {
         "heat": dice.choice((0, 1, 2, 5, 8, 9)),
         "glaze": dice.choice(({}, {"a": "y"}, {"b": "z"}, {"a": "z", "b": "y"})),
-        "shelves": [{"name": name, **dice.choice(({}, {"pots": dice.randint(0, 5)}))} for name in dice.sample("abc", 2)],
+        "shelves": [
+            {"name": name, **dice.choice(({}, {"pots": dice.randint(0, 5)}))} for name in dice.sample("abc", 2)
+        ],
         "marks": dice.sample("abc", 2),
         "notes": {dice.choice("ab"): dice.choice("cd")},
         "free": dice.choice(({"a": {"b": 1.5}}, {"a": True}, {"a": 1}, {"a": 1.0})),
@@ -88,7 +102,11 @@ def any_spec(dice: random.Random) -> Json:
 def any_patch(dice: random.Random) -> tuple[Json, dict[str, str]]:
     """The body of a patch like most, and what else there is to the request."""
     subresource = dice.choice(("", "", "status"))
-    body: Json = {"status": {"phase": dice.choice("xyz"), "replicas": dice.randint(0, 2)}} if subresource else {"spec": any_spec(dice)}
+    body: Json = (
+        {"status": {"phase": dice.choice("xyz"), "replicas": dice.randint(0, 2)}}
+        if subresource
+        else {"spec": any_spec(dice)}
+    )
     metadata: Json = {}
     if dice.random() < 0.4 and not subresource:
         metadata = {dice.choice(("annotations", "labels", "annotations")): {"a": dice.choice(("plain", "b"))}}
@@ -99,19 +117,26 @@ def any_patch(dice: random.Random) -> tuple[Json, dict[str, str]]:
     kind = dice.choice((MERGE, APPLY))
     if kind == APPLY:
         metadata = {part: {name: text for name, text in texts.items() if text} for part, texts in metadata.items()}
-        body, query = {**kiln(), **body, "metadata": {"name": "a", **metadata}}, query + dice.choice(("", "&force=true", "&force=true"))
+        body, query = (
+            {**kiln(), **body, "metadata": {"name": "a", **metadata}},
+            query + dice.choice(("", "&force=true", "&force=true")),
+        )
     return body, {"subresource": subresource, "query": query, "type": kind}
 
 
 @pytest.mark.parametrize("seed", range(2))
-async def test_the_quick_way_comes_to_what_the_long_one_does(kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_quick_way_comes_to_what_the_long_one_does(
+    kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     dice, quick = random.Random(seed), Counter(monkeypatch)
     spec = {"heat": 1, "shelves": [{"name": "a"}, {"name": "b", "pots": 2}], "marks": ["a"]}
     monkeypatch.setattr("crdkit.meta.time.now", lambda: "2025-12-31T00:00:00Z")
     for api in kilns:
         await api.ask("create", "", kiln(spec=spec, metadata={"labels": {"a": "b"}, "annotations": {"z": TRICKY[0]}}))
     for step in range(STEPS):
-        monkeypatch.setattr("crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now)
+        monkeypatch.setattr(
+            "crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now
+        )
         body, more = any_patch(dice)
         answers = [await api.ask("patch", "a", body, **dict(more)) for api in kilns]
         assert answers[0] == answers[1], (step, body, more)
@@ -156,7 +181,9 @@ async def test_a_patch_that_changes_nothing_is_answered_with_what_is_stored(
     assert quick.count > 0
 
 
-async def test_what_another_writer_changed_meanwhile_is_read_anew(kilns: list[Api], monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_what_another_writer_changed_meanwhile_is_read_anew(
+    kilns: list[Api], monkeypatch: pytest.MonkeyPatch
+) -> None:
     api, quick = kilns[1], Counter(monkeypatch)
     await api.ask("create", "", kiln(spec={"heat": 1}))
     put, others = api.registry.cache.put, [{"spec": {"glaze": {"a": "y"}}}]
@@ -175,7 +202,12 @@ async def test_what_another_writer_changed_meanwhile_is_read_anew(kilns: list[Ap
 @pytest.mark.parametrize("text", TRICKY)
 def test_no_text_of_an_object_is_taken_for_its_structure(text: str) -> None:
     fields = {f"f:{text}": {f'k:{{"name":{json.encode(text).decode()}}}': {}}}
-    metadata = {"annotations": {text: text}, "managedFields": [{"fieldsV1": fields, "manager": text}], "name": "a", "namespace": text}
+    metadata = {
+        "annotations": {text: text},
+        "managedFields": [{"fieldsV1": fields, "manager": text}],
+        "name": "a",
+        "namespace": text,
+    }
     before = json.encode({"apiVersion": "g/v1", "kind": "K", "metadata": metadata}, sort=True)[:-2]
     value = b'%b,"uid":"u"},"spec":{"a":%b}}' % (before, json.encode(text))
     pieces = pieces_of(value, len(before))

@@ -11,7 +11,11 @@ from crdkit.registry.registry import Registry
 from .conftest import DEFINITIONS, GROUP, Api, definition, kiln, until
 
 RULE = {"rule": "self.heat < 2000", "message": "too hot"}
-SPEC = {"type": "object", "properties": {"heat": {"type": "integer", "default": 20}}, "x-kubernetes-validations": [RULE]}
+SPEC = {
+    "type": "object",
+    "properties": {"heat": {"type": "integer", "default": 20}},
+    "x-kubernetes-validations": [RULE],
+}
 SCHEMA = {"type": "object", "properties": {"spec": SPEC}}
 
 
@@ -56,5 +60,7 @@ async def test_of_definitions_without_objects_the_last_few_stay_ready(api: Api, 
         await until(lambda plural=plural: is_ready(served(registry, plural)))
     await until(lambda: not is_ready(served(registry, plurals[0])))
     assert all(is_ready(served(registry, plural)) for plural in ("kilns", *plurals[1:]))
-    answer = await api.ask("create", body={**kiln(), "kind": plurals[0].title(), "spec": {}}, of=(GROUP, "v1", plurals[0]))
+    answer = await api.ask(
+        "create", body={**kiln(), "kind": plurals[0].title(), "spec": {}}, of=(GROUP, "v1", plurals[0])
+    )
     assert answer.body["spec"] == {"heat": 20}

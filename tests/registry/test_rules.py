@@ -24,7 +24,10 @@ def schema(*rules: Json, **heats: Json) -> Json:
             "heats": {"type": "array", "items": {"type": "integer"}, **heats},
         },
     }
-    status = {"type": "object", "properties": {"phase": {"type": "string", "x-kubernetes-validations": [{"rule": "self != 'lost'"}]}}}
+    status = {
+        "type": "object",
+        "properties": {"phase": {"type": "string", "x-kubernetes-validations": [{"rule": "self != 'lost'"}]}},
+    }
     return {"type": "object", "properties": {"spec": spec, "status": status}}
 
 
@@ -36,7 +39,9 @@ async def test_a_definition_with_a_rule_that_does_not_compile_is_refused(api: Ap
     answer = await api.ask("create", body=definition(schema=schema({"rule": "self.nope"})), of=DEFINITIONS)
     (cause,) = answer.causes
     assert answer.code == 422
-    assert cause.startswith("spec.validation.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: ")
+    assert cause.startswith(
+        "spec.validation.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "
+    )
     assert "undefined field 'nope'" in cause
 
 

@@ -16,7 +16,15 @@ async def scaled(api: Api) -> Api:
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     subresources: dict[str, Any] = {"status": {}, "scale": PATHS}
     await api.define(
-        versions=[{"name": "v1", "served": True, "storage": True, "subresources": subresources, "schema": {"openAPIV3Schema": schema}}]
+        versions=[
+            {
+                "name": "v1",
+                "served": True,
+                "storage": True,
+                "subresources": subresources,
+                "schema": {"openAPIV3Schema": schema},
+            }
+        ]
     )
     return api
 
@@ -45,10 +53,15 @@ async def test_a_negative_count_is_refused_on_every_path(scaled: Api) -> None:
 async def test_an_object_without_a_count_has_no_scale(scaled: Api) -> None:
     await scaled.ask("create", body=kiln())
     answer = await scaled.ask("get", "a", subresource="scale")
-    assert (answer.code, answer.message) == (500, 'Internal error occurred: the spec replicas field ".spec.pots" does not exist')
+    assert (answer.code, answer.message) == (
+        500,
+        'Internal error occurred: the spec replicas field ".spec.pots" does not exist',
+    )
 
 
-@pytest.mark.parametrize("body", [b"", b"[]", b'{"kind": 5}', b'{"spec": {"replicas": "x"}}', b'{"kind": "Scale", "apiVersion": "a/b/c"}'])
+@pytest.mark.parametrize(
+    "body", [b"", b"[]", b'{"kind": 5}', b'{"spec": {"replicas": "x"}}', b'{"kind": "Scale", "apiVersion": "a/b/c"}']
+)
 async def test_whatever_is_wrong_with_a_scale_is_told_alike(scaled: Api, body: bytes) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     answer = await scaled.ask("update", "a", body, subresource="scale")
@@ -59,13 +72,21 @@ async def test_whatever_is_wrong_with_a_scale_is_told_alike(scaled: Api, body: b
 @pytest.mark.parametrize(
     ("patch", "why"),
     [
-        ({"kind": "Foo"}, 'no kind "Foo" is registered for version "autoscaling/v1" in scheme "k8s.io/client-go/scale/util.go:146"'),
-        ({"apiVersion": "x/y"}, 'no kind "Scale" is registered for version "x/y" in scheme "k8s.io/client-go/scale/util.go:146"'),
+        (
+            {"kind": "Foo"},
+            'no kind "Foo" is registered for version "autoscaling/v1" in scheme "k8s.io/client-go/scale/util.go:146"',
+        ),
+        (
+            {"apiVersion": "x/y"},
+            'no kind "Scale" is registered for version "x/y" in scheme "k8s.io/client-go/scale/util.go:146"',
+        ),
         ({"apiVersion": "a/b/c"}, "unexpected GroupVersion string: a/b/c"),
         ({"spec": []}, "json: cannot unmarshal array into Go struct field Scale.spec of type v1.ScaleSpec"),
     ],
 )
-async def test_a_patched_scale_is_one_still_and_told_in_the_order_of_its_fields(scaled: Api, patch: object, why: str) -> None:
+async def test_a_patched_scale_is_one_still_and_told_in_the_order_of_its_fields(
+    scaled: Api, patch: object, why: str
+) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     answer = await scaled.ask("patch", "a", patch, type=MERGE, subresource="scale")
     assert (answer.code, answer.message.endswith(f": {why}")) == (422, True)
@@ -76,4 +97,6 @@ async def test_a_patched_scale_is_one_still_and_told_in_the_order_of_its_fields(
 @pytest.mark.parametrize("field", ["apiVersion", "kind"])
 async def test_a_scale_need_not_tell_what_it_is(scaled: Api, field: str) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
-    assert (await scaled.ask("patch", "a", {field: None, "spec": {"replicas": 5}}, type=MERGE, subresource="scale")).code == 200
+    assert (
+        await scaled.ask("patch", "a", {field: None, "spec": {"replicas": 5}}, type=MERGE, subresource="scale")
+    ).code == 200

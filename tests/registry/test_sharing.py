@@ -32,7 +32,9 @@ class Shared(Api):
 async def apis(etcd: Etcd, request: pytest.FixtureRequest) -> AsyncIterator[list[Shared]]:
     registries = []
     for _ in range(2):
-        driver = await EtcdDriver.open(etcd.settings(root=f"/{request.node.name}", compacts=False), forms=StoredForms(V1_36))
+        driver = await EtcdDriver.open(
+            etcd.settings(root=f"/{request.node.name}", compacts=False), forms=StoredForms(V1_36)
+        )
         cache = Cache(driver)
         await cache.start()
         registries.append(Registry(cache, V1_36, controllers=False))
@@ -108,7 +110,9 @@ async def test_a_namespace_deleted_through_one_server_takes_nothing_that_the_oth
     await here.define()
     await here.ask("create", body={"metadata": {"name": "gone"}}, of=NAMESPACES)
     deletion = asyncio.create_task(here.ask("delete", "gone", of=NAMESPACES))
-    answers = await asyncio.gather(*(there.ask("create", body=kiln(f"k{number}"), namespace="gone") for number in range(30)))
+    answers = await asyncio.gather(
+        *(there.ask("create", body=kiln(f"k{number}"), namespace="gone") for number in range(30))
+    )
     await deletion
     marked = (await here.ask("get", "gone", of=NAMESPACES)).body["metadata"]["resourceVersion"]
     for answer in answers:

@@ -18,7 +18,11 @@ APPLY = "application/apply-patch+yaml"
 TEXT = {"type": "string", "maxLength": 3}
 SHELF = {
     "type": "object",
-    "properties": {"name": TEXT, "side": {**TEXT, "default": "L"}, "pots": {"type": "integer", "default": 1, "maximum": 5}},
+    "properties": {
+        "name": TEXT,
+        "side": {**TEXT, "default": "L"},
+        "pots": {"type": "integer", "default": 1, "maximum": 5},
+    },
     "required": ["name"],
 }
 RULES = "x-kubernetes-validations"
@@ -27,7 +31,10 @@ SPEC = {
     RULES: [
         {"rule": "!has(self.marks) || !has(self.glaze) || !(self.glaze.b in self.marks)"},
         {"rule": "self.heat != 5 || !has(self.notes)", "reason": "FieldValueForbidden"},
-        {"rule": "self.heat != 0 || oldSelf.heat != 1", "messageExpression": "'not ' + (self.heat == 0 ? 'cold' : 'hot')"},
+        {
+            "rule": "self.heat != 0 || oldSelf.heat != 1",
+            "messageExpression": "'not ' + (self.heat == 0 ? 'cold' : 'hot')",
+        },
     ],
     "required": ["heat"],
     "properties": {
@@ -73,7 +80,9 @@ async def kilns(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[list[Api]]:
         "served": True,
         "storage": True,
         "subresources": SUBRESOURCES,
-        "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": SPEC, "status": STATUS}, RULES: OF_BOTH}},
+        "schema": {
+            "openAPIV3Schema": {"type": "object", "properties": {"spec": SPEC, "status": STATUS}, RULES: OF_BOTH}
+        },
     }
     async with two_running(V1_36, version) as apis:
         yield apis
@@ -118,7 +127,9 @@ def any_change(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Jso
     """The verb, the body, and what else there is to a request."""
     subresource = dice.choice(("", "", "status"))
     part = "status" if subresource else "spec"
-    content = {"phase": dice.choice("xyz"), "replicas": 1, "shelves": any_shelves(dice)} if subresource else any_spec(dice)
+    content = (
+        {"phase": dice.choice("xyz"), "replicas": 1, "shelves": any_shelves(dice)} if subresource else any_spec(dice)
+    )
     body: Json = {part: content}
     if dice.random() < 0.3:
         body["metadata"] = any_metadata(dice)
@@ -139,7 +150,11 @@ def any_change(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Jso
                 body += [{"op": "add", "path": f"/{part}/{name}/{key}", "value": item} for key, item in value.items()]
             else:
                 body.append({"op": "add", "path": f"/{part}/{name}", "value": value})
-        body += [{"op": "remove", "path": f"/{part}/{name}"} for name in dice.sample(sorted(now.get(part, {})), 1)] if now.get(part) else []
+        body += (
+            [{"op": "remove", "path": f"/{part}/{name}"} for name in dice.sample(sorted(now.get(part, {})), 1)]
+            if now.get(part)
+            else []
+        )
     elif kind == APPLY:
         metadata = {name: value for name, value in body.get("metadata", {}).items() if name != "managedFields"}
         body = {**kiln(), part: content, "metadata": {"name": "a", **metadata}}
@@ -148,7 +163,9 @@ def any_change(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Jso
 
 
 @pytest.mark.parametrize("seed", range(3))
-async def test_what_is_known_of_an_object_changes_no_answer(kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_what_is_known_of_an_object_changes_no_answer(
+    kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     dice = random.Random(seed)
     cold, hot = kilns
     resource = cold.registry.definitions.resource(GROUP, "v1", "kilns")
@@ -157,7 +174,9 @@ async def test_what_is_known_of_an_object_changes_no_answer(kilns: list[Api], se
     assert known_resource is not None
     sound = 0
     for step in range(STEPS):
-        monkeypatch.setattr("crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now)
+        monkeypatch.setattr(
+            "crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now
+        )
         read = await cold.ask("get", "a")
         if read.code == 404:
             verb, name, body, more = "create", "", kiln(spec={"heat": 1, "shelves": any_shelves(dice)}), {}
@@ -182,9 +201,17 @@ async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: l
         ("create", kiln(spec=spec), {}),
         ("patch", [null], {"type": JSON_PATCH}),
         ("patch", {"spec": {"pair": {"b": None}}}, {"type": MERGE, "query": "fieldManager=bob"}),
-        ("patch", {**kiln(), "spec": {"closed": {"a": 1}}, "metadata": {"name": "a"}}, {"type": APPLY, "query": "fieldManager=ann"}),
+        (
+            "patch",
+            {**kiln(), "spec": {"closed": {"a": 1}}, "metadata": {"name": "a"}},
+            {"type": APPLY, "query": "fieldManager=ann"},
+        ),
         ("get", None, {}),
-        ("patch", {**kiln(), "spec": {"any": None}, "metadata": {"name": "a"}}, {"type": APPLY, "query": "fieldManager=ann"}),
+        (
+            "patch",
+            {**kiln(), "spec": {"any": None}, "metadata": {"name": "a"}},
+            {"type": APPLY, "query": "fieldManager=ann"},
+        ),
         ("get", None, {}),
     ]
     for verb, body, more in requests:

@@ -27,7 +27,12 @@ def old(**spec: object) -> bytes:
     value = {
         "kind": "CustomResourceDefinition",
         "apiVersion": "apiextensions.k8s.io/v1beta1",
-        "metadata": {"name": "shirts.example.com", "uid": "u", "generation": 1, "creationTimestamp": "2026-01-01T00:00:00Z"},
+        "metadata": {
+            "name": "shirts.example.com",
+            "uid": "u",
+            "generation": 1,
+            "creationTimestamp": "2026-01-01T00:00:00Z",
+        },
         "spec": {
             "group": "example.com",
             "version": "v1",
@@ -36,7 +41,10 @@ def old(**spec: object) -> bytes:
             "validation": {"openAPIV3Schema": {"type": "object"}},
             "subresources": {"status": {}},
             "additionalPrinterColumns": [{"name": "Size", "type": "string", "JSONPath": ".spec.size"}],
-            "versions": [{"name": "v1", "served": True, "storage": True}, {"name": "v2", "served": True, "storage": False}],
+            "versions": [
+                {"name": "v1", "served": True, "storage": True},
+                {"name": "v2", "served": True, "storage": False},
+            ],
             "conversion": {"strategy": "None"},
             "preserveUnknownFields": False,
             **spec,
@@ -82,7 +90,13 @@ def test_unknown_fields_are_kept_where_they_were(said: dict[str, object]) -> Non
     value = shown(KEY, old(**said, validation={"openAPIV3Schema": {"properties": {"spec": {"$ref": "#/x"}}}}))
     assert value["spec"]["preserveUnknownFields"] is True
     definition = Definition(read_definition(value, V1_36), 1, V1_36)
-    obj = {"apiVersion": "example.com/v1", "kind": "Shirt", "metadata": {"name": "a"}, "spec": {"size": 4}, "more": [None]}
+    obj = {
+        "apiVersion": "example.com/v1",
+        "kind": "Shirt",
+        "metadata": {"name": "a"},
+        "spec": {"size": 4},
+        "more": [None],
+    }
     compiled = definition.storage_version.compiled
     assert compiled.read(obj) == []
     compiled.default(obj)
@@ -99,7 +113,9 @@ def test_a_webhook_of_v1beta1() -> None:
 
 
 def test_a_definition_with_one_version_by_name_alone() -> None:
-    (version,) = shown(KEY, old(versions=None, version="v7", subresources=None, additionalPrinterColumns=None))["spec"]["versions"]
+    (version,) = shown(KEY, old(versions=None, version="v7", subresources=None, additionalPrinterColumns=None))["spec"][
+        "versions"
+    ]
     assert version == {"name": "v7", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
 
 
@@ -107,19 +123,32 @@ def test_built_in_kinds_come_as_protobuf() -> None:
     namespace = {
         "kind": "Namespace",
         "apiVersion": "v1",
-        "metadata": {"name": "a", "uid": "u", "creationTimestamp": "2026-01-01T00:00:00Z", "labels": {"kubernetes.io/metadata.name": "a"}},
+        "metadata": {
+            "name": "a",
+            "uid": "u",
+            "creationTimestamp": "2026-01-01T00:00:00Z",
+            "labels": {"kubernetes.io/metadata.name": "a"},
+        },
         "spec": {"finalizers": ["kubernetes"]},
         "status": {"phase": "Active"},
     }
     assert shown("/registry/namespaces/a", envelope.encode(namespace)) == namespace
-    secret = {"kind": "Secret", "apiVersion": "v1", "metadata": {"name": "s", "namespace": "a"}, "data": {"x": "eA=="}, "type": "Opaque"}
+    secret = {
+        "kind": "Secret",
+        "apiVersion": "v1",
+        "metadata": {"name": "s", "namespace": "a"},
+        "data": {"x": "eA=="},
+        "type": "Opaque",
+    }
     found = shown("/registry/secrets/a/s", envelope.encode(secret))
     assert {**found, "metadata": {name: value for name, value in found["metadata"].items() if value}} == secret
 
 
 def test_json_is_read_as_it_is() -> None:
     assert FORMS.shown("/registry/example.com/shirts/a/b", b'{"a":1}\n') == b'{"a":1}'
-    assert FORMS.shown(KEY, b'{"apiVersion":"apiextensions.k8s.io/v1"}\n') == b'{"apiVersion":"apiextensions.k8s.io/v1"}'
+    assert (
+        FORMS.shown(KEY, b'{"apiVersion":"apiextensions.k8s.io/v1"}\n') == b'{"apiVersion":"apiextensions.k8s.io/v1"}'
+    )
 
 
 @pytest.mark.parametrize(
@@ -131,7 +160,9 @@ def test_json_is_read_as_it_is() -> None:
         ("/registry/example.com/pods/a/b", b"k8s\0\x0a\x0a\x0a\x02v1\x12\x04Node", "v1 Node is not known"),
     ],
 )
-def test_what_cannot_be_read_is_left_out_and_told(key: str, value: bytes, why: str, caplog: pytest.LogCaptureFixture) -> None:
+def test_what_cannot_be_read_is_left_out_and_told(
+    key: str, value: bytes, why: str, caplog: pytest.LogCaptureFixture
+) -> None:
     with caplog.at_level(logging.WARNING):
         assert FORMS.shown(key, value) is None
     assert caplog.messages == [f"what is stored at {key} cannot be read, and is left out: {why}"]

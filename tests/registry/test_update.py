@@ -37,7 +37,11 @@ async def test_the_status_has_its_own_endpoint(api: Api) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}))
     await api.ask("patch", "a", {"spec": {"heat": 5}, "status": {"phase": "Done"}}, type=MERGE, subresource="status")
     answer = await api.ask("patch", "a", {"status": {"phase": "Lost"}}, type=MERGE)
-    assert (answer.body["spec"], answer.body["status"], answer.body["metadata"]["generation"]) == ({"heat": 1}, {"phase": "Done"}, 1)
+    assert (answer.body["spec"], answer.body["status"], answer.body["metadata"]["generation"]) == (
+        {"heat": 1},
+        {"phase": "Done"},
+        1,
+    )
 
 
 async def test_a_status_sent_with_another_kind_is_pruned_when_it_is_read(api: Api) -> None:
@@ -96,7 +100,10 @@ async def test_a_json_patch_that_does_not_fit_is_refused(api: Api) -> None:
     answer = await api.ask("patch", "a", [{"op": "test", "path": "/spec/heat", "value": 2}], type=JSON_PATCH)
     assert (answer.code, answer.message) == (422, "the server rejected our request due to an error in our request")
     answer = await api.ask("patch", "a", {"op": "test"}, type=JSON_PATCH)
-    assert answer.message == "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"
+    assert (
+        answer.message
+        == "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"
+    )
 
 
 async def test_a_strict_patch_shows_the_object_it_would_make(api: Api) -> None:
@@ -143,11 +150,18 @@ def _definitions() -> tuple[str, str, str]:
 
 def _version(**heat: int) -> dict[str, object]:
     properties = {"spec": {"type": "object", "properties": {"heat": {"type": "integer", **heat}}}}
-    return {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object", "properties": properties}}}
+    return {
+        "name": "v1",
+        "served": True,
+        "storage": True,
+        "schema": {"openAPIV3Schema": {"type": "object", "properties": properties}},
+    }
 
 
 @pytest.mark.parametrize("kube", [V1_33])
-@pytest.mark.parametrize("of", [(GROUP, "v1", "kilns"), ("", "v1", "configmaps"), ("coordination.k8s.io", "v1", "leases")])
+@pytest.mark.parametrize(
+    "of", [(GROUP, "v1", "kilns"), ("", "v1", "configmaps"), ("coordination.k8s.io", "v1", "leases")]
+)
 async def test_what_is_missing_is_not_the_object_meant_by_a_uid(api: Api, of: tuple[str, str, str]) -> None:
     answer = await _update_of_what_is_missing(api, of)
     assert answer.code == 409
@@ -158,7 +172,8 @@ async def test_what_is_missing_is_not_the_object_meant_by_a_uid(api: Api, of: tu
 
 
 @pytest.mark.parametrize(
-    ("of", "code"), [((GROUP, "v1", "kilns"), 404), (("", "v1", "configmaps"), 404), (("coordination.k8s.io", "v1", "leases"), 409)]
+    ("of", "code"),
+    [((GROUP, "v1", "kilns"), 404), (("", "v1", "configmaps"), 404), (("coordination.k8s.io", "v1", "leases"), 409)],
 )
 async def test_what_is_missing_is_not_found_whatever_its_uid_unless_an_update_would_create_it(
     api: Api, of: tuple[str, str, str], code: int
@@ -235,7 +250,9 @@ async def test_whole_numbers_in_yaml_are_integers(api: Api) -> None:
     body = b"apiVersion: example.com/v1\nkind: Kiln\nmetadata: {name: a}\nspec: {heat: 1.0}\n"
     assert (await api.ask("create", body=body, type="application/yaml")).code == 201
     applied = body.replace(b"1.0", b"1e3")
-    answer = await api.ask("patch", "a", applied, type="application/apply-patch+yaml", query="fieldManager=ann&force=true")
+    answer = await api.ask(
+        "patch", "a", applied, type="application/apply-patch+yaml", query="fieldManager=ann&force=true"
+    )
     assert (answer.body["spec"], answer.body["metadata"]["generation"]) == ({"heat": 1000}, 2)
     again = await api.ask("patch", "a", {"spec": {"heat": 1000}}, type=MERGE)
     assert again.body["metadata"]["generation"] == 2

@@ -33,7 +33,10 @@ async def test_a_field_that_the_stored_version_does_not_know_is_gone_at_once(api
 async def test_a_body_is_of_the_version_of_its_path(api: Api) -> None:
     await api.define(versions=[version("v1", storage=True), version("v2")])
     answer = await api.ask("create", body=kiln(version="v2"))
-    assert answer.message == "the API version in the data (example.com/v2) does not match the expected API version (example.com/v1)"
+    assert (
+        answer.message
+        == "the API version in the data (example.com/v2) does not match the expected API version (example.com/v1)"
+    )
 
 
 async def test_an_update_moves_an_object_to_the_new_storage_version(api: Api) -> None:
@@ -106,14 +109,18 @@ LABELS = {"labels": {"a": "b"}}
     ],
 )
 async def test_a_default_of_the_version_alone_is_a_change_of_what_is_patched(api: Api, patch: Any, kind: str) -> None:
-    await api.define(versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})])
+    await api.define(
+        versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})]
+    )
     await api.ask("create", body=kiln(spec={"both": "y"}))
     patched = (await api.ask("patch", "a", version="v2", body=patch, type=kind, query="fieldManager=me")).body
     assert (patched["spec"], patched["metadata"]["generation"]) == ({"both": "y"}, 2)
 
 
 async def test_applying_what_is_there_fills_nothing_in(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})])
+    await api.define(
+        versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})]
+    )
     await api.ask("create", body=kiln(spec={"both": "y"}))
     body = kiln(version="v2", spec={"both": "y"})
     applied = (await api.ask("patch", "a", version="v2", body=body, type=APPLY, query="fieldManager=me")).body

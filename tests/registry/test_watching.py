@@ -23,7 +23,9 @@ async def test_a_watch_goes_on_from_a_version(api: Api) -> None:
     events = await api.watch(f"resourceVersion={version}", count=2)
     assert told(events) == [("MODIFIED", "a"), ("DELETED", "a")]
     assert events[1]["object"]["spec"] == {"heat": 1}
-    assert int(events[1]["object"]["metadata"]["resourceVersion"]) > int(events[0]["object"]["metadata"]["resourceVersion"])
+    assert int(events[1]["object"]["metadata"]["resourceVersion"]) > int(
+        events[0]["object"]["metadata"]["resourceVersion"]
+    )
 
 
 async def test_present_objects_come_first_and_a_bookmark_ends_them(api: Api) -> None:
@@ -35,7 +37,9 @@ async def test_present_objects_come_first_and_a_bookmark_ends_them(api: Api) -> 
     assert events[2]["object"]["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
 
 
-async def test_a_bookmark_tells_how_far_a_watch_has_come_before_it_ends(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_bookmark_tells_how_far_a_watch_has_come_before_it_ends(
+    api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(watching, "LAST_BOOKMARK", 4.9)
     await api.define()
     version = (await api.ask("create", body=kiln())).body["metadata"]["resourceVersion"]
@@ -61,7 +65,9 @@ async def test_a_version_that_is_too_old_ends_the_watch_with_an_error(api: Api) 
     assert event["object"]["message"].startswith("too old resource version: 1 (")
 
 
-async def test_present_objects_of_a_version_that_does_not_come_soon_are_an_error(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_present_objects_of_a_version_that_does_not_come_soon_are_an_error(
+    api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("crdkit.registry.versions.FUTURE_WAIT", 0.01)
     await api.define()
     [event] = await api.watch("sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999", count=2)
@@ -77,7 +83,9 @@ async def test_columns_come_with_the_first_event_of_a_table(api: Api) -> None:
     assert [event["object"]["columnDefinitions"] is None for event in events] == [False, True]
 
 
-async def test_a_watch_ends_a_moment_after_its_definition_changed(api: Api, registry: Registry, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_watch_ends_a_moment_after_its_definition_changed(
+    api: Api, registry: Registry, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("crdkit.registry.definitionindex.LINGERING", 0.1)
     await api.define()
     watching = await begin(api, registry)

@@ -31,7 +31,10 @@ def definition(stored: str, **spec: Json) -> Json:
             "group": "example.com",
             "scope": "Namespaced",
             "names": {"plural": "kilns", "kind": "Kiln"},
-            "versions": [{"name": name, "served": True, "storage": name == stored, "schema": schema} for name in ("v1beta1", "v1")],
+            "versions": [
+                {"name": name, "served": True, "storage": name == stored, "schema": schema}
+                for name in ("v1beta1", "v1")
+            ],
             **spec,
         },
     }
@@ -120,7 +123,10 @@ def test_a_definition_that_serves_nothing_is_told_of(server):
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        (("nothing.example.com",), 'crdkit: customresourcedefinitions.apiextensions.k8s.io "nothing.example.com" not found\n'),
+        (
+            ("nothing.example.com",),
+            'crdkit: customresourcedefinitions.apiextensions.k8s.io "nothing.example.com" not found\n',
+        ),
         (("--context", "other"), "crdkit: the kubeconfig has no context named 'other'\n"),
         (("--kubeconfig", "/none"), "crdkit: cannot read /none: No such file or directory\n"),
     ],
@@ -140,7 +146,9 @@ def test_a_server_that_is_another(tmp_path, server):
     path = kubeconfig(tmp_path, {"server": server.url})
     result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
     assert result.exit_code == 2
-    assert result.stderr.startswith(f"crdkit: the server {server.url} cannot be reached: its certificate is not trusted: ")
+    assert result.stderr.startswith(
+        f"crdkit: the server {server.url} cannot be reached: its certificate is not trusted: "
+    )
     path = kubeconfig(tmp_path, {"server": server.url.replace("https:", "http:")})
     result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
     assert result.stderr.startswith(f"crdkit: the server http{server.url[5:]} cannot be reached: ")
@@ -215,12 +223,22 @@ def test_kubeconfigs_together_lead_where_the_first_says_that_says_something(tmp_
         return path
 
     paths = [
-        part("a", {"contexts": None, "clusters": [{"name": "c", "cluster": {"server": "http://first"}}], "current-context": ""}),
+        part(
+            "a",
+            {
+                "contexts": None,
+                "clusters": [{"name": "c", "cluster": {"server": "http://first"}}],
+                "current-context": "",
+            },
+        ),
         part("b", {"contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}], "current-context": "x"}),
         part(
             "c",
             {
-                "clusters": [{"name": "c", "cluster": {"server": "http://second"}}, {"name": "d", "cluster": {"server": "http://other"}}],
+                "clusters": [
+                    {"name": "c", "cluster": {"server": "http://second"}},
+                    {"name": "d", "cluster": {"server": "http://other"}},
+                ],
                 "contexts": [{"name": "x", "context": {"cluster": "d"}}, {"name": "y", "context": {"cluster": "d"}}],
                 "users": [{"name": "u", "user": {"tokenFile": "token"}}],
                 "current-context": "y",

@@ -23,10 +23,15 @@ def nested(levels: int) -> str:
 def test_an_object_within_the_bound_is_handled_by_every_verb(server: Server, levels: int) -> None:
     at, content = f"{BOXES}/deep-{levels}", nested(levels)
     assert server.request("POST", BOXES, box(f"deep-{levels}", content)).code == 201
-    assert server.request("PATCH", at, f'{{"spec":{{"b":{nested(levels - 10)}}}}}'.encode(), content_type=MERGE).code == 200
+    assert (
+        server.request("PATCH", at, f'{{"spec":{{"b":{nested(levels - 10)}}}}}'.encode(), content_type=MERGE).code
+        == 200
+    )
     operations = f'[{{"op":"add","path":"/spec/c","value":{nested(levels - 10)}}}]'.encode()
     assert server.request("PATCH", at, operations, content_type=OPERATIONS).code == 200
-    applied = server.request("PATCH", f"{at}?fieldManager=me&force=true", box(f"deep-{levels}", content), content_type=APPLY)
+    applied = server.request(
+        "PATCH", f"{at}?fieldManager=me&force=true", box(f"deep-{levels}", content), content_type=APPLY
+    )
     assert applied.code in (200, 400)  # YAML may nest a little less deeply than JSON
     assert server.request("GET", BOXES).code == 200
     assert server.request("DELETE", at).code == 200
@@ -50,7 +55,9 @@ def test_patches_cannot_build_what_bodies_may_not_hold(server: Server, caplog: p
         {"op": "copy", "from": "/spec", "path": "/spec/c"},
     ]
     with caplog.at_level(logging.ERROR):
-        answer = server.request("PATCH", f"{BOXES}/built", [{"op": "replace", "path": where, "value": {}}, *patch], content_type=OPERATIONS)
+        answer = server.request(
+            "PATCH", f"{BOXES}/built", [{"op": "replace", "path": where, "value": {}}, *patch], content_type=OPERATIONS
+        )
     assert answer.code == 400
     assert answer.body["message"] == "objects may not be nested deeper than 1024 levels"
     assert not caplog.records

@@ -36,7 +36,9 @@ def test_who_does_not_read_is_not_sent_all(laden: Server, query: str) -> None:
     with ExitStack() as opened:
         for _ in range(READERS):
             client = opened.enter_context(socket.create_connection((host, int(port)), timeout=10))
-            client.sendall(f"GET {BOXES}{query} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {laden.token}\r\n\r\n".encode())
+            client.sendall(
+                f"GET {BOXES}{query} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {laden.token}\r\n\r\n".encode()
+            )
             client.recv(100)
         began = time.perf_counter()
         assert laden.request("GET", "/readyz").code == 200

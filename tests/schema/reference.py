@@ -6,7 +6,15 @@ import copy
 from collections.abc import Iterator
 from typing import Any
 
-JSON_TYPES = {bool: "boolean", str: "string", int: "integer", float: "number", list: "array", dict: "object", type(None): "null"}
+JSON_TYPES = {
+    bool: "boolean",
+    str: "string",
+    int: "integer",
+    float: "number",
+    list: "array",
+    dict: "object",
+    type(None): "null",
+}
 
 
 def child(schema: dict[str, Any] | None, name: str) -> dict[str, Any] | None:
@@ -60,7 +68,9 @@ def fill(schema: dict[str, Any] | None, value: Any) -> None:
         return
     if isinstance(value, dict):
         for name, below in schema.get("properties", {}).items():
-            if below.get("default") is not None and (name not in value or (value[name] is None and not below.get("nullable"))):
+            if below.get("default") is not None and (
+                name not in value or (value[name] is None and not below.get("nullable"))
+            ):
                 value[name] = copy.deepcopy(below["default"])
         for name in value:
             below = child(schema, name)

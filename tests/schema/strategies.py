@@ -7,12 +7,23 @@ from typing import Any
 from hypothesis import strategies as st
 
 NAMES = st.sampled_from(("a", "b", "c", "k.1", "[0]", '"'))
-SCALARS = st.one_of(st.none(), st.booleans(), st.integers(-3, 9), st.sampled_from((0.5, 2.5)), st.sampled_from(("", "x", "yy", "zzz")))
-JSON = st.recursive(SCALARS, lambda below: st.one_of(st.lists(below, max_size=3), st.dictionaries(NAMES, below, max_size=3)), max_leaves=8)
+SCALARS = st.one_of(
+    st.none(), st.booleans(), st.integers(-3, 9), st.sampled_from((0.5, 2.5)), st.sampled_from(("", "x", "yy", "zzz"))
+)
+JSON = st.recursive(
+    SCALARS,
+    lambda below: st.one_of(st.lists(below, max_size=3), st.dictionaries(NAMES, below, max_size=3)),
+    max_leaves=8,
+)
 
 TEXTS = st.fixed_dictionaries(
     {"type": st.just("string")},
-    optional={"minLength": st.integers(0, 2), "maxLength": st.integers(0, 3), "enum": st.just(["x", "yy"]), "nullable": st.booleans()},
+    optional={
+        "minLength": st.integers(0, 2),
+        "maxLength": st.integers(0, 3),
+        "enum": st.just(["x", "yy"]),
+        "nullable": st.booleans(),
+    },
 )
 NUMBERS = st.fixed_dictionaries(
     {"type": st.sampled_from(("integer", "number"))},
@@ -24,7 +35,9 @@ NUMBERS = st.fixed_dictionaries(
         "nullable": st.booleans(),
     },
 )
-LEAVES = st.one_of(TEXTS, NUMBERS, st.fixed_dictionaries({"type": st.just("boolean")}, optional={"nullable": st.booleans()}))
+LEAVES = st.one_of(
+    TEXTS, NUMBERS, st.fixed_dictionaries({"type": st.just("boolean")}, optional={"nullable": st.booleans()})
+)
 BRANCHES = st.fixed_dictionaries(
     {},
     optional={
@@ -33,7 +46,9 @@ BRANCHES = st.fixed_dictionaries(
         "maxLength": st.integers(0, 2),
         "enum": st.just(["x", 1]),
         "minItems": st.integers(0, 2),
-        "properties": st.dictionaries(NAMES, st.fixed_dictionaries({}, optional={"minimum": st.integers(0, 5)}), max_size=1),
+        "properties": st.dictionaries(
+            NAMES, st.fixed_dictionaries({}, optional={"minimum": st.integers(0, 5)}), max_size=1
+        ),
     },
 )
 
@@ -70,7 +85,9 @@ def objects(below: st.SearchStrategy[dict[str, Any]]) -> st.SearchStrategy[dict[
                 "x-kubernetes-preserve-unknown-fields": st.just(True),
             },
         ),
-        st.fixed_dictionaries({"type": st.just("object"), "additionalProperties": st.one_of(with_default(below), st.just(True))}),
+        st.fixed_dictionaries(
+            {"type": st.just("object"), "additionalProperties": st.one_of(with_default(below), st.just(True))}
+        ),
         st.fixed_dictionaries(
             {"type": st.just("array"), "items": with_default(below)},
             optional={"minItems": st.integers(0, 1), "maxItems": st.integers(1, 3), "nullable": st.booleans()},
@@ -93,7 +110,9 @@ def values(schema: dict[str, Any]) -> st.SearchStrategy[Any]:
         named = {name: values(child) for name, child in schema.get("properties", {}).items()}
         others = schema.get("additionalProperties")
         below = values(others) if isinstance(others, dict) else JSON
-        shaped = st.builds(lambda fields, extra: {**extra, **fields}, st.fixed_dictionaries({}, optional=named), extras(below))
+        shaped = st.builds(
+            lambda fields, extra: {**extra, **fields}, st.fixed_dictionaries({}, optional=named), extras(below)
+        )
     elif kind == "array":
         shaped = st.lists(values(schema["items"]), max_size=3)
     else:
@@ -109,5 +128,7 @@ def extras(below: st.SearchStrategy[Any]) -> st.SearchStrategy[dict[str, Any]]:
 def cases(draw: st.DrawFn) -> tuple[dict[str, Any], dict[str, Any]]:
     """The schema of an object, and an object."""
     schema = draw(ROOTS)
-    value = draw(st.fixed_dictionaries({}, optional={name: values(child) for name, child in schema["properties"].items()}))
+    value = draw(
+        st.fixed_dictionaries({}, optional={name: values(child) for name, child in schema["properties"].items()})
+    )
     return schema, {**draw(extras(JSON)), **value}

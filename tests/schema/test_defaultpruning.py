@@ -35,7 +35,10 @@ def test_a_null_of_a_map_takes_the_known_part_of_its_default(values: Any, defaul
 def test_defaults_below_those_of_a_map_are_pruned_too() -> None:
     values = {
         "type": "object",
-        "properties": {"o": {**KNOWN, "default": DEFAULT}, "l": {"type": "array", "items": {**KNOWN, "default": DEFAULT}}},
+        "properties": {
+            "o": {**KNOWN, "default": DEFAULT},
+            "l": {"type": "array", "items": {**KNOWN, "default": DEFAULT}},
+        },
     }
     schema = {"type": "object", "properties": {"m": {"type": "object", "additionalProperties": values}}}
     assert filled(schema, {"m": {"k": {"l": [None]}}}) == {"m": {"k": {"o": {"a": 1}, "l": [{"a": 1}]}}}

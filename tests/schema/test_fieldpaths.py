@@ -9,8 +9,14 @@ SCHEMA = build(
     {
         "type": "object",
         "properties": {
-            "a": {"type": "object", "properties": {"b": {"type": "string"}, "b.c": {"type": "integer"}, "it's": {"type": "boolean"}}},
-            "map": {"type": "object", "additionalProperties": {"type": "object", "properties": {"x": {"type": "number"}}}},
+            "a": {
+                "type": "object",
+                "properties": {"b": {"type": "string"}, "b.c": {"type": "integer"}, "it's": {"type": "boolean"}},
+            },
+            "map": {
+                "type": "object",
+                "additionalProperties": {"type": "object", "properties": {"x": {"type": "number"}}},
+            },
             "any": {"type": "object", "additionalProperties": True},
             "list": {"type": "array", "items": {"type": "string"}},
         },

@@ -32,5 +32,7 @@ def test_the_first_object_is_treated_as_the_next(case: Case) -> None:
 
 def test_source_is_made_when_there_are_many_objects(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(source, "WALKED", 2)
-    judge: Callable[[int], str] = source.worthwhile(lambda value: f"{value} walked", lambda: lambda value: f"{value} compiled")
+    judge: Callable[[int], str] = source.worthwhile(
+        lambda value: f"{value} walked", lambda: lambda value: f"{value} compiled"
+    )
     assert [judge(value) for value in range(4)] == ["0 walked", "1 walked", "2 compiled", "3 compiled"]

@@ -13,7 +13,11 @@ SCHEMA = {
         "number": {"type": "number", "format": "int64"},
         "integer": {"type": "integer", "format": "int64"},
         "flag": {"type": "boolean", "format": "byte"},
-        "untyped": {"x-kubernetes-int-or-string": True, "format": "date", "anyOf": [{"format": "odd"}, {"format": "even"}]},
+        "untyped": {
+            "x-kubernetes-int-or-string": True,
+            "format": "date",
+            "anyOf": [{"format": "odd"}, {"format": "even"}],
+        },
         "list": {"type": "array", "items": {"type": "string", "format": "odd"}},
     },
 }

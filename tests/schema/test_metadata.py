@@ -13,7 +13,18 @@ from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.version import V1_36
 from crdkit.schema.metadata import is_plain, read_metadata
 
-NAMES = ["name", "namespace", "generateName", "uid", "resourceVersion", "generation", "labels", "annotations", "finalizers", "selfLink"]
+NAMES = [
+    "name",
+    "namespace",
+    "generateName",
+    "uid",
+    "resourceVersion",
+    "generation",
+    "labels",
+    "annotations",
+    "finalizers",
+    "selfLink",
+]
 TEXT = st.sampled_from(["", "a", "2026-01-31T12:00:00Z"])
 VALUES = st.none() | TEXT | st.integers(-1, 1) | st.just(1.0) | st.booleans() | st.lists(TEXT | st.just(1), max_size=2)
 METADATA = st.dictionaries(
@@ -30,7 +41,14 @@ def test_plain_metadata_is_decoded_as_it_is(metadata: dict[str, Any]) -> None:
 
 def test_what_most_objects_have_is_plain() -> None:
     assert is_plain(
-        {"name": "a", "namespace": "b", "labels": {"a": ""}, "annotations": {"a": "b"}, "finalizers": ["a.io/b"], "generation": 1}
+        {
+            "name": "a",
+            "namespace": "b",
+            "labels": {"a": ""},
+            "annotations": {"a": "b"},
+            "finalizers": ["a.io/b"],
+            "generation": 1,
+        }
     )
 
 

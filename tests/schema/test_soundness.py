@@ -48,7 +48,9 @@ def changes(draw: st.DrawFn) -> tuple[dict[str, Any], dict[str, Any], dict[str, 
     schema = draw(ROOTS)
     shapes = {name: values(child) for name, child in schema["properties"].items()}
     obj = draw(st.fixed_dictionaries({}, optional=shapes))
-    patch = draw(st.one_of(st.fixed_dictionaries({}, optional=shapes), st.dictionaries(NAMES, JSON, max_size=2), extras(JSON)))
+    patch = draw(
+        st.one_of(st.fixed_dictionaries({}, optional=shapes), st.dictionaries(NAMES, JSON, max_size=2), extras(JSON))
+    )
     return schema, obj, patch
 
 
@@ -146,7 +148,11 @@ def test_items_that_keep_their_places_are_judged_one_by_one(live: list[Any], app
 
 def test_a_change_of_a_field_is_judged_by_that_field() -> None:
     count = {"type": "integer", "maximum": 9}
-    spec = {"type": "object", "properties": {"count": count, "other": {"type": "string", "maxLength": 2}}, "required": ["count"]}
+    spec = {
+        "type": "object",
+        "properties": {"count": count, "other": {"type": "string", "maxLength": 2}},
+        "required": ["count"],
+    }
     compiled = ready({"type": "object", "properties": {"spec": spec}})
     old = {**HEAD, "spec": {"count": 1, "other": "ab"}}
 
@@ -168,7 +174,11 @@ def test_few_changes_are_not_worth_compiling_for() -> None:
 
 def test_what_has_no_metadata_any_more_takes_a_look_at_all_of_it() -> None:
     compiled = ready({"type": "object", "properties": {"spec": {"type": "object"}}})
-    for spoilt in ({"apiVersion": "example.com/v1", "kind": "Kite"}, {**HEAD, "metadata": None}, {**HEAD, "metadata": []}):
+    for spoilt in (
+        {"apiVersion": "example.com/v1", "kind": "Kite"},
+        {**HEAD, "metadata": None},
+        {**HEAD, "metadata": []},
+    ):
         assert not compiled.complete_beside(spoilt, changes_of(spoilt, HEAD))
         assert not compiled.fill_beside(spoilt, changes_of(spoilt, HEAD))
 

@@ -14,7 +14,19 @@ from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema import compiled, source, survey
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.survey import Survey
-from tests.schema.strategies import BRANCHES, JSON, LEAVES, NAMES, SCALARS, TEXTS, extras, objects, values, with_default, with_junctors
+from tests.schema.strategies import (
+    BRANCHES,
+    JSON,
+    LEAVES,
+    NAMES,
+    SCALARS,
+    TEXTS,
+    extras,
+    objects,
+    values,
+    with_default,
+    with_junctors,
+)
 from tests.schema.test_against_reference import has_sound_defaults, text
 
 KEYS = st.sampled_from(
@@ -56,7 +68,9 @@ def containers(below: st.SearchStrategy[dict[str, Any]]) -> st.SearchStrategy[di
 
 
 SCHEMAS = st.recursive(
-    st.one_of(with_junctors(LEAVES), LEAVES, st.sampled_from((FREE, ANYTHING, EITHER, {**FREE, **ATOMIC}))), containers, max_leaves=10
+    st.one_of(with_junctors(LEAVES), LEAVES, st.sampled_from((FREE, ANYTHING, EITHER, {**FREE, **ATOMIC}))),
+    containers,
+    max_leaves=10,
 )
 ROOTS = st.builds(
     lambda properties, required: {"type": "object", "properties": properties, "required": required},
@@ -174,19 +188,31 @@ def test_an_object_in_order_is_found_so() -> None:
 
 
 def test_unknown_fields_and_faults_do_not_stand_in_the_way() -> None:
-    told = check(KITE, {**HEAD, "odd": 1, "spec": {"size": 10, "odd": {"a": None}, "knots": [{"at": 1}, {"at": 2, "odd": 1}]}})
+    told = check(
+        KITE, {**HEAD, "odd": 1, "spec": {"size": 10, "odd": {"a": None}, "knots": [{"at": 1}, {"at": 2, "odd": 1}]}}
+    )
     assert told is not None
     assert not told.is_valid
 
 
 @pytest.mark.parametrize(
-    "spec", [{"size": None}, {"size": 1.0}, {"size": {}}, {"size": 1, "knots": [None]}, {"size": 1, "tail": []}, {"size": 1, "color": None}]
+    "spec",
+    [
+        {"size": None},
+        {"size": 1.0},
+        {"size": {}},
+        {"size": 1, "knots": [None]},
+        {"size": 1, "tail": []},
+        {"size": 1, "color": None},
+    ],
 )
 def test_what_is_not_plain_takes_all_the_walks(spec: dict[str, Any]) -> None:
     assert check(KITE, {**HEAD, "spec": {**spec, "odd": 1}}) is None
 
 
-@pytest.mark.parametrize("change", [{"required": ["status"]}, {"maxProperties": 5}, {"x-kubernetes-preserve-unknown-fields": True}])
+@pytest.mark.parametrize(
+    "change", [{"required": ["status"]}, {"maxProperties": 5}, {"x-kubernetes-preserve-unknown-fields": True}]
+)
 def test_what_may_yet_be_judged_otherwise_is_not_surveyed(change: dict[str, Any]) -> None:
     assert check({**KITE, **change}, {**HEAD, "spec": {"size": 1}, "status": {}}) is None
 

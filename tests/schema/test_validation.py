@@ -28,7 +28,11 @@ TEXT = {"type": "string"}
         ({**TEXT, "maxLength": 3}, "é" * 4, ["spec.v: Too long: may not be more than 3 bytes"]),
         ({**TEXT, "maxLength": 3}, "é" * 3, []),
         ({**TEXT, "maxLength": 1, "pattern": "^x"}, "ab", ["spec.v: Too long: may not be more than 1 byte"]),
-        ({**TEXT, "minLength": 3}, "ab", ['spec.v: Invalid value: "ab": spec.v in body should be at least 3 chars long']),
+        (
+            {**TEXT, "minLength": 3},
+            "ab",
+            ['spec.v: Invalid value: "ab": spec.v in body should be at least 3 chars long'],
+        ),
         ({**TEXT, "pattern": "^x"}, "a\x00", ["spec.v: Invalid value: \"a\\x00\": spec.v in body should match '^x'"]),
         ({**TEXT, "enum": ["b", "a"]}, "c", ['spec.v: Unsupported value: "c": supported values: "b", "a"']),
         (
@@ -36,10 +40,22 @@ TEXT = {"type": "string"}
             "c",
             ['spec.v: Unsupported value: "c": supported values: "[\\"a\\"]", "null", "1"'],
         ),
-        ({**INT, "nullable": True, "enum": [None]}, None, ['spec.v: Unsupported value: null: supported values: "null"']),
+        (
+            {**INT, "nullable": True, "enum": [None]},
+            None,
+            ['spec.v: Unsupported value: null: supported values: "null"'],
+        ),
         ({**INT, "minimum": 3}, 2, ["spec.v: Invalid value: 2: spec.v in body should be greater than or equal to 3"]),
-        ({**INT, "minimum": 3, "exclusiveMinimum": True}, 3, ["spec.v: Invalid value: 3: spec.v in body should be greater than 3"]),
-        ({**INT, "maximum": 3, "exclusiveMaximum": True}, 3, ["spec.v: Invalid value: 3: spec.v in body should be less than 3"]),
+        (
+            {**INT, "minimum": 3, "exclusiveMinimum": True},
+            3,
+            ["spec.v: Invalid value: 3: spec.v in body should be greater than 3"],
+        ),
+        (
+            {**INT, "maximum": 3, "exclusiveMaximum": True},
+            3,
+            ["spec.v: Invalid value: 3: spec.v in body should be less than 3"],
+        ),
         ({**INT, "multipleOf": 4}, 6, ["spec.v: Invalid value: 6: spec.v in body should be a multiple of 4"]),
         (
             {"type": "number", "maximum": 1234567.5},
@@ -124,7 +140,9 @@ def test_faults(field: dict[str, Any], value: object, errors: list[str]) -> None
         (
             {"oneOf": [{"required": ["a"]}, {"required": ["b"]}]},
             {"a": 1, "b": 1},
-            ['<nil>: Invalid value: "": "spec.v" must validate one and only one schema (oneOf). Found 2 valid alternatives'],
+            [
+                '<nil>: Invalid value: "": "spec.v" must validate one and only one schema (oneOf). Found 2 valid alternatives'
+            ],
         ),
         (
             {"oneOf": [{"required": ["a"]}, {"required": ["b"]}]},
@@ -142,9 +160,16 @@ def test_faults(field: dict[str, Any], value: object, errors: list[str]) -> None
         (
             {"allOf": [{"required": ["a"]}]},
             {},
-            ["spec.v.a: Required value", '<nil>: Invalid value: "": "spec.v" must validate all the schemas (allOf). None validated'],
+            [
+                "spec.v.a: Required value",
+                '<nil>: Invalid value: "": "spec.v" must validate all the schemas (allOf). None validated',
+            ],
         ),
-        ({"not": {"required": ["a"]}}, {"a": 1}, ['<nil>: Invalid value: "": "spec.v" must not validate the schema (not)']),
+        (
+            {"not": {"required": ["a"]}},
+            {"a": 1},
+            ['<nil>: Invalid value: "": "spec.v" must not validate the schema (not)'],
+        ),
     ],
 )
 def test_junctors(field: dict[str, Any], value: object, errors: list[str]) -> None:
@@ -161,7 +186,10 @@ CHECKED = '<nil>: Invalid value: "": Checked value must be of type integer'
         (
             INT,
             1.5,
-            ['spec.v: Invalid value: "number": spec.v in body must be of type integer: "number"', f"{CHECKED} (default format) in spec.v"],
+            [
+                'spec.v: Invalid value: "number": spec.v in body must be of type integer: "number"',
+                f"{CHECKED} (default format) in spec.v",
+            ],
             ['spec.v: Invalid value: "number": spec.v in body must be of type integer: "number"'],
         ),
         ({**INT, "format": "int32"}, 2**31, [f"{CHECKED} with format int32 in spec.v"], []),
@@ -173,14 +201,24 @@ CHECKED = '<nil>: Invalid value: "": Checked value must be of type integer'
         ),
         (INT, 1.0000000000001, [f"{CHECKED} (default format) in spec.v"], []),
         (INT, 1e15, [], []),
-        ({"type": "number", "multipleOf": 0.01}, 4.02, [], ["spec.v: Invalid value: 4.02: spec.v in body should be a multiple of 0.01"]),
+        (
+            {"type": "number", "multipleOf": 0.01},
+            4.02,
+            [],
+            ["spec.v: Invalid value: 4.02: spec.v in body should be a multiple of 0.01"],
+        ),
         (
             {**TEXT, "maxLength": 1},
             "ab",
             ["spec.v: Too long: may not be more than 1 byte"],
             ["spec.v: Too long: may not be more than 1 bytes"],
         ),
-        ({**TEXT, "format": "k8s-short-name"}, "A", ['spec.v: Invalid value: "A": spec.v in body must be of type k8s-short-name: "A"'], []),
+        (
+            {**TEXT, "format": "k8s-short-name"},
+            "A",
+            ['spec.v: Invalid value: "A": spec.v in body must be of type k8s-short-name: "A"'],
+            [],
+        ),
         (
             {"type": "boolean", "format": "date"},
             "x",
@@ -210,13 +248,17 @@ def test_faults_of_the_object_itself_have_no_name() -> None:
 
 
 def test_status_goes_by_names_of_its_own() -> None:
-    rules = CompiledSchema({"type": "object", "properties": {"status": {"type": "object", "properties": {"load": INT}}}}, kube=V1_36)
+    rules = CompiledSchema(
+        {"type": "object", "properties": {"status": {"type": "object", "properties": {"load": INT}}}}, kube=V1_36
+    )
     found = rules.validate_status({"spec": "not looked at", "status": {"load": "x"}})
     assert [error.text(V1_36) for error in found] == [
         'status.load: Invalid value: "string": load in body must be of type integer: "string"'
     ]
     found = rules.validate_status({"status": []})
-    assert [error.text(V1_36) for error in found] == ['status: Invalid value: "array":  in body must be of type object: "array"']
+    assert [error.text(V1_36) for error in found] == [
+        'status: Invalid value: "array":  in body must be of type object: "array"'
+    ]
     assert rules.validate_status({"spec": {}}) == []
 
 

@@ -15,7 +15,10 @@ KITES = "/apis/example.com/v1/namespaces/default/kites"
 
 
 def definition() -> dict[str, Any]:
-    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"lines": {"type": "integer"}}}}}
+    schema = {
+        "type": "object",
+        "properties": {"spec": {"type": "object", "properties": {"lines": {"type": "integer"}}}},
+    }
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",

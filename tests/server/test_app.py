@@ -69,7 +69,9 @@ def test_what_kind_of_patch_it_is_comes_before_its_name(client: Client) -> None:
 
 
 def test_authorization_comes_before_existence_and_media_types(client: Client) -> None:
-    client.send(f"GET {KITES}/zz HTTP/1.1\r\nHost: x\r\nAccept: text/html\r\nAuthorization: Bearer alice\r\n\r\n".encode())
+    client.send(
+        f"GET {KITES}/zz HTTP/1.1\r\nHost: x\r\nAccept: text/html\r\nAuthorization: Bearer alice\r\n\r\n".encode()
+    )
     code, headers = client.head()
     body = json.loads(client.file.read(int(headers["content-length"])))
     assert (code, headers["x-content-type-options"]) == (403, "nosniff")
@@ -85,7 +87,12 @@ def test_paths_are_forbidden_in_words_that_are_no_html(client: Client) -> None:
 
 
 def test_existence_comes_before_acceptance_and_that_before_the_bodys_type(client: Client) -> None:
-    client.ask("POST /apis/example.com/v1/namespaces/default/nothing", "Accept: text/html", "Content-Type: text/plain", body=b"x")
+    client.ask(
+        "POST /apis/example.com/v1/namespaces/default/nothing",
+        "Accept: text/html",
+        "Content-Type: text/plain",
+        body=b"x",
+    )
     assert client.answer() == (404, b"404 page not found\n")
     client.ask(f"POST {KITES}", "Accept: text/html", "Content-Type: text/plain", body=b"x")
     assert client.answer()[0] == 406
@@ -105,13 +112,18 @@ def test_built_in_resources_take_patches_of_the_types_of_their_route(client: Cli
     ("request_line", "more"),
     [
         ("GET /api/v1/namespaces", ", application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"),
-        ("GET /api/v1/namespaces?watch=1", ", application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"),
+        (
+            "GET /api/v1/namespaces?watch=1",
+            ", application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch",
+        ),
         ("GET /api/v1/namespaces/default", ""),
         ("DELETE /api/v1/namespaces/nowhere", ""),
     ],
 )
 @pytest.mark.parametrize("accept", ["application/*", "text/html;q=0.5, application/xml"])
-def test_built_in_resources_tell_what_their_route_produces(client: Client, request_line: str, more: str, accept: str) -> None:
+def test_built_in_resources_tell_what_their_route_produces(
+    client: Client, request_line: str, more: str, accept: str
+) -> None:
     client.ask(request_line, f"Accept: {accept}")
     code, body = client.answer()
     types = f"application/json, application/yaml, application/vnd.kubernetes.protobuf{more}"
@@ -153,13 +165,16 @@ def test_built_in_paths_lead_to_one_resource_or_nowhere(client: Client, line: st
         (f"DELETE {KITES}?dryRun=some", "text/plain", 415),
     ],
 )
-def test_some_options_are_checked_before_the_bodys_type(client: Client, line: str, content_type: str, code: int) -> None:
+def test_some_options_are_checked_before_the_bodys_type(
+    client: Client, line: str, content_type: str, code: int
+) -> None:
     client.ask(line, f"Content-Type: {content_type}", body=b"x")
     assert client.answer()[0] == code
 
 
 @pytest.mark.parametrize(
-    ("query", "code"), [("limit=few", 400), ("resourceVersion=new", 500), ("resourceVersionMatch=Exact", 422), ("", 406)]
+    ("query", "code"),
+    [("limit=few", 400), ("resourceVersion=new", 500), ("resourceVersionMatch=Exact", 422), ("", 406)],
 )
 def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, query: str, code: int) -> None:
     client.ask(f"GET {KITES}?watch=1&{query}", "Accept: application/yaml")
@@ -168,9 +183,16 @@ def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, quer
 
 @pytest.mark.parametrize(
     ("line", "code"),
-    [(f"{KITES}?limit=few", 400), (f"{KITES}?watch=1&sendInitialEvents=true", 422), (f"{KITES}?fieldSelector=spec.x=1", 406), (KITES, 406)],
+    [
+        (f"{KITES}?limit=few", 400),
+        (f"{KITES}?watch=1&sendInitialEvents=true", 422),
+        (f"{KITES}?fieldSelector=spec.x=1", 406),
+        (KITES, 406),
+    ],
 )
-def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(client: Client, older: Server, line: str, code: int) -> None:
+def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(
+    client: Client, older: Server, line: str, code: int
+) -> None:
     client.ask(f"GET {line}", "Accept: text/html")
     assert client.answer()[0] == 406
     other = Client(older)
@@ -179,7 +201,9 @@ def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(client: C
     other.close()
 
 
-def test_a_bug_is_an_error_without_a_traceback(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+def test_a_bug_is_an_error_without_a_traceback(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
     async def broken(self: Registry, request: object) -> None:
         msg = "secret detail"
         raise ZeroDivisionError(msg)

@@ -59,6 +59,8 @@ async def test_documents_objects_and_refusals_are_answered_through_uvicorn(url: 
 
 
 async def test_a_watch_streams_through_uvicorn_and_ends(url: str) -> None:
-    code, body = await asyncio.to_thread(get, f"{url}/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault")
+    code, body = await asyncio.to_thread(
+        get, f"{url}/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"
+    )
     assert code == 200
     assert [json.loads(line)["type"] for line in body.splitlines()] == ["ADDED"]

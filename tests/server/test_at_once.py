@@ -38,7 +38,9 @@ async def application() -> AsyncIterator[Application]:
     await cache.close()
 
 
-def incoming(path: str, *fields: tuple[bytes, bytes], method: str = "GET", query: str = "", body: bytes = b"") -> Incoming:
+def incoming(
+    path: str, *fields: tuple[bytes, bytes], method: str = "GET", query: str = "", body: bytes = b""
+) -> Incoming:
     return Incoming(method, path, Query.parse(query), Headers([AUDIT_ID, *fields]), body)
 
 

@@ -17,7 +17,10 @@ def test_calls_are_told_by_definition_and_by_outcome() -> None:
         for sample in family.samples
         if not sample.name.endswith("_sum")
     }
-    crd, all_calls = "apiserver_crd_conversion_webhook_duration_seconds", "apiserver_conversion_webhook_duration_seconds"
+    crd, all_calls = (
+        "apiserver_crd_conversion_webhook_duration_seconds",
+        "apiserver_conversion_webhook_duration_seconds",
+    )
     assert told[f"{crd}_count", "kites.example.com", "v1", "v2", "true"] == 1
     assert told[f"{crd}_bucket", "kites.example.com", "v1", "v2", "true", "0.004"] == 0
     assert told[f"{crd}_bucket", "kites.example.com", "v1", "v2", "true", "0.008"] == 1

@@ -53,7 +53,9 @@ async def test_a_path_has_a_document(path: str, told: str) -> None:
     assert await kind(path) == told
 
 
-@pytest.mark.parametrize("path", ["/", "/api/v2", "/apis/nope.example.com", "/apis/example.com/v2", "/apis/example.com/v1/kites", "/apix"])
+@pytest.mark.parametrize(
+    "path", ["/", "/api/v2", "/apis/nope.example.com", "/apis/example.com/v2", "/apis/example.com/v1/kites", "/apix"]
+)
 async def test_other_paths_have_none(path: str) -> None:
     assert await directory().answer(incoming(path)) is None
 
@@ -70,7 +72,9 @@ async def test_those_of_built_in_versions_can_only_be_read(path: str) -> None:
     assert refused.value.code == 405
 
 
-@pytest.mark.parametrize("accept", [V2, f"{V2_BETA},{V2},application/json", f"application/json,{V2}", f"{V2};q=0.1,application/json"])
+@pytest.mark.parametrize(
+    "accept", [V2, f"{V2_BETA},{V2},application/json", f"application/json,{V2}", f"{V2};q=0.1,application/json"]
+)
 async def test_the_aggregated_form_wins(accept: str) -> None:
     answer = await ask("/apis", accept)
     assert (json.decode(answer.body)["kind"], answer.content_type) == ("APIGroupDiscoveryList", V2)
@@ -89,7 +93,9 @@ async def test_one_group_has_no_aggregated_form() -> None:
 
 
 async def test_the_core_group_tells_what_it_could_be_read_as() -> None:
-    with pytest.raises(Refusal, match="406: Not Acceptable\n\nAvailable representations: application/json, application/yaml"):
+    with pytest.raises(
+        Refusal, match="406: Not Acceptable\n\nAvailable representations: application/json, application/yaml"
+    ):
         await ask("/api", "text/html")
 
 

@@ -24,7 +24,15 @@ def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> N
     served = [version(name, storage=name == "foo") for name in names]
     document = discovery.group(catalogue(kite(*served, version("v3", served=False))), "example.com")
     assert document is not None
-    assert [each["version"] for each in document["versions"]] == ["v10", "v2", "v10beta3", "v2beta1", "v1alpha1", "bar", "foo"]
+    assert [each["version"] for each in document["versions"]] == [
+        "v10",
+        "v2",
+        "v10beta3",
+        "v2beta1",
+        "v1alpha1",
+        "bar",
+        "foo",
+    ]
     assert document["preferredVersion"] == {"groupVersion": "example.com/v10", "version": "v10"}
 
 
@@ -90,7 +98,11 @@ def test_the_core_group_names_no_api_version() -> None:
     document = discovery.builtin_resource_list(catalogue(), "", "v1")
     assert document is not None
     assert list(document) == ["kind", "groupVersion", "resources"]
-    assert [each["name"] for each in document["resources"]] == ["namespaces", "namespaces/finalize", "namespaces/status"]
+    assert [each["name"] for each in document["resources"]] == [
+        "namespaces",
+        "namespaces/finalize",
+        "namespaces/status",
+    ]
 
 
 def test_aggregated_tells_of_every_resource() -> None:

@@ -29,7 +29,9 @@ class Store:
             raise self._failure
 
 
-async def ask(path: str, query: str = "", *, stopping: bool = False, store: Store | None = None) -> tuple[int, str] | None:
+async def ask(
+    path: str, query: str = "", *, stopping: bool = False, store: Store | None = None
+) -> tuple[int, str] | None:
     answer = await Health(lambda: stopping, cast("Cache", store or Store())).answer(path, Query.parse(query))
     return None if answer is None else (answer.code, answer.body.decode())
 
@@ -39,7 +41,10 @@ async def test_all_is_well() -> None:
     assert await ask("/readyz/etcd-readiness") == (200, "ok")
     assert await ask("/livez/etcd") == (200, "ok")
     assert await ask("/livez/etcd-readiness") is None
-    assert await ask("/livez", "verbose") == (200, "".join(f"[+]{check} ok\n" for check in BEGIN + HOOKS) + "livez check passed\n")
+    assert await ask("/livez", "verbose") == (
+        200,
+        "".join(f"[+]{check} ok\n" for check in BEGIN + HOOKS) + "livez check passed\n",
+    )
 
 
 async def test_a_store_that_fails_is_told_of_without_a_reason() -> None:
@@ -47,17 +52,21 @@ async def test_a_store_that_fails_is_told_of_without_a_reason() -> None:
     hooks = "".join(f"[+]{check} ok\n" for check in HOOKS)
     told = f"[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n{hooks}livez check failed\n"
     assert await ask("/livez", store=gone) == (500, told)
-    told = (
-        f"[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness failed: reason withheld\n[+]informer-sync ok\n{hooks}"
-    )
+    told = f"[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness failed: reason withheld\n[+]informer-sync ok\n{hooks}"
     assert await ask("/readyz", store=gone) == (500, f"{told}[+]shutdown ok\nreadyz check failed\n")
-    assert await ask("/healthz/etcd", store=gone) == (500, "internal server error: etcd at a:1 does not answer: Deadline Exceeded\n")
+    assert await ask("/healthz/etcd", store=gone) == (
+        500,
+        "internal server error: etcd at a:1 does not answer: Deadline Exceeded\n",
+    )
     assert await ask("/healthz/ping", store=gone) == (200, "ok")
 
 
 async def test_a_store_that_hangs_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(health, "STORE_SECONDS", 0.01)
-    assert await ask("/readyz/etcd", store=Store(hangs=True)) == (500, "internal server error: context deadline exceeded\n")
+    assert await ask("/readyz/etcd", store=Store(hangs=True)) == (
+        500,
+        "internal server error: context deadline exceeded\n",
+    )
 
 
 async def test_checks_that_are_excluded_do_not_count() -> None:
@@ -67,7 +76,9 @@ async def test_checks_that_are_excluded_do_not_count() -> None:
     assert answer is not None
     assert answer[0] == 200
     assert "[+]etcd excluded: ok\n" in answer[1]
-    assert answer[1].endswith('warn: some health checks cannot be excluded: no matches for "a","b"\nlivez check passed\n')
+    assert answer[1].endswith(
+        'warn: some health checks cannot be excluded: no matches for "a","b"\nlivez check passed\n'
+    )
 
 
 async def test_a_server_that_stops_is_alive_and_not_ready() -> None:

@@ -67,7 +67,13 @@ def test_an_event_tells_a_request_at_the_level_of_metadata(tmp_path: Path) -> No
         "impersonatedUser": {"username": "bob"},
         "sourceIPs": ["10.0.0.1"],
         "userAgent": "kubectl/v1.36.0 (linux/amd64)",
-        "objectRef": {"resource": "kites", "namespace": "default", "name": "a", "apiGroup": "example.com", "apiVersion": "v1"},
+        "objectRef": {
+            "resource": "kites",
+            "namespace": "default",
+            "name": "a",
+            "apiGroup": "example.com",
+            "apiVersion": "v1",
+        },
         "responseStatus": {"metadata": {}, "status": "Failure", "message": "no", "reason": "Forbidden", "code": 403},
     }
     assert path.stat().st_mode & 0o077 == 0
@@ -120,7 +126,12 @@ def test_a_large_file_is_put_aside(tmp_path: Path) -> None:
 
 def log_of(path: Path) -> Path:
     log = AuditLog(path)
-    for version, agent in (("v1", b"kopf/1.38"), ("v1beta1", b"old/0.1"), ("v1beta1", b"old/0.1"), ("v1beta1", b"kubectl/1.30")):
+    for version, agent in (
+        ("v1", b"kopf/1.38"),
+        ("v1beta1", b"old/0.1"),
+        ("v1beta1", b"old/0.1"),
+        ("v1beta1", b"kubectl/1.30"),
+    ):
         log.note(exchange(f"/apis/example.com/{version}/namespaces/default/kites/a", agent=agent), 200, 0.001)
     log.note(exchange("/apis/example.com/v1/namespaces/default/boats/a"), 200, 0.001)
     log.close()
@@ -129,7 +140,13 @@ def log_of(path: Path) -> Path:
 
 def test_the_audit_log_tells_who_asks_for_which_version(tmp_path: Path) -> None:
     path = log_of(tmp_path / "audit.log")
-    bad = [b'{"half": "example.com', b"[]\n", b'{"kind":"Event","apiVersion":"audit.k8s.io/v1","half":\n', b"\xff\n", b'{"kind":"Event"}\n']
+    bad = [
+        b'{"half": "example.com',
+        b"[]\n",
+        b'{"kind":"Event","apiVersion":"audit.k8s.io/v1","half":\n',
+        b"\xff\n",
+        b'{"kind":"Event"}\n',
+    ]
     found, events, unread = askers([*lines_of(path), *bad, b"\n"], "example.com", "kites")
     assert (events, unread) == (5, len(bad))
     assert askers(lines_of(path), "example.org", "kites") == ([], 5, 0)
@@ -169,7 +186,9 @@ def test_the_command_tells_what_it_could_not_read(tmp_path: Path, capsys: pytest
 
 
 @pytest.mark.parametrize("content", [b"", b"# A page\n\nof example.com\n", bytes(range(256)) * 9])
-def test_what_is_no_audit_log_tells_of_nobody_and_fails(tmp_path: Path, capsys: pytest.CaptureFixture[str], content: bytes) -> None:
+def test_what_is_no_audit_log_tells_of_nobody_and_fails(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], content: bytes
+) -> None:
     (tmp_path / "page").write_bytes(content)
     with pytest.raises(SystemExit) as ended:
         main(["versions", "ferries.example.com", "--audit-log-path", str(tmp_path / "page")], standalone_mode=False)

@@ -39,7 +39,9 @@ def test_requests_are_counted_by_what_they_ask() -> None:
 
 
 def test_apply_and_dry_run_are_told_apart() -> None:
-    applied = exchange("PATCH", f"{KITES}/a", (b"content-type", b"application/apply-patch+yaml"), query="dryRun=All&dryRun=All")
+    applied = exchange(
+        "PATCH", f"{KITES}/a", (b"content-type", b"application/apply-patch+yaml"), query="dryRun=All&dryRun=All"
+    )
     assert noted(applied) == {Key("apply", "example.com", "v1", "kites", "", "resource", "All", 200): 1}
 
 
@@ -86,7 +88,9 @@ def test_the_series_of_what_is_served_no_more_are_dropped() -> None:
 def server() -> Iterator[Server]:
     with Server(tls=False, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
         changed = definition()
-        changed["spec"]["versions"].append({**changed["spec"]["versions"][0], "name": "v1beta1", "storage": False, "deprecated": True})
+        changed["spec"]["versions"].append(
+            {**changed["spec"]["versions"][0], "name": "v1beta1", "storage": False, "deprecated": True}
+        )
         server.apply(changed)
         server.apply([kite("a"), kite("b")])
         yield server
@@ -119,7 +123,13 @@ def test_the_metrics_of_a_server_can_be_read(server: Server) -> None:
     assert value(metrics["apiserver_request_total"], **about, verb="GET", code="404", scope="resource") == [1]
     assert value(metrics["apiserver_request_duration_seconds_count"], **about, verb="POST") == [2]
     assert value(metrics["apiserver_request_duration_seconds_bucket"], **about, verb="POST", le="+Inf") == [2]
-    deprecated = {"group": "example.com", "version": "v1beta1", "resource": "kites", "subresource": "", "removed_release": ""}
+    deprecated = {
+        "group": "example.com",
+        "version": "v1beta1",
+        "resource": "kites",
+        "subresource": "",
+        "removed_release": "",
+    }
     assert metrics["apiserver_requested_deprecated_apis"] == [(deprecated, 1)]
     assert value(metrics["apiserver_storage_objects"], resource="kites.example.com") == [2]
     assert value(metrics["apiserver_storage_objects"], resource="customresourcedefinitions.apiextensions.k8s.io") == [1]
@@ -132,7 +142,10 @@ def test_a_definition_that_cannot_be_converted_is_counted_all_the_same(server: S
     broken["spec"]["names"] = {"plural": "boats", "kind": "Boat"}
     broken["spec"]["conversion"] = {
         "strategy": "Webhook",
-        "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://localhost/", "caBundle": "Cg=="}},
+        "webhook": {
+            "conversionReviewVersions": ["v1"],
+            "clientConfig": {"url": "https://localhost/", "caBundle": "Cg=="},
+        },
     }
     created = server.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", broken)
     assert created.code == 201

@@ -72,8 +72,14 @@ def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
     ("accept", "form"),
     [
         (f"application/json;as=Table;v=v1;{META}", Form("Table", "v1")),
-        (f"application/json;as=Table;v=v1;{META},application/json;as=Table;v=v1beta1;{META},application/json", Form("Table", "v1")),
-        (f"application/json;as=PartialObjectMetadataList;v=v1beta1;{META}", Form("PartialObjectMetadataList", "v1beta1")),
+        (
+            f"application/json;as=Table;v=v1;{META},application/json;as=Table;v=v1beta1;{META},application/json",
+            Form("Table", "v1"),
+        ),
+        (
+            f"application/json;as=PartialObjectMetadataList;v=v1beta1;{META}",
+            Form("PartialObjectMetadataList", "v1beta1"),
+        ),
         (f"application/json;AS=Table;v=v1;{META}", None),
         (f"application/json;AS=Table;{META}", None),
         ("application/json", PLAIN),
@@ -116,12 +122,17 @@ def test_the_type_of_a_body_is_read_leniently(content_type: str, expected: str) 
     assert negotiation.check_body_type(content_type) == expected
 
 
-@pytest.mark.parametrize("content_type", ["text/plain", "application/json;x", "application/json; a=1; a=2", "application/x-yaml", ";"])
+@pytest.mark.parametrize(
+    "content_type", ["text/plain", "application/json;x", "application/json; a=1; a=2", "application/x-yaml", ";"]
+)
 def test_other_types_of_a_body_are_unsupported(content_type: str) -> None:
     with pytest.raises(Refusal) as refused:
         negotiation.check_body_type(content_type)
     assert refused.value.code == 415
-    assert str(refused.value) == f"the body of the request was in an unknown format - accepted media types include: {TYPES}"
+    assert (
+        str(refused.value)
+        == f"the body of the request was in an unknown format - accepted media types include: {TYPES}"
+    )
 
 
 def test_patches_have_types_of_their_own() -> None:

@@ -74,7 +74,10 @@ def test_a_definition_is_updated(client: Client) -> None:
 def test_a_watch_comes_in_frames(client: Client) -> None:
     client.ask(f"POST {CONFIG_MAPS}", SENT, body=envelope.encode(config_map("watched")))
     assert client.answer()[0] == 201
-    client.ask(f"GET {CONFIG_MAPS}?watch=1&fieldSelector=metadata.name%3Dwatched&timeoutSeconds=1", f"Accept: {PROTOBUF};stream=watch")
+    client.ask(
+        f"GET {CONFIG_MAPS}?watch=1&fieldSelector=metadata.name%3Dwatched&timeoutSeconds=1",
+        f"Accept: {PROTOBUF};stream=watch",
+    )
     code, head = client.head()
     assert (code, head["content-type"]) == (200, f"{PROTOBUF};stream=watch")
     frame = client.file.read(int(client.file.readline(), 16))
@@ -88,7 +91,11 @@ def test_the_metadata_of_custom_objects_has_a_message(client: Client) -> None:
     client.ask(f"GET {KITES}", f"Accept: {PROTOBUF};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1")
     code, body = client.answer()
     found = read(body)
-    assert (code, found["kind"], [item["metadata"]["name"] for item in found["items"]]) == (200, "PartialObjectMetadataList", ["a"])
+    assert (code, found["kind"], [item["metadata"]["name"] for item in found["items"]]) == (
+        200,
+        "PartialObjectMetadataList",
+        ["a"],
+    )
 
 
 NO_PROTOBUF = "provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]"
@@ -97,7 +104,10 @@ NO_PROTOBUF = "provided data does not appear to be a protobuf message, expected 
 @pytest.mark.parametrize(
     ("body", "told"),
     [
-        (b"nonsense", f"the object provided is unrecognized (must be of type ConfigMap): {NO_PROTOBUF} (6e6f6e73656e7365)"),
+        (
+            b"nonsense",
+            f"the object provided is unrecognized (must be of type ConfigMap): {NO_PROTOBUF} (6e6f6e73656e7365)",
+        ),
         (
             b"k8s\x00\n\x0f\n\x02v1\x12\tConfigMap\x12\x02\x08\x01",
             'ConfigMap in version "v1" cannot be handled as a ConfigMap: proto: wrong wireType = 0 for field ObjectMeta',

@@ -44,7 +44,9 @@ def test_a_body_may_come_in_chunks(client: Client) -> None:
 
 def test_fields_after_a_body_in_chunks_are_not_taken_for_those_of_the_head(client: Client) -> None:
     body = json.dumps(kite("trailed")).encode()
-    client.ask(f"POST {KITES}", "Content-Type: application/json", "Impersonate-User: somebody", "Transfer-Encoding: chunked")
+    client.ask(
+        f"POST {KITES}", "Content-Type: application/json", "Impersonate-User: somebody", "Transfer-Encoding: chunked"
+    )
     client.send(b"%x\r\n%b\r\n0\r\nImpersonate-Group: system:masters\r\n\r\n" % (len(body), body))
     assert client.answer()[0] == 403
 
@@ -224,7 +226,9 @@ def test_requests_that_resemble_each_other_are_told_apart(client: Client) -> Non
 
     def created(name: str) -> bytes:
         body = json.dumps(kite(name))
-        return asked(f"POST {KITES} HTTP/1.1", f"{mine}Content-Type: application/json\r\nContent-Length: {len(body)}\r\n", body)
+        return asked(
+            f"POST {KITES} HTTP/1.1", f"{mine}Content-Type: application/json\r\nContent-Length: {len(body)}\r\n", body
+        )
 
     exchanges = [
         (asked(f"GET {KITES}/a HTTP/1.1", mine), 200),
@@ -283,7 +287,9 @@ def test_a_known_head_is_told_from_others(head: bytes, size: int, data: bytes, f
     assert known.body_in(b"GET / HTTP/1.1" + data, 14) == found  # whatever it was between
 
 
-@pytest.mark.parametrize("head", [HEAD % b"03", HEAD % b"3\r\nContent-Length: 3", HEAD % b"3 ", b"\r\nTransfer-Encoding: chunked\r\n\r\n"])
+@pytest.mark.parametrize(
+    "head", [HEAD % b"03", HEAD % b"3\r\nContent-Length: 3", HEAD % b"3 ", b"\r\nTransfer-Encoding: chunked\r\n\r\n"]
+)
 def test_an_unusual_length_is_not_remembered(head: bytes) -> None:
     assert KnownHead.of(head, 3, Headers(())) is None
 
@@ -295,7 +301,9 @@ def test_what_is_sent_together_is_answered_in_its_order(client: Client) -> None:
         name = f"together-{number}"
         body = json.dumps(kite(name)).encode()
         for query, code in (("?dryRun=All", 201), ("", 201), ("", 409), ("?dryRun=No", 422)):
-            client.ask(f"POST {KITES}{query}", "Content-Type: application/json", f"Audit-Id: {len(expected)}", body=body)
+            client.ask(
+                f"POST {KITES}{query}", "Content-Type: application/json", f"Audit-Id: {len(expected)}", body=body
+            )
             expected.append((code, str(len(expected))))
         client.ask(f"GET {KITES}/{name}", f"Audit-Id: {len(expected)}")
         expected.append((200, str(len(expected))))
@@ -374,7 +382,9 @@ class Late:
 
     def begin(self, incoming: Incoming) -> Outcome | Underway:
         work = self.answer(incoming)
-        return work if self._as_task else Course([]).go_on(Exchange(incoming), work, work.send(None), time.perf_counter())
+        return (
+            work if self._as_task else Course([]).go_on(Exchange(incoming), work, work.send(None), time.perf_counter())
+        )
 
 
 class Told:

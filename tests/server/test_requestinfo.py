@@ -68,7 +68,9 @@ def test_a_path_below_a_version_is_a_verb_on_a_resource(line: str, expected: str
     assert f"{info.verb} {info.resource}{name}{subresource}{namespace}" == expected
 
 
-@pytest.mark.parametrize("path", ["/", "/api", "/api/v1", "/apis", "/apis/example.com", "/apis/example.com/v1", "/healthz", "/metrics"])
+@pytest.mark.parametrize(
+    "path", ["/", "/api", "/api/v1", "/apis", "/apis/example.com", "/apis/example.com/v1", "/healthz", "/metrics"]
+)
 def test_other_paths_are_documents_asked_for_by_a_method(path: str) -> None:
     assert info_of(f"POST {path}") == RequestInfo("post", path)
 

@@ -26,7 +26,9 @@ def name(common: str, *organizations: str) -> x509.Name:
     return x509.Name([*groups, x509.NameAttribute(NameOID.COMMON_NAME, common)])
 
 
-def issue(folder: Path, issuer: x509.Name, key: ec.EllipticCurvePrivateKey, subject: x509.Name, *, authority: bool = False) -> Path:
+def issue(
+    folder: Path, issuer: x509.Name, key: ec.EllipticCurvePrivateKey, subject: x509.Name, *, authority: bool = False
+) -> Path:
     """A certificate, with its key where it is not the issuer's own."""
     own = key if authority else ec.generate_private_key(ec.SECP256R1())
     now = datetime.now(UTC)
@@ -50,7 +52,9 @@ def issue(folder: Path, issuer: x509.Name, key: ec.EllipticCurvePrivateKey, subj
     return path
 
 
-async def ask(address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None) -> tuple[int, Any]:
+async def ask(
+    address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None
+) -> tuple[int, Any]:
     """One request on a connection of its own, without a token."""
     context = ssl._create_unverified_context()
     if certificate is not None:
@@ -97,7 +101,9 @@ async def test_everybody_may_do_everything_where_roles_do_not_count(tmp_path: Pa
     server = Server(Settings(directory=tmp_path, port=0, in_memory=True, rbac=False))
     address = await server.start()
     try:
-        code, created = await ask(address.url, "POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "a"}})
+        code, created = await ask(
+            address.url, "POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "a"}}
+        )
     finally:
         await server.stop(seconds=1)
     assert (code, created["kind"]) == (201, "ConfigMap")

@@ -82,4 +82,6 @@ def test_who_reads_slowly_still_gets_all(server: Server, count: int) -> None:
     stopping.join()
     connection.close()
     body = json.loads(answer.partition(b"\r\n\r\n")[2])
-    assert [len(item["data"]["a"]) for item in body["items"] if item["metadata"]["name"] != "kube-root-ca.crt"] == [LARGE] * count
+    assert [len(item["data"]["a"]) for item in body["items"] if item["metadata"]["name"] != "kube-root-ca.crt"] == [
+        LARGE
+    ] * count

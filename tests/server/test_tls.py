@@ -28,7 +28,9 @@ def test_what_makes_certificates_is_not_loaded_where_another_process_can_do_it(t
     code = SERVE.format(alone=alone, directory=str(tmp_path / "identity"))
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert done.stdout == f"{alone}\n"
-    ssl.create_default_context(cafile=str(tmp_path / "identity" / "ca.crt")).load_cert_chain(tmp_path / "identity" / "server.crt")
+    ssl.create_default_context(cafile=str(tmp_path / "identity" / "ca.crt")).load_cert_chain(
+        tmp_path / "identity" / "server.crt"
+    )
     assert (tmp_path / "identity" / "server.crt").stat().st_mode & 0o077 == 0
 
 

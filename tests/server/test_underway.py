@@ -121,7 +121,9 @@ async def test_it_can_be_awaited() -> None:
     for again in ((), (asyncio.sleep(0),)):
         future: asyncio.Future[None] = loop.create_future()
         work = stored(future, *again)
-        begun = Course([]).go_on(Exchange(Incoming("POST", "/x", NO_QUERY, Headers([]))), work, work.send(None), perf_counter())
+        begun = Course([]).go_on(
+            Exchange(Incoming("POST", "/x", NO_QUERY, Headers([]))), work, work.send(None), perf_counter()
+        )
         assert isinstance(begun, Underway)
         loop.call_soon(future.set_result, None)
         assert await begun is ANSWER

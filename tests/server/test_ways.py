@@ -49,7 +49,10 @@ class Asker:
     async def ask(self, line: str, body: Any = None, *, user: str = "root", **fields: str) -> Outgoing:
         method, _, target = line.partition(" ")
         path, _, query = target.partition("?")
-        told = (("authorization", f"Bearer {user}"), *((name.replace("_", "-"), value) for name, value in fields.items()))
+        told = (
+            ("authorization", f"Bearer {user}"),
+            *((name.replace("_", "-"), value) for name, value in fields.items()),
+        )
         headers = self._headers.setdefault(told, Headers([(name.encode(), value.encode()) for name, value in told]))
         data = body if isinstance(body, bytes) else b"" if body is None else json.encode(body)
         begun = self.application.begin(Incoming(method, path, Query.parse(query), headers, data))
@@ -107,10 +110,18 @@ async def all_codes(asker: Asker, **more: str) -> list[int]:
 
 
 async def test_what_is_known_is_answered_like_what_is_not(asker: Asker) -> None:
-    other = Asker(Application(asker.application._registry, asker.application._authenticator, asker.application._authorizer))
-    for line, body, fields in [*REQUESTS, (f"POST {KITES}?dryRun=All", b"{", {}), (f"POST {KITES}?dryRun=All", kite("a"), {})]:
+    other = Asker(
+        Application(asker.application._registry, asker.application._authenticator, asker.application._authorizer)
+    )
+    for line, body, fields in [
+        *REQUESTS,
+        (f"POST {KITES}?dryRun=All", b"{", {}),
+        (f"POST {KITES}?dryRun=All", kite("a"), {}),
+    ]:
         answers = [await one.ask(line, body, audit_id="1", **fields) for one in (asker, asker, other, asker)]
-        bodies = [bytes(answer.body).partition(b'"uid"')[2][50:] for answer in answers if isinstance(answer.body, bytes)]  # a dry run's own
+        bodies = [
+            bytes(answer.body).partition(b'"uid"')[2][50:] for answer in answers if isinstance(answer.body, bytes)
+        ]  # a dry run's own
         assert len({(answer.code, answer.head) for answer in answers}) == 1, line
         assert len(set(bodies)) == 1, line
         assert len(bodies) == len(answers), line
@@ -126,7 +137,10 @@ async def test_other_names_and_namespaces_are_told_apart(asker: Asker) -> None:
     assert await asker.code(f"POST {OTHERS}", kite("a"), content_type="application/json") == 201
     assert await asker.code(f"PATCH {KITES}/..", SPEC, content_type=MERGE) == 400
     assert await asker.code("PATCH /apis/example.com/v1/kites/a", SPEC, content_type=MERGE) == 404
-    assert await asker.code(f"POST {KITES.replace('default', 'nowhere')}", kite("a"), content_type="application/json") == 404
+    assert (
+        await asker.code(f"POST {KITES.replace('default', 'nowhere')}", kite("a"), content_type="application/json")
+        == 404
+    )
 
 
 async def test_a_query_counts_each_time(asker: Asker) -> None:
@@ -181,7 +195,10 @@ async def test_a_revoked_right_is_gone_at_once(asker: Asker) -> None:
 
 async def test_a_changed_definition_counts_at_once(asker: Asker) -> None:
     await asker.known()
-    strict = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"lines": {"type": "integer", "maximum": 1}}}}}
+    strict = {
+        "type": "object",
+        "properties": {"spec": {"type": "object", "properties": {"lines": {"type": "integer", "maximum": 1}}}},
+    }
     await change(asker, {"spec": {"versions": [version(schema={"openAPIV3Schema": strict})]}})
     assert await all_codes(asker) == [422, 200, 422, 200]  # what is applied was there before
     await change(asker, {"spec": {"versions": [version(deprecated=True)]}})
@@ -210,7 +227,9 @@ async def test_a_definition_that_changes_under_a_request_is_looked_at_again(aske
     headers = Headers([(b"authorization", b"Bearer root"), (b"content-type", b"application/json")])
     body = json.encode({"metadata": {"name": "kites.example.com"}, "spec": {"versions": [version(deprecated=True)]}})
     of_definition = Headers([(b"authorization", b"Bearer root"), (b"content-type", MERGE.encode())])
-    changing = asker.application.begin(Incoming("PATCH", f"{DEFINITION}/kites.example.com", NO_QUERY, of_definition, body))
+    changing = asker.application.begin(
+        Incoming("PATCH", f"{DEFINITION}/kites.example.com", NO_QUERY, of_definition, body)
+    )
     creating = asker.application.begin(Incoming("POST", KITES, NO_QUERY, headers, json.encode(kite("late"))))
     assert not isinstance(changing, Outgoing)
     assert not isinstance(creating, Outgoing)

@@ -25,7 +25,9 @@ class Process:
 
     def memory(self) -> int:
         """Its resident memory in KiB."""
-        return int(subprocess.run(["ps", "-o", "rss=", "-p", str(self.pid)], capture_output=True, check=True, text=True).stdout)
+        return int(
+            subprocess.run(["ps", "-o", "rss=", "-p", str(self.pid)], capture_output=True, check=True, text=True).stdout
+        )
 
 
 @contextmanager
@@ -33,7 +35,9 @@ def serving(directory: Path, *options: str) -> Iterator[Process]:
     ready = directory / "ready"
     ready.unlink(missing_ok=True)
     command = [sys.executable, "-m", "crdkit", "serve", "--http", "--port", "0", "--data-dir", str(directory), *options]
-    with subprocess.Popen([*command, "--ready-file", str(ready)], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(
+        [*command, "--ready-file", str(ready)], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
+    ) as process:
         try:
             host, port = json.loads(_wait_for(ready, process))["url"].partition("://")[2].rsplit(":", 1)
             yield Process(host, int(port), (directory / "admin.token").read_text().strip(), process.pid)
@@ -64,7 +68,9 @@ class Connection:
         assert code in (200, 201), (method, path, answer)
         return answer
 
-    async def exchange(self, method: str, path: str, body: Any = None, *, content_type: str = "application/json") -> tuple[int, Any]:
+    async def exchange(
+        self, method: str, path: str, body: Any = None, *, content_type: str = "application/json"
+    ) -> tuple[int, Any]:
         """Code and answer, if only a text. Raises `OSError` or `EOFError` where the connection breaks off."""
         await self._send(method, path, body, content_type)
         code, headers = await self._head()

@@ -43,7 +43,11 @@ DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MERGE = "application/merge-patch+json"
 TURN = {"type": "integer", "minimum": 0, "default": 0}
 TEXT = {"type": "string", "maxLength": 1000}
-SPEC = {"type": "object", "properties": {"turn": TURN, "text": TEXT}, "x-kubernetes-validations": [{"rule": "self.turn >= 0"}]}
+SPEC = {
+    "type": "object",
+    "properties": {"turn": TURN, "text": TEXT},
+    "x-kubernetes-validations": [{"rule": "self.turn >= 0"}],
+}
 
 
 def definition(name: str) -> dict[str, Any]:
@@ -89,7 +93,10 @@ class Day:
         there: dict[tuple[str, str], int] = {}
         async with connected(self.server) as connection:
             for turn in range(count):
-                kind, name = chance.choice(list(self.written)), f"n{number}-{chance.randrange(NAMES * WRITERS // KINDS)}"
+                kind, name = (
+                    chance.choice(list(self.written)),
+                    f"n{number}-{chance.randrange(NAMES * WRITERS // KINDS)}",
+                )
                 if (kind, name) not in there:
                     await connection.ask("POST", path(kind), body(kind, name, turn))
                     there[kind, name] = turn
@@ -97,7 +104,9 @@ class Day:
                     await connection.ask("DELETE", f"{path(kind)}/{name}")
                     del there[kind, name]
                 else:
-                    await connection.ask("PATCH", f"{path(kind)}/{name}", {"spec": {"turn": turn + 1}}, content_type=MERGE)
+                    await connection.ask(
+                        "PATCH", f"{path(kind)}/{name}", {"spec": {"turn": turn + 1}}, content_type=MERGE
+                    )
                 self.written[kind] += 1
 
     async def watch(self, kind: str, since: str) -> None:
@@ -119,7 +128,12 @@ class Day:
                 began, kind = time.monotonic(), f"passer{self.comings}"
                 await define(connection, kind)
                 await connection.ask("POST", path(kind), body(kind, "a", 1))
-                for read in (path(kind), "/apis/day.example.com/v1", "/openapi/v3", "/openapi/v3/apis/day.example.com/v1"):
+                for read in (
+                    path(kind),
+                    "/apis/day.example.com/v1",
+                    "/openapi/v3",
+                    "/openapi/v3/apis/day.example.com/v1",
+                ):
                     await connection.ask("GET", read)
                 await connection.ask("DELETE", f"{DEFINITIONS}/{kind}s.day.example.com")
                 await asyncio.sleep(max(0.0, began + PACE - time.monotonic()))
@@ -163,7 +177,8 @@ async def define(connection: Connection, kind: str) -> None:
     while True:
         there = await connection.ask("GET", f"{DEFINITIONS}/{kind}s.day.example.com")
         if any(
-            condition["type"] == "Established" and condition["status"] == "True" for condition in there["status"].get("conditions") or ()
+            condition["type"] == "Established" and condition["status"] == "True"
+            for condition in there["status"].get("conditions") or ()
         ):
             return
 
@@ -180,7 +195,9 @@ async def test_memory_does_not_grow_with_what_is_written(tmp_path: Path, options
     base = max(size for _, done, size in day.memory if done <= BASE)
     print(f"seed {seed}; {day.done} writes, {day.comings} definitions came and went in {day.memory[-1][0]:.0f} s")
     minute = max(size for seconds, done, size in day.memory if seconds <= MINUTE or done <= SLOWEST)
-    print(f"memory in MiB: {day.curve()}; after a minute {minute // 1024}, half the writes {base // 1024}, in the end {end // 1024}")
+    print(
+        f"memory in MiB: {day.curve()}; after a minute {minute // 1024}, half the writes {base // 1024}, in the end {end // 1024}"
+    )
     for kind, revisions in day.told:
         assert len(revisions) == day.written[kind], "none missing, none twice"
         assert revisions == sorted(revisions), "in order"

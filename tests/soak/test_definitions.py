@@ -24,7 +24,10 @@ COUNT = 200
 def definition(number: int) -> dict[str, Any]:
     spec = {
         "type": "object",
-        "properties": {"lines": {"type": "integer", "maximum": 9}, "mark": {"type": "string", "pattern": f"^a{number}$"}},
+        "properties": {
+            "lines": {"type": "integer", "maximum": 9},
+            "mark": {"type": "string", "pattern": f"^a{number}$"},
+        },
         "x-kubernetes-validations": [{"rule": f"self.lines < {number + 100}"}],
     }
     schema = {"type": "object", "properties": {"spec": spec, "status": {"type": "object", "default": {}}}}
@@ -36,7 +39,12 @@ def definition(number: int) -> dict[str, Any]:
         "spec": {
             "group": f"g{number}.example.com",
             "scope": "Namespaced",
-            "names": {"plural": f"kites{number}", "singular": f"kite{number}", "kind": f"Kite{number}", "listKind": f"Kite{number}List"},
+            "names": {
+                "plural": f"kites{number}",
+                "singular": f"kite{number}",
+                "kind": f"Kite{number}",
+                "listKind": f"Kite{number}List",
+            },
             "versions": [{"name": "v1", "storage": True, **version}, {"name": "v2", "storage": False, **version}],
         },
     }
@@ -68,7 +76,13 @@ def use(server: Server, number: int) -> None:
     }
     assert server.request("POST", kites, body).code == 201
     assert server.request("PATCH", f"{kites}/a", {"spec": {"lines": 4}}, content_type=MERGE).code == 200
-    for path in (kites, f"{kites}/a", f"/apis/{group}/v2/{plural}?labelSelector=a", f"/apis/{group}/v1", f"/openapi/v3/apis/{group}/v1"):
+    for path in (
+        kites,
+        f"{kites}/a",
+        f"/apis/{group}/v2/{plural}?labelSelector=a",
+        f"/apis/{group}/v1",
+        f"/openapi/v3/apis/{group}/v1",
+    ):
         assert server.request("GET", path).code == 200, path
     if number % 20 == 0:
         for path in ("/openapi/v2", "/metrics", "/apis"):

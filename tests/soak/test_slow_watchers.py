@@ -84,7 +84,12 @@ class Run:
         text = "x" * SIZE
         async with connected(self.server) as connection:
             for number in range(WRITES // KINDS):
-                body = {"apiVersion": "slow.example.com/v1", "kind": kind.title(), "metadata": {"name": f"n{number}"}, "text": text}
+                body = {
+                    "apiVersion": "slow.example.com/v1",
+                    "kind": kind.title(),
+                    "metadata": {"name": f"n{number}"},
+                    "text": text,
+                }
                 made = await connection.ask("POST", path(kind), body)
                 await connection.ask("DELETE", f"{path(kind)}/n{number}")
                 self.written[kind].append(int(made["metadata"]["resourceVersion"]))
@@ -122,7 +127,9 @@ class Run:
 
     async def _pause(self, number: int) -> None:
         if not self.over:
-            await self.going_on.setdefault(self.count + WRITES * (1 + number % STEPS) // STEPS // 2, asyncio.Event()).wait()
+            await self.going_on.setdefault(
+                self.count + WRITES * (1 + number % STEPS) // STEPS // 2, asyncio.Event()
+            ).wait()
 
     def _let_go_on(self, count: int) -> None:
         for when in [when for when in self.going_on if when <= count]:
@@ -169,6 +176,8 @@ async def test_watchers_that_pause_cost_little_and_miss_nothing(tmp_path: Path) 
         assert set(run.written[kind]) < set(told[kind]), "the quick ones are told all"
         assert told[kind] == sorted(set(told[kind]))
     for watcher in slow:
-        assert watcher.revisions == told[watcher.kind][: len(watcher.revisions)], "none missing, none twice, up to where it ended"
+        assert watcher.revisions == told[watcher.kind][: len(watcher.revisions)], (
+            "none missing, none twice, up to where it ended"
+        )
         assert watcher.code in (GONE, CUT) or len(watcher.revisions) == len(told[watcher.kind])
     assert most < MOST

@@ -22,9 +22,7 @@ MOST = 1.0
 def kite(name: str) -> bytes:
     text = "x" * 600
     owner = '{"manager":"m","operation":"Update","apiVersion":"example.com/v1","time":"2026-01-01T00:00:00Z","fieldsType":"FieldsV1"}'
-    metadata = (
-        f'{{"creationTimestamp":"2026-01-01T00:00:00Z","generation":1,"managedFields":[{owner}],"name":"{name}","namespace":"default"}}'
-    )
+    metadata = f'{{"creationTimestamp":"2026-01-01T00:00:00Z","generation":1,"managedFields":[{owner}],"name":"{name}","namespace":"default"}}'
     return f'{{"apiVersion":"example.com/v1","kind":"Kite","metadata":{metadata},"spec":{{"text":"{text}"}}}}'.encode()
 
 
@@ -32,7 +30,9 @@ async def fill(directory: Path) -> None:
     driver = await SqliteDriver.open(directory)
     for start in range(0, OBJECTS, AT_ONCE):
         names = [f"n{number}" for number in range(start, start + AT_ONCE)]
-        await asyncio.gather(*(driver.put(f"/registry/example.com/kites/default/{name}", kite(name), expected=ABSENT) for name in names))
+        await asyncio.gather(
+            *(driver.put(f"/registry/example.com/kites/default/{name}", kite(name), expected=ABSENT) for name in names)
+        )
     await driver.close()
 
 

@@ -91,7 +91,10 @@ class Writer:
 async def watch(server: Process, since: str, told: Told, chance: random.Random, moved: Callable[[], None]) -> None:
     """Read all events, coming back with the last resourceVersion after every so many."""
     while told.count < WRITES:
-        async with connected(server) as connection, aclosing(connection.lines(f"{KITES}?watch=1&resourceVersion={since}")) as lines:
+        async with (
+            connected(server) as connection,
+            aclosing(connection.lines(f"{KITES}?watch=1&resourceVersion={since}")) as lines,
+        ):
             left = chance.randint(*STAY)
             async for line in lines:
                 event = json.loads(line)

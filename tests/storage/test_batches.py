@@ -20,10 +20,18 @@ async def test_each_write_sees_those_before_it() -> None:
     standing = dict(STANDING)
     batch = Batch(standing, Revision(102))
     made, changed, gone = write("/c", b"1", ABSENT), write("/c", b"2", 103), write("/a", None, 101)
-    late, stale, guarded = write("/c", b"3", 103), write("/a", b"", 101), write("/d", b"", ABSENT, Guard("/b", Revision(99)))
+    late, stale, guarded = (
+        write("/c", b"3", 103),
+        write("/a", b"", 101),
+        write("/d", b"", ABSENT, Guard("/b", Revision(99))),
+    )
     for one in (made, changed, gone, late, stale, guarded):
         batch.decide(one)
-    assert batch.changes == [Change("/c", b"1", Revision(103)), Change("/c", b"2", Revision(104)), Change("/a", None, Revision(105))]
+    assert batch.changes == [
+        Change("/c", b"1", Revision(103)),
+        Change("/c", b"2", Revision(104)),
+        Change("/a", None, Revision(105)),
+    ]
     assert batch.row_values == [103, "/c", 0, False, b"1", 104, "/c", 103, False, b"2", 105, "/a", 101, True, b""]
     assert standing == {"/b": 102, "/c": 104}
     assert batch.unread() == [102]
@@ -42,7 +50,13 @@ async def test_each_write_sees_those_before_it() -> None:
 async def test_what_was_not_committed_is_taken_back() -> None:
     standing = dict(STANDING)
     batch = Batch(standing, Revision(102))
-    writes = [write("/c", b"1", ABSENT), write("/c", None, 103), write("/a", b"2", 101), write("/a", None, 104), write("/b", b"", 7)]
+    writes = [
+        write("/c", b"1", ABSENT),
+        write("/c", None, 103),
+        write("/a", b"2", 101),
+        write("/a", None, 104),
+        write("/b", b"", 7),
+    ]
     for one in writes:
         batch.decide(one)
     writes[0].reply.cancel()

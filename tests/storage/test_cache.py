@@ -42,7 +42,9 @@ async def test_a_write_can_be_read_when_it_returns(cache: Cache) -> None:
 
 async def test_after_a_refusal_the_cause_can_be_read(cache: Cache) -> None:
     first = await cache.put("/a", b"1", expected=ABSENT)
-    results = await asyncio.gather(cache.put("/a", b"2", expected=first), cache.put("/a", b"3", expected=first), return_exceptions=True)
+    results = await asyncio.gather(
+        cache.put("/a", b"2", expected=first), cache.put("/a", b"3", expected=first), return_exceptions=True
+    )
     assert isinstance(results[1], Conflict)
     assert cache.get("/a") == results[1].current == Entry("/a", b"2", Revision(first + 1))
 
@@ -50,7 +52,10 @@ async def test_after_a_refusal_the_cause_can_be_read(cache: Cache) -> None:
 async def test_what_is_put_in_turn_are_changes_of_their_own(cache: Cache) -> None:
     with cache.watch("/a") as subscription:
         first = await cache.put_in_turn("/a", [b"1", b"2", b"3"], expected=ABSENT, guards=[Guard("/b", ABSENT)])
-        told = [(event.value, event.revision, event.previous and event.previous.value) for event in await subscription.next()]
+        told = [
+            (event.value, event.revision, event.previous and event.previous.value)
+            for event in await subscription.next()
+        ]
     assert told == [(b"1", first, None), (b"2", first + 1, b"1"), (b"3", first + 2, b"2")]
     assert (cache.get("/a"), cache.revision) == (Entry("/a", b"3", Revision(first + 2)), first + 2)
     assert (await cache.list_at("/a", at=Revision(first + 1))).entries == [Entry("/a", b"2", Revision(first + 1))]
@@ -102,8 +107,13 @@ async def test_an_earlier_state_can_be_listed(cache: Cache) -> None:
         await cache.list_at("/x/", at=Revision(1))
 
 
-@given(st.lists(st.tuples(st.sampled_from(["/x/a", "/x/b", "/x/c", "/x/cc", "/y/a"]), st.booleans()), max_size=25), st.data())
-async def test_earlier_states_are_told_as_the_driver_tells_them(steps: list[tuple[str, bool]], data: st.DataObject) -> None:
+@given(
+    st.lists(st.tuples(st.sampled_from(["/x/a", "/x/b", "/x/c", "/x/cc", "/y/a"]), st.booleans()), max_size=25),
+    st.data(),
+)
+async def test_earlier_states_are_told_as_the_driver_tells_them(
+    steps: list[tuple[str, bool]], data: st.DataObject
+) -> None:
     driver = MemoryDriver()
     cache = Cache(driver)
     await cache.start()
@@ -115,7 +125,9 @@ async def test_earlier_states_are_told_as_the_driver_tells_them(steps: list[tupl
             await cache.delete(key, expected=entry.revision)
     at = Revision(data.draw(st.integers(GENESIS, cache.revision)))
     after, limit = data.draw(st.sampled_from(["", "/x/a", "/x/bb", "/x/c"])), data.draw(st.integers(0, 4))
-    assert await cache.list_at("/x/", at=at, after=after, limit=limit) == await driver.read("/x/", at=at, after=after, limit=limit)
+    assert await cache.list_at("/x/", at=at, after=after, limit=limit) == await driver.read(
+        "/x/", at=at, after=after, limit=limit
+    )
     await cache.close()
 
 
@@ -186,7 +198,9 @@ async def test_the_history_is_bounded_by_the_bytes_that_it_keeps() -> None:
     with cache.watch("", after=start) as events:
         assert [event.revision for event in await anext(events)] == revisions
     for _ in range(3):
-        revisions.append(await cache.put("/0", bytes(1_000), expected=revisions[-1] if len(revisions) > 4 else revisions[0]))
+        revisions.append(
+            await cache.put("/0", bytes(1_000), expected=revisions[-1] if len(revisions) > 4 else revisions[0])
+        )
     with pytest.raises(Compacted) as refused:
         cache.watch("", after=start)
     assert start < refused.value.oldest < revisions[-1]

@@ -111,7 +111,11 @@ async def test_a_deleted_key_is_created_anew(driver: Driver) -> None:
     (first,) = await fill(driver, "/a")
     gone = await driver.delete("/a", expected=first)
     again = await driver.put("/a", b"2", expected=ABSENT)
-    assert [await driver.get("/a", at=at) for at in (first, gone, again)] == [Entry("/a", b"/a", first), None, Entry("/a", b"2", again)]
+    assert [await driver.get("/a", at=at) for at in (first, gone, again)] == [
+        Entry("/a", b"/a", first),
+        None,
+        Entry("/a", b"2", again),
+    ]
 
 
 async def test_a_refused_write_changes_nothing(driver: Driver) -> None:
@@ -127,7 +131,11 @@ async def test_a_write_whose_guard_does_not_hold_is_refused(driver: Driver, dele
     target, guard = await fill(driver, "/a", "/guard")
     moved = await driver.put("/guard", b"2", expected=guard)
     guards = [Guard("/guard", guard)]
-    write = driver.delete("/a", expected=target, guards=guards) if deletes else driver.put("/a", b"2", expected=target, guards=guards)
+    write = (
+        driver.delete("/a", expected=target, guards=guards)
+        if deletes
+        else driver.put("/a", b"2", expected=target, guards=guards)
+    )
     with pytest.raises(Conflict) as refused:
         await write
     assert (refused.value.key, refused.value.current) == ("/guard", Entry("/guard", b"2", moved))
@@ -185,7 +193,11 @@ async def test_pages_join_to_the_whole(driver: Driver) -> None:
     first = await driver.read("/x/", limit=3)
     second = await driver.read("/x/", at=first.revision, after="/x/02", limit=3)
     third = await driver.read("/x/", at=first.revision, after="/x/05", limit=3)
-    assert [[entry.key[-1] for entry in page.entries] for page in (first, second, third)] == [list("012"), list("345"), list("6")]
+    assert [[entry.key[-1] for entry in page.entries] for page in (first, second, third)] == [
+        list("012"),
+        list("345"),
+        list("6"),
+    ]
     assert [(page.more, page.remaining) for page in (first, second, third)] == [(True, 4), (True, 1), (False, 0)]
 
 

@@ -35,7 +35,9 @@ class Answer(NamedTuple):
 
 def write_and_kill(directory: Path, *, writers: int, answers: int) -> list[Answer]:
     """Run the writer until it has told so many answers, kill it in the midst of its writes, and give all that it told."""
-    process = subprocess.Popen([*PROGRAM, str(directory), str(writers), "0"], cwd=ROOT, stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen(
+        [*PROGRAM, str(directory), str(writers), "0"], cwd=ROOT, stdout=subprocess.PIPE, text=True
+    )
     assert process.stdout is not None
     with process.stdout as output:
         told = [output.readline() for _ in range(answers)]
@@ -116,7 +118,10 @@ def flushed_sizes(trace: Path) -> Iterator[tuple[str, int]]:
 
 def can_trace() -> bool:
     """Whether there is strace, and it may look into a process."""
-    return STRACE is not None and subprocess.run([STRACE, "-o", "/dev/null", "true"], check=False, capture_output=True).returncode == 0
+    return (
+        STRACE is not None
+        and subprocess.run([STRACE, "-o", "/dev/null", "true"], check=False, capture_output=True).returncode == 0
+    )
 
 
 @pytest.mark.skipif(not can_trace(), reason="needs strace, and the right to trace a process")

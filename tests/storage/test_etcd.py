@@ -88,7 +88,9 @@ async def test_objects_stand_where_a_real_server_has_them(etcd: Etcd) -> None:
 async def test_another_root_takes_the_place_of_the_usual_one(driver: EtcdDriver, settings: EtcdSettings) -> None:
     await driver.put("/registry/namespaces/default", b"{}", expected=ABSENT)
     assert await raw(driver, f"{settings.root}/namespaces/default") == {f"{settings.root}/namespaces/default": b"{}"}
-    assert [entry.key for entry in (await driver.read("/registry/namespaces/")).entries] == ["/registry/namespaces/default"]
+    assert [entry.key for entry in (await driver.read("/registry/namespaces/")).entries] == [
+        "/registry/namespaces/default"
+    ]
 
 
 class OnlyA:
@@ -104,10 +106,15 @@ class OnlyA:
 async def test_what_is_not_ours_is_passed_over(settings: EtcdSettings) -> None:
     driver = await EtcdDriver.open(settings, forms=OnlyA())
     after = await driver.revision()
-    await asyncio.gather(*(raw_put(driver, f"{settings.root}/{top}/{number:04}", b"x") for top in ("0", "b") for number in range(1_100)))
+    await asyncio.gather(
+        *(raw_put(driver, f"{settings.root}/{top}/{number:04}", b"x") for top in ("0", "b") for number in range(1_100))
+    )
     for name, value in (("1", b"x"), ("2", b"?"), ("3", b"y")):
         await raw_put(driver, f"{settings.root}/a/{name}", value)
-    assert [(entry.key, entry.value) for entry in (await driver.read("")).entries] == [("/registry/a/1", b"X"), ("/registry/a/3", b"Y")]
+    assert [(entry.key, entry.value) for entry in (await driver.read("")).entries] == [
+        ("/registry/a/1", b"X"),
+        ("/registry/a/3", b"Y"),
+    ]
     assert [change.value for change in await take(changes_of(driver, after=after), 2)] == [b"X", b"Y"]
     with pytest.raises(Conflict) as refused:
         await driver.put("/registry/a/2", b"z", expected=ABSENT)
@@ -194,7 +201,9 @@ async def test_reads_never_go_back(caches: list[Cache]) -> None:
 
 async def test_watches_of_all_servers_tell_the_same(caches: list[Cache]) -> None:
     after = caches[0].revision
-    await asyncio.gather(*(caches[number % 2].put(f"/registry/{number}", b"", expected=ABSENT) for number in range(100)))
+    await asyncio.gather(
+        *(caches[number % 2].put(f"/registry/{number}", b"", expected=ABSENT) for number in range(100))
+    )
     here, there = [await events(cache, 100, after) for cache in caches]
     assert here == there
     assert len({event.key for event in here}) == 100
@@ -208,7 +217,8 @@ async def test_a_write_is_fenced_by_what_it_leans_on(caches: list[Cache]) -> Non
     guard = Guard("/registry/definition", definition)
     gone = asyncio.create_task(here.delete("/registry/definition", expected=definition))
     made = await asyncio.gather(
-        *(there.put(f"/registry/object/{number}", b"", expected=ABSENT, guards=[guard]) for number in range(50)), return_exceptions=True
+        *(there.put(f"/registry/object/{number}", b"", expected=ABSENT, guards=[guard]) for number in range(50)),
+        return_exceptions=True,
     )
     end = await gone
     assert all(isinstance(each, Conflict) or (isinstance(each, int) and each < end) for each in made)
@@ -260,7 +270,9 @@ async def test_nothing_answered_is_lost_when_etcd_is_killed(own: Etcd, cache: Ca
     assert {event.key for event in told} == set(answered)
 
 
-async def test_an_etcd_that_is_gone_is_told_of_in_time(own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_etcd_that_is_gone_is_told_of_in_time(
+    own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(calls, "_ATTEMPT", 0.2)
     monkeypatch.setattr(calls.Client.call, "__kwdefaults__", {"seconds": 0.6})
     revision = await cache.put("/registry/a", b"1", expected=ABSENT)
@@ -277,7 +289,9 @@ async def test_an_etcd_that_is_gone_is_told_of_in_time(own: Etcd, cache: Cache, 
     await cache.catch_up()
 
 
-async def test_a_history_that_is_gone_makes_the_cache_begin_anew(own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_history_that_is_gone_makes_the_cache_begin_anew(
+    own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(driver_module, "RESUME", 1.0)
     gone = await cache.put("/registry/gone", b"1", expected=ABSENT)
     await cache.put("/registry/kept", b"1", expected=ABSENT)
@@ -304,7 +318,9 @@ async def test_a_history_that_is_gone_makes_the_cache_begin_anew(own: Etcd, cach
     await other.close()
 
 
-async def test_a_write_whose_answer_was_lost_is_not_refused(driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_write_whose_answer_was_lost_is_not_refused(
+    driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The first attempt was carried out, and only the second one is answered."""
     call = driver.client.call
 
@@ -340,7 +356,9 @@ async def test_a_write_of_unknown_outcome_is_no_conflict(driver: EtcdDriver, mon
         return Answer((await call(method, request)).body, first=False)
 
     monkeypatch.setattr(driver.client, "call", late)
-    with pytest.raises(Unavailable, match="has not answered the first attempt to write /registry/a, which others have written since"):
+    with pytest.raises(
+        Unavailable, match="has not answered the first attempt to write /registry/a, which others have written since"
+    ):
         await driver.put("/registry/a", b"mine", expected=first)
     monkeypatch.setattr(driver.client, "call", again)
     with pytest.raises(Unavailable, match="has not answered the first attempt"):
@@ -348,7 +366,9 @@ async def test_a_write_of_unknown_outcome_is_no_conflict(driver: EtcdDriver, mon
     entry = await other.get("/registry/a")
     assert entry is not None
     with pytest.raises(Conflict) as refused:  # which is certain: the entry itself stands where it stood
-        await driver.put("/registry/a", b"mine", expected=entry.revision, guards=[Guard("/registry/guard", Revision(guard - 1))])
+        await driver.put(
+            "/registry/a", b"mine", expected=entry.revision, guards=[Guard("/registry/guard", Revision(guard - 1))]
+        )
     assert refused.value.key == "/registry/guard"
     await other.close()
 
@@ -356,7 +376,9 @@ async def test_a_write_of_unknown_outcome_is_no_conflict(driver: EtcdDriver, mon
 async def test_a_member_that_does_not_answer_is_passed_over(etcd: Etcd) -> None:
     settings = etcd.settings(root="/failover", compacts=False)
     dead = Endpoint.parse("http://127.0.0.1:1")
-    driver = await EtcdDriver.open(EtcdSettings(endpoints=(dead, *settings.endpoints), root="/failover", compacts=False))
+    driver = await EtcdDriver.open(
+        EtcdSettings(endpoints=(dead, *settings.endpoints), root="/failover", compacts=False)
+    )
     await driver.put("/registry/a", b"", expected=ABSENT)
     assert await driver.get("/registry/a") is not None
     await driver.close()

@@ -49,14 +49,21 @@ def write_certificates(directory: Path) -> None:
         certificate = builder.sign(keys["ca"], hashes.SHA256())
         (directory / f"{name}.crt").write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
         (directory / f"{name}.key").write_bytes(
-            key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+            key.private_bytes(
+                serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+            )
         )
 
 
 async def test_tls_with_certificates_both_ways(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     write_certificates(tmp_path)
     authority, certificate, key = tmp_path / "ca.crt", tmp_path / "peer.crt", tmp_path / "peer.key"
-    options = (f"--cert-file={certificate}", f"--key-file={key}", f"--trusted-ca-file={authority}", "--client-cert-auth")
+    options = (
+        f"--cert-file={certificate}",
+        f"--key-file={key}",
+        f"--trusted-ca-file={authority}",
+        "--client-cert-auth",
+    )
     etcd = Etcd(*options, scheme="https")
     etcd.start()
     try:
@@ -132,9 +139,13 @@ async def ten_more(answered: set[str], more: asyncio.Event) -> None:
             await more.wait()
 
 
-async def test_a_cluster_loses_its_members_one_after_the_other(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_cluster_loses_its_members_one_after_the_other(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Each is killed and comes back, so the leader is among them: all that was answered is there, and every watch is complete."""
-    monkeypatch.setattr(client_module, "_ATTEMPT", 1.0)  # what is sent on to a leader that has just died is not answered
+    monkeypatch.setattr(
+        client_module, "_ATTEMPT", 1.0
+    )  # what is sent on to a leader that has just died is not answered
     endpoints = tuple(Endpoint.parse(member.endpoint) for member in cluster.members)
     settings = [EtcdSettings(endpoints=(*endpoints[turn:], *endpoints[:turn])) for turn in range(2)]
     caches = [Cache(await EtcdDriver.open(each)) for each in settings]

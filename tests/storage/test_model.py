@@ -15,7 +15,20 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.sqlite import SqliteDriver
-from crdkit.storage.types import ABSENT, GENESIS, Change, Compacted, Conflict, Driver, Entry, Event, EventKind, Guard, Page, Revision
+from crdkit.storage.types import (
+    ABSENT,
+    GENESIS,
+    Change,
+    Compacted,
+    Conflict,
+    Driver,
+    Entry,
+    Event,
+    EventKind,
+    Guard,
+    Page,
+    Revision,
+)
 
 KEYS = st.sampled_from(["/a/1", "/a/2", "/a/2/x", "/b", "/b/1", "/b/ü"])
 PREFIXES = st.sampled_from(["", "/", "/a/", "/a/2", "/b", "/b/", "/c"])
@@ -55,7 +68,11 @@ class Model:
         return revision
 
     def read(self, prefix: str, at: Revision, after: str, limit: int) -> Page:
-        keys = [key for key in sorted(self.states[at], key=str.encode) if key.startswith(prefix) and (not after or key > after)]
+        keys = [
+            key
+            for key in sorted(self.states[at], key=str.encode)
+            if key.startswith(prefix) and (not after or key > after)
+        ]
         taken = keys[:limit] if limit else keys
         left = len(keys) - len(taken)
         return Page([self.states[at][key] for key in taken], at, more=left > 0, remaining=left)
@@ -128,7 +145,9 @@ class StoreMachine(RuleBasedStateMachine):
     @rule(values=st.lists(st.tuples(KEYS, VALUES), min_size=2, max_size=6, unique_by=lambda pair: pair[0]))
     def put_together(self, values: list[tuple[str, bytes]]) -> None:
         async def write() -> list[Revision]:
-            return await asyncio.gather(*(self.cache.put(key, value, expected=self.model.standing(key)) for key, value in values))
+            return await asyncio.gather(
+                *(self.cache.put(key, value, expected=self.model.standing(key)) for key, value in values)
+            )
 
         revisions = self.runner.run(write())
         for revision, (key, value) in sorted(zip(revisions, values, strict=True)):
@@ -140,7 +159,9 @@ class StoreMachine(RuleBasedStateMachine):
         expected = self.model.read(prefix, at, after, limit)
         assert self.runner.run(self.driver.read(prefix, at=at, after=after, limit=limit)) == expected
         assert self.runner.run(self.cache.list_at(prefix, at=at, after=after, limit=limit)) == expected
-        assert self.cache.list(prefix, after=after, limit=limit) == self.model.read(prefix, self.model.revision, after, limit)
+        assert self.cache.list(prefix, after=after, limit=limit) == self.model.read(
+            prefix, self.model.revision, after, limit
+        )
 
     @rule(data=st.data(), key=KEYS)
     def get(self, data: st.DataObject, key: str) -> None:

@@ -10,7 +10,15 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.storage.errors import Corrupted, DirectoryInUse, DiskFull, ReadOnly, StorageClosed, StorageError, UnknownFormat
+from crdkit.storage.errors import (
+    Corrupted,
+    DirectoryInUse,
+    DiskFull,
+    ReadOnly,
+    StorageClosed,
+    StorageError,
+    UnknownFormat,
+)
 from crdkit.storage.retention import Retention
 from crdkit.storage.sqlite import SqliteDriver, connections
 from crdkit.storage.sqlite import driver as driver_module
@@ -28,7 +36,10 @@ async def test_history_and_revision_outlive_a_restart(tmp_path: Path) -> None:
     await driver.close()
     driver = await SqliteDriver.open(tmp_path)
     assert await driver.get("/a", at=first) == Entry("/a", b"1", first)
-    assert await driver.recent(count=1, size=99) == (first, [Event(EventKind.PUT, "/a", b"2", second, Entry("/a", b"1", first))])
+    assert await driver.recent(count=1, size=99) == (
+        first,
+        [Event(EventKind.PUT, "/a", b"2", second, Entry("/a", b"1", first))],
+    )
     with pytest.raises(Conflict):
         await driver.put("/a", b"3", expected=first)
     assert await driver.put("/a", b"3", expected=second) == second + 1
@@ -109,10 +120,14 @@ async def test_a_full_disk_refuses_writes_until_there_is_room(tmp_path: Path) ->
     revision = await driver.put("/a", b"1", expected=ABSENT)
     await on_writing_connection(driver, "PRAGMA max_page_count = 1")
     results = await asyncio.gather(
-        driver.put("/b", bytes(100_000), expected=ABSENT), driver.put("/b", b"", expected=ABSENT), return_exceptions=True
+        driver.put("/b", bytes(100_000), expected=ABSENT),
+        driver.put("/b", b"", expected=ABSENT),
+        return_exceptions=True,
     )
     path = tmp_path / "state.db"
-    assert [(type(result), str(result)) for result in results] == [(DiskFull, f"no room to write {path}: the disk is full")] * 2
+    assert [(type(result), str(result)) for result in results] == [
+        (DiskFull, f"no room to write {path}: the disk is full")
+    ] * 2
     assert await driver.get("/a") == Entry("/a", b"1", revision)
     await on_writing_connection(driver, "PRAGMA max_page_count = 1000000")
     assert await driver.put("/b", bytes(100_000), expected=ABSENT) == revision + 1

@@ -38,16 +38,26 @@ def test_a_project_gets_a_server_by_naming_a_fixture(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text(INI)
     (tmp_path / "test_kites.py").write_text(TESTS)
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"], cwd=tmp_path, capture_output=True, text=True, check=False
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert "3 passed" in done.stdout
 
 
 def test_a_project_that_uses_no_fixture_loads_no_server(tmp_path: Path) -> None:
-    (tmp_path / "test_nothing.py").write_text("import sys\ndef test_nothing():\n    assert 'crdkit.server' not in sys.modules\n")
+    (tmp_path / "test_nothing.py").write_text(
+        "import sys\ndef test_nothing():\n    assert 'crdkit.server' not in sys.modules\n"
+    )
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"], cwd=tmp_path, capture_output=True, text=True, check=False
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -56,7 +66,10 @@ def test_a_project_that_uses_no_fixture_loads_no_server(tmp_path: Path) -> None:
     ("line", "told"),
     [
         ("crdkit_definitions = kits.yaml", "crdkit_definitions: there is no {here}/kits.yaml"),
-        ("crdkit_kube_version = 1.2", "crdkit_kube_version: unsupported Kubernetes version '1.2': supported versions are 1.36, 1.33"),
+        (
+            "crdkit_kube_version = 1.2",
+            "crdkit_kube_version: unsupported Kubernetes version '1.2': supported versions are 1.36, 1.33",
+        ),
     ],
 )
 def test_an_ini_option_that_cannot_be_followed_is_named(tmp_path: Path, line: str, told: str) -> None:
@@ -71,7 +84,11 @@ def test_what_is_refused_shows_the_line_of_the_test_alone(tmp_path: Path) -> Non
         'def test_it(crdkit_server):\n    crdkit_server.apply({"apiVersion": "v1", "kind": "Nothing"})\n'
     )
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"], cwd=tmp_path, capture_output=True, text=True, check=False
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert "test_refused.py:2: Refused" in done.stdout
     assert ".py:" not in done.stdout.replace("test_refused.py:", "")

@@ -73,7 +73,9 @@ def test_every_test_finds_it_empty(crdkit: Server) -> None:
 def test_what_is_refused_fails_the_test_in_the_servers_words(crdkit: Server, manifest: Path) -> None:
     crdkit.apply(manifest)
     with pytest.raises(Refused) as refused:
-        crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}, "spec": {"lines": "many"}})
+        crdkit.apply(
+            {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}, "spec": {"lines": "many"}}
+        )
     assert str(refused.value) == (
         'Kite.example.com "b" is invalid: spec.lines: Invalid value: "string": spec.lines in body must be of type integer: "string"'
     )
@@ -82,7 +84,10 @@ def test_what_is_refused_fails_the_test_in_the_servers_words(crdkit: Server, man
 def test_a_kind_without_definition_is_told(crdkit: Server) -> None:
     with pytest.raises(Refused) as refused:
         crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}})
-    assert str(refused.value) == 'no matches for kind "Kite" in version "example.com/v1": no definition of it has been applied'
+    assert (
+        str(refused.value)
+        == 'no matches for kind "Kite" in version "example.com/v1": no definition of it has been applied'
+    )
     with pytest.raises(Refused, match=r"^Object 'Kind' is missing$"):
         crdkit.apply({"apiVersion": "example.com/v1", "metadata": {"name": "b"}})
 

@@ -142,7 +142,9 @@ def differences(vector: Answer, kube: KubeVersion) -> dict[str, tuple[Any, Any]]
         return _differing(want, answer(vector, kube))
     found = rule_differences(vector, want, kube)
     if vector["mode"] == "rule" and want.keys() & {"value", "error"}:
-        found |= _differing({name: want[name] for name in ("value", "error", "cost") if name in want}, rule_value(vector, kube))
+        found |= _differing(
+            {name: want[name] for name in ("value", "error", "cost") if name in want}, rule_value(vector, kube)
+        )
     return found
 
 

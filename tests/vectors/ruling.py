@@ -71,7 +71,10 @@ def _validated(vector: Answer, rules: SchemaRules | None, at: Any, kube: KubeVer
 
 
 def _told(errors: Iterable[FieldError], kube: KubeVersion) -> list[Answer]:
-    return [{"error": _TYPE_NAME.sub("selfType0", error.text(kube)), "field": error.path, "type": error.kind.reason} for error in errors]
+    return [
+        {"error": _TYPE_NAME.sub("selfType0", error.text(kube)), "field": error.path, "type": error.kind.reason}
+        for error in errors
+    ]
 
 
 def _sorted(errors: list[Answer]) -> list[Answer]:

@@ -55,7 +55,10 @@ def tag(value: Value) -> Tagged:
         return {"t": "list", "v": [tag(element) for element in _elements(value)]}
     if isinstance(value, MAPS):
         absent = isinstance(value, DataObject)
-        entries = [[{"t": "nil"}, {"t": "nil"}] if absent and key is None else [tag(key), _attempt(value, key)] for key in value]
+        entries = [
+            [{"t": "nil"}, {"t": "nil"}] if absent and key is None else [tag(key), _attempt(value, key)]
+            for key in value
+        ]
         return {"t": "map", "v": sorted(entries, key=lambda entry: json.dumps(entry[0], sort_keys=True))}
     return _tag_other(value)
 

@@ -11,7 +11,11 @@ from tests.vectors.comparing import differences, load
 
 DATA = Path(__file__).parent / "data"
 FILES = sorted(DATA.glob("*.jsonl"))
-KNOWN = frozenset((DATA / "differing.txt").read_text(encoding="utf-8").split()) if (DATA / "differing.txt").exists() else frozenset()
+KNOWN = (
+    frozenset((DATA / "differing.txt").read_text(encoding="utf-8").split())
+    if (DATA / "differing.txt").exists()
+    else frozenset()
+)
 """Vectors that are known to get another answer; one that begins to agree fails until it is taken out."""
 
 

@@ -27,7 +27,11 @@ class Authority:
         self.name = name
         self._key = ec.generate_private_key(ec.SECP256R1())
         constraints = x509.BasicConstraints(ca=True, path_length=None)
-        self._certificate = self._builder(name, self._key, 0, 30).add_extension(constraints, critical=True).sign(self._key, hashes.SHA256())
+        self._certificate = (
+            self._builder(name, self._key, 0, 30)
+            .add_extension(constraints, critical=True)
+            .sign(self._key, hashes.SHA256())
+        )
         self.bundle = self._certificate.public_bytes(PEM)
         self.ca_bundle = base64.b64encode(self.bundle).decode()
 
@@ -45,13 +49,21 @@ class Authority:
         )
 
     def issue(
-        self, directory: Path, *, names: Sequence[str] | None = ("127.0.0.1",), common: str = "hook", begin: int = 0, end: int = 1
+        self,
+        directory: Path,
+        *,
+        names: Sequence[str] | None = ("127.0.0.1",),
+        common: str = "hook",
+        begin: int = 0,
+        end: int = 1,
     ) -> ssl.SSLContext:
         """A server's context, with a certificate for these names (None: it has only its common name)."""
         key = ec.generate_private_key(ec.SECP256R1())
         builder = self._builder(common, key, begin, end)
         if names is not None:
-            builder = builder.add_extension(x509.SubjectAlternativeName([_general(name) for name in names]), critical=False)
+            builder = builder.add_extension(
+                x509.SubjectAlternativeName([_general(name) for name in names]), critical=False
+            )
         private = key.private_bytes(PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
         path = directory / "server.pem"
         path.write_bytes(private + builder.sign(self._key, hashes.SHA256()).public_bytes(PEM))

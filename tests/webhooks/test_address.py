@@ -18,7 +18,10 @@ from crdkit.webhooks.services import ServiceError, ServiceResolver
         ({"url": "https://a.example//x/./y"}, "https://a.example/x/y?timeout=30s"),
         ({"url": 'https://[::1]/a b%20c/{"d":1}'}, "https://[::1]/a%20b%20c/%7B%22d%22:1%7D?timeout=30s"),
         ({"service": {"namespace": "ns", "name": "hooks"}}, "https://hooks.ns.svc:443/?timeout=30s"),
-        ({"service": {"namespace": "ns", "name": "hooks", "port": 8443, "path": "/c"}}, "https://hooks.ns.svc:8443/c?timeout=30s"),
+        (
+            {"service": {"namespace": "ns", "name": "hooks", "port": 8443, "path": "/c"}},
+            "https://hooks.ns.svc:8443/c?timeout=30s",
+        ),
     ],
 )
 def test_the_url_that_is_called(config, url):
@@ -37,7 +40,8 @@ def test_services_are_found_by_name_and_namespace():
 
 
 @pytest.mark.parametrize(
-    "text", ["", "hooks", "hooks=a:1", "hooks.prod", "hooks.prod=a", "hooks.prod=a:x", "hooks.prod=a:70000", ".prod=a:1"]
+    "text",
+    ["", "hooks", "hooks=a:1", "hooks.prod", "hooks.prod=a", "hooks.prod=a:x", "hooks.prod=a:70000", ".prod=a:1"],
 )
 def test_a_place_that_is_none(text):
     with pytest.raises(ServiceError, match=r"is not of the form name\.namespace=host:port"):

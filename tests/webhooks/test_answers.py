@@ -47,7 +47,10 @@ async def test_all_that_is_success(status):
         (429, "the server has received too many requests and has asked us to try again later"),
         (500, 'an error on the server ("unknown") has prevented the request from succeeding'),
         (503, "the server is currently unable to handle the request"),
-        (504, "the server was unable to return a response in the time allotted, but may still be processing the request"),
+        (
+            504,
+            "the server was unable to return a response in the time allotted, but may still be processing the request",
+        ),
     ],
 )
 async def test_a_status_code_alone(status, told):
@@ -57,8 +60,14 @@ async def test_a_status_code_alone(status, told):
 @pytest.mark.parametrize(
     ("answer", "told"),
     [
-        (Answer(b" oh no\n", 500, "text/plain"), 'an error on the server ("oh no") has prevented the request from succeeding'),
-        (Answer(b"x" * 3000, 500, ""), f'an error on the server ("{"x" * 2048}") has prevented the request from succeeding'),
+        (
+            Answer(b" oh no\n", 500, "text/plain"),
+            'an error on the server ("oh no") has prevented the request from succeeding',
+        ),
+        (
+            Answer(b"x" * 3000, 500, ""),
+            f'an error on the server ("{"x" * 2048}") has prevented the request from succeeding',
+        ),
         (Answer(b"no entry", 403, "text/plain; charset=utf-8"), "no entry"),
         (Answer(b'{"kind":"Status","apiVersion":"v1","status":"Failure","message":"why"}', 418), "why"),
         (Answer(b'{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Conflict"}', 409), ""),
@@ -67,14 +76,20 @@ async def test_a_status_code_alone(status, told):
             Answer(b'{"kind":"Status","apiVersion":"v1","status":"Success","message":"why"}', 500),
             'an error on the server ("unknown") has prevented the request from succeeding',
         ),
-        (Answer(b'{"kind":"Pod","status":"Failure"}', 500), 'an error on the server ("unknown") has prevented the request from succeeding'),
+        (
+            Answer(b'{"kind":"Pod","status":"Failure"}', 500),
+            'an error on the server ("unknown") has prevented the request from succeeding',
+        ),
         (
             Answer(b'{"status":"Failure","message":"why"}', 500),
             'an error on the server ("unknown") has prevented the request from succeeding',
         ),
         (Answer(b'{"kind":"Status","apiVersion":"foo/v1","status":"Failure","message":"why"}', 500), "why"),
         (Answer(b"", 415, "text/plain"), ""),
-        (Answer(b"", 406, "text/plain"), "the server was unable to respond with a content type that the client supports"),
+        (
+            Answer(b"", 406, "text/plain"),
+            "the server was unable to respond with a content type that the client supports",
+        ),
         (Answer(b"", 200, ""), "0-length response with status code: 200 and content type: application/json"),
         (Answer(b"", 200, "text/html"), "0-length response with status code: 200 and content type: text/html"),
     ],

@@ -107,7 +107,9 @@ async def test_redirects_are_followed(caller, authority, context, code):
     async with hook(answer, context) as running:
         assert (await caller.post(at(running, authority, "/here"), b"{}", seconds=5)).status == 200
     first, second = running.posted
-    assert (second.method, second.path, second.body) == (("GET", "/there", b"") if code < 307 else ("POST", "/there", b"{}"))
+    assert (second.method, second.path, second.body) == (
+        ("GET", "/there", b"") if code < 307 else ("POST", "/there", b"{}")
+    )
     assert second.headers["referer"] == f"https://{running.host}{first.path}"
 
 
@@ -118,7 +120,10 @@ async def test_redirects_are_followed(caller, authority, context, code):
         ("ftp://x/y", 'Post "ftp://x/y": unsupported protocol scheme "ftp"'),
         ("https://127.0.0.1:1/x", 'Post "https://127.0.0.1:1/x": dial tcp 127.0.0.1:1: connect: connection refused'),
         ("http://127.0.0.1:1/", 'Post "http://127.0.0.1:1/": dial tcp 127.0.0.1:1: connect: connection refused'),
-        ("%zz", 'Post "https://{host}/?timeout=5s": failed to parse Location header "%zz": parse "%zz": invalid URL escape "%zz"'),
+        (
+            "%zz",
+            'Post "https://{host}/?timeout=5s": failed to parse Location header "%zz": parse "%zz": invalid URL escape "%zz"',
+        ),
     ],
 )
 async def test_redirects_that_lead_nowhere(caller, authority, context, location, told):
@@ -178,7 +183,11 @@ async def test_nobody_listens(caller, host, words):
 
 @pytest.mark.parametrize(
     ("configured", "server"),
-    [("search x\nnameserver 10.0.0.2\nnameserver 10.0.0.3\n", "10.0.0.2:53"), ("nameserver fd00::1", "[fd00::1]:53"), ("", "127.0.0.1:53")],
+    [
+        ("search x\nnameserver 10.0.0.2\nnameserver 10.0.0.3\n", "10.0.0.2:53"),
+        ("nameserver fd00::1", "[fd00::1]:53"),
+        ("", "127.0.0.1:53"),
+    ],
 )
 async def test_a_host_that_is_not_known(caller, monkeypatch, tmp_path, configured, server):
     path = tmp_path / "resolv.conf"
@@ -256,7 +265,9 @@ async def test_the_name_of_a_service_is_verified(authority, tmp_path, names, wor
         if words is None:
             assert (await caller.post(service, b"{}", seconds=5)).status == 200
         else:
-            assert await failure(caller, service) == f'Post "https://hooks.prod.svc:443/?timeout=5s": {MISTRUSTED}{words}'
+            assert (
+                await failure(caller, service) == f'Post "https://hooks.prod.svc:443/?timeout=5s": {MISTRUSTED}{words}'
+            )
         await caller.close()
 
 
@@ -283,7 +294,9 @@ async def test_an_authority_that_is_not_trusted(caller, context, bundle, words):
 async def test_what_is_no_certificate_in_a_bundle_is_overlooked(caller, authority, context):
     broken = b"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
     async with hook(OK, context) as running:
-        answer = await caller.post(Address(running.host, bundle=b"hello\n" + broken + authority.bundle + b"bye"), b"{}", seconds=5)
+        answer = await caller.post(
+            Address(running.host, bundle=b"hello\n" + broken + authority.bundle + b"bye"), b"{}", seconds=5
+        )
     assert answer.status == 200
 
 

@@ -74,7 +74,10 @@ CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
     ("send", "told"),
     [
         (endless(HEAD + b"\r\n", b"x" * 16_384), "the answer is longer than 200000 bytes"),
-        (endless(HEAD + b"Content-Length: 99999999999\r\n\r\n", b"x" * 16_384), "the answer is longer than 200000 bytes"),
+        (
+            endless(HEAD + b"Content-Length: 99999999999\r\n\r\n", b"x" * 16_384),
+            "the answer is longer than 200000 bytes",
+        ),
         (endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n", CHUNK), "the answer is longer than 200000 bytes"),
         (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "the head of the answer is longer than 100000 bytes"),
         (endless(HEAD + b"X-Long: ", b"y" * 8_000), "the head of the answer is longer than 100000 bytes"),
@@ -135,7 +138,10 @@ async def test_an_answer_of_http_1_0(caller, authority, context):
         (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 3\r\n\r\n{}", "malformed HTTP response"),
         (b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", "malformed HTTP response"),
         (b"\x00\x01\x02\x03", "malformed HTTP response"),
-        (b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n", "the server responded with the status code 101"),
+        (
+            b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n",
+            "the server responded with the status code 101",
+        ),
     ],
 )
 async def test_garbage_is_told_of(caller, authority, context, sent, told):

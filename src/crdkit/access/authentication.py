@@ -13,7 +13,9 @@ from typing import Final
 from crdkit.access.user import ANONYMOUS, AUTHENTICATED, User
 from crdkit.meta.status import Refusal, failure
 
-TOO_MANY_BLANKS: Final = "the provided Authorization header contains extra space before the bearer token, and is ignored"
+TOO_MANY_BLANKS: Final = (
+    "the provided Authorization header contains extra space before the bearer token, and is ignored"
+)
 FEWEST_COLUMNS: Final = 3
 
 

@@ -23,7 +23,9 @@ class Escalation:
     def __init__(self, roles: Roles, authorizer: Authorizer) -> None:
         self._roles, self._authorizer = roles, authorizer
 
-    def check_role(self, user: User, action: Action, about: GroupResource, role: JsonObject, old: JsonObject | None) -> None:
+    def check_role(
+        self, user: User, action: Action, about: GroupResource, role: JsonObject, old: JsonObject | None
+    ) -> None:
         """Only rules that the user holds may be written, unless he has the verb ``escalate``.
 
         Aggregation may gather anything, so it takes everything; ``action`` is what the request is.
@@ -37,7 +39,9 @@ class Escalation:
                 self._check_held(user, action.namespace, about, name, EVERYTHING)
             except Refusal as refusal:
                 why = str(refusal).partition(" is forbidden: ")[2]
-                raise forbidden(about, name, f"must have cluster-admin privileges to use the aggregationRule: {why}") from refusal
+                raise forbidden(
+                    about, name, f"must have cluster-admin privileges to use the aggregationRule: {why}"
+                ) from refusal
 
     def check_binding(self, user: User, about: GroupResource, binding: JsonObject, namespace: str) -> None:
         """Only a role whose rules the user holds may be bound, unless he has the verb ``bind`` for it."""
@@ -60,7 +64,9 @@ class Escalation:
         asked = ResourceAction("escalate", action.group, action.resource, action.namespace, action.name)
         return self._authorizer.decide(user, asked).allowed
 
-    def _check_held(self, user: User, namespace: str, about: GroupResource, name: str, wanted: tuple[Rule, ...]) -> None:
+    def _check_held(
+        self, user: User, namespace: str, about: GroupResource, name: str, wanted: tuple[Rule, ...]
+    ) -> None:
         grants = self._roles.grants(user, namespace)
         lacking = rules.missing([grant.rule for grant in grants.rules], wanted)
         if not lacking:

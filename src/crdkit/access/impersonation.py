@@ -41,7 +41,9 @@ class _Way(NamedTuple):
 _OLD: Final = _Way("impersonate", "")
 
 
-def impersonate(user: User, headers: Sequence[tuple[str, str]], action: Action, authorizer: Authorizer, kube: KubeVersion) -> User:
+def impersonate(
+    user: User, headers: Sequence[tuple[str, str]], action: Action, authorizer: Authorizer, kube: KubeVersion
+) -> User:
     """The user whom the headers (names in lower case) ask to act as. Raises `Refusal` or `PlainRefusal` where that is not allowed."""
     wanted = _wanted(headers)
     if not wanted.name:
@@ -125,7 +127,9 @@ def _asked(way: _Way, wanted: User) -> Iterator[ResourceAction]:
     for group in wanted.groups:
         yield ResourceAction(way.verb, way.group, "groups", name=group)
     for key, values in wanted.extra.items():
-        yield from (ResourceAction(way.verb, _AUTHENTICATION, "userextras", name=value, subresource=key) for value in values)
+        yield from (
+            ResourceAction(way.verb, _AUTHENTICATION, "userextras", name=value, subresource=key) for value in values
+        )
 
 
 def _service_account(name: str) -> tuple[str, str] | None:
@@ -139,12 +143,18 @@ def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | 
     """The words for headers that name no user: Go values as Go prints them."""
     if kube >= CONSTRAINED:
         groups = golang.strings(list(wanted.groups) or None).go
-        extra = ", ".join(f"{golang.quote(key)}:{golang.strings(list(values)).go}" for key, values in sorted(wanted.extra.items()))
+        extra = ", ".join(
+            f"{golang.quote(key)}:{golang.strings(list(values)).go}" for key, values in sorted(wanted.extra.items())
+        )
         shown_extra = "map[string][]string" + (f"{{{extra.replace('[]string', '')}}}" if extra else "(nil)")
         shown = f'&user.DefaultInfo{{Name:"", UID:{golang.quote(wanted.uid)}, Groups:{groups}, Extra:{shown_extra}}}'
         return bad_request(f"requested {shown} without impersonating a user name")
     references = [f"{{Group  {group}    }}" for group in wanted.groups]
-    references += [f"{{UserExtra  {value}  {_AUTHENTICATION}/v1  {key}}}" for key, values in wanted.extra.items() for value in values]
+    references += [
+        f"{{UserExtra  {value}  {_AUTHENTICATION}/v1  {key}}}"
+        for key, values in wanted.extra.items()
+        for value in values
+    ]
     references += [f"{{UID  {wanted.uid}  {_AUTHENTICATION}/v1  }}"] if wanted.uid else []
     why = f"requested [{' '.join(references)}] without impersonating a user"
     return PlainRefusal(500, f"Internal Server Error: {golang.quote(action.path)}: {why}\n")

@@ -156,7 +156,9 @@ class Roles:
 def _binding(entry: Entry) -> _Binding:
     obj: JsonObject = json.decode(entry.value)
     meta, role = obj["metadata"], obj["roleRef"]
-    return _Binding(meta["name"], meta.get("namespace", ""), role["kind"], role["name"], tuple(obj.get("subjects") or ()))
+    return _Binding(
+        meta["name"], meta.get("namespace", ""), role["kind"], role["name"], tuple(obj.get("subjects") or ())
+    )
 
 
 def _is(subject: JsonObject, user: User, namespace: str) -> bool:
@@ -176,6 +178,8 @@ def _source(binding: _Binding, subject: JsonObject) -> str:
     if kind == "ServiceAccount":
         name = f"{name}/{subject.get('namespace') or binding.namespace}"
     place = (
-        f"RoleBinding {quote(f'{binding.name}/{binding.namespace}')}" if binding.namespace else f"ClusterRoleBinding {quote(binding.name)}"
+        f"RoleBinding {quote(f'{binding.name}/{binding.namespace}')}"
+        if binding.namespace
+        else f"ClusterRoleBinding {quote(binding.name)}"
     )
     return f"{place} of {binding.role_kind} {quote(binding.role_name)} to {kind} {quote(name)}"

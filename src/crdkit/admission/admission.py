@@ -24,7 +24,9 @@ class Admission:
     Whoever calls looks at ``configurations.idle`` first: mostly nobody has a say, and then nothing need be known of the request.
     """
 
-    def __init__(self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource) -> None:
+    def __init__(
+        self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource
+    ) -> None:
         self.configurations = Configurations(cache)
         self._namespaces = Namespaces(cache)
         self._kube = kube
@@ -46,7 +48,9 @@ class Admission:
     def _chain(self) -> Chain:
         from crdkit.admission.chain import Chain  # noqa: PLC0415 (the expression language takes long to load, and most servers need none)
 
-        return Chain(self.configurations, self._namespaces, self._caller, self._authorizer, source=self._source, kube=self._kube)
+        return Chain(
+            self.configurations, self._namespaces, self._caller, self._authorizer, source=self._source, kube=self._kube
+        )
 
 
 def _is_exempt(attributes: Attributes) -> bool:

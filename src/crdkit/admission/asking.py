@@ -15,7 +15,9 @@ Objects = tuple[JsonObject | None, JsonObject | None]
 """The object and the old one, in one version."""
 
 
-async def condition_holds(webhook: Webhook, attributes: Attributes, variant: Variant, objects: Objects, authorizer: Authorizer) -> bool:
+async def condition_holds(
+    webhook: Webhook, attributes: Attributes, variant: Variant, objects: Objects, authorizer: Authorizer
+) -> bool:
     """Whether the conditions of a webhook, if it has any, let it be asked. Raises a `Refusal` (403) if that cannot be told."""
     if webhook.conditions is None:
         return True

@@ -44,7 +44,9 @@ class Chain:
         if first.must_repeat:
             await self._mutate(attributes, Round(repeats=True), policies, webhooks)
 
-    async def _mutate(self, attributes: Attributes, round_: Round, policies: Reinvocation, webhooks: Reinvocation) -> None:
+    async def _mutate(
+        self, attributes: Attributes, round_: Round, policies: Reinvocation, webhooks: Reinvocation
+    ) -> None:
         await self._mutating_policies.run(self._in_force.mutating_policies, attributes, round_, policies)
         await self._mutating_webhooks.run(self._in_force.mutating_webhooks, attributes, round_, webhooks)
 

@@ -48,4 +48,6 @@ def dry_run_unsupported(name: str) -> Refusal:
 
 
 def modification_unsupported(name: str) -> Refusal:
-    return internal_error(f"admission webhook {quote(name)} attempted to modify the object, which is not supported for this operation")
+    return internal_error(
+        f"admission webhook {quote(name)} attempted to modify the object, which is not supported for this operation"
+    )

@@ -33,9 +33,13 @@ class InForce:
         self._configurations = configurations
         self._seen = -1
         self._mutating_webhooks = _Kept(MUTATING_WEBHOOKS, lambda name, obj: _webhooks(name, obj, kube, mutating=True))
-        self._validating_webhooks = _Kept(VALIDATING_WEBHOOKS, lambda name, obj: _webhooks(name, obj, kube, mutating=False))
+        self._validating_webhooks = _Kept(
+            VALIDATING_WEBHOOKS, lambda name, obj: _webhooks(name, obj, kube, mutating=False)
+        )
         self._mutating_policies = _Kept(MUTATING_POLICY, lambda name, obj: MutatingPolicy(name, obj["spec"], kube))
-        self._validating_policies = _Kept(VALIDATING_POLICY, lambda name, obj: ValidatingPolicy(name, obj["spec"], kube))
+        self._validating_policies = _Kept(
+            VALIDATING_POLICY, lambda name, obj: ValidatingPolicy(name, obj["spec"], kube)
+        )
         self._mutating_bindings = _Kept(MUTATING_POLICY_BINDING, lambda name, obj: Binding(name, obj["spec"]))
         self._validating_bindings = _Kept(VALIDATING_POLICY_BINDING, lambda name, obj: Binding(name, obj["spec"]))
         self.mutating_webhooks: Sequence[Webhook] = ()
@@ -53,8 +57,12 @@ class InForce:
         self._seen = configurations.generation
         self.mutating_webhooks = [one for each in self._mutating_webhooks.all(configurations) for one in each]
         self.validating_webhooks = [one for each in self._validating_webhooks.all(configurations) for one in each]
-        self.mutating_policies = _bound(self._mutating_policies.all(configurations), self._mutating_bindings.all(configurations))
-        self.validating_policies = _bound(self._validating_policies.all(configurations), self._validating_bindings.all(configurations))
+        self.mutating_policies = _bound(
+            self._mutating_policies.all(configurations), self._mutating_bindings.all(configurations)
+        )
+        self.validating_policies = _bound(
+            self._validating_policies.all(configurations), self._validating_bindings.all(configurations)
+        )
 
 
 class _Kept(Generic[T]):
@@ -76,7 +84,9 @@ class _Kept(Generic[T]):
 
 def _webhooks(name: str, obj: JsonObject, kube: KubeVersion, *, mutating: bool) -> Sequence[Webhook]:
     webhooks = obj.get("webhooks") or ()
-    return [Webhook(f"{name}/{webhook['name']}/{index}", webhook, kube, mutating) for index, webhook in enumerate(webhooks)]
+    return [
+        Webhook(f"{name}/{webhook['name']}/{index}", webhook, kube, mutating) for index, webhook in enumerate(webhooks)
+    ]
 
 
 def _bound(policies: Sequence[P], bindings: Sequence[Binding]) -> list[tuple[P, Sequence[Binding]]]:

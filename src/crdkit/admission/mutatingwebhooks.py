@@ -40,7 +40,9 @@ class MutatingWebhooks:
         self._authorizer = authorizer
         self._kube = kube
 
-    async def run(self, webhooks: Sequence[Webhook], attributes: Attributes, round_: Round, again: Reinvocation) -> None:
+    async def run(
+        self, webhooks: Sequence[Webhook], attributes: Attributes, round_: Round, again: Reinvocation
+    ) -> None:
         """Let them change the request's object. Raises a `Refusal`."""
         if not webhooks:
             return

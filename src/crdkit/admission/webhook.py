@@ -79,7 +79,9 @@ class Webhook:
             raise denied(self.name, verdict.status)
         return verdict
 
-    async def _verdict(self, caller: Caller, told: JsonObject, obj: JsonObject | None, old: JsonObject | None) -> Verdict:
+    async def _verdict(
+        self, caller: Caller, told: JsonObject, obj: JsonObject | None, old: JsonObject | None
+    ) -> Verdict:
         version, uid = self._review_version, new_uid()
         if version is None:
             why = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)"
@@ -90,7 +92,9 @@ class Webhook:
         body = review.request(version, uid, told, obj, old)
         try:
             answer = await ask(caller, self._address, body, seconds=self.raw["timeoutSeconds"])
-            return await offload_if(takes_long(answer), review.verdict, answer, version, uid, self.kube, mutating=self.mutating)
+            return await offload_if(
+                takes_long(answer), review.verdict, answer, version, uid, self.kube, mutating=self.mutating
+            )
         except (CallFailed, UnreadableReview) as error:
             raise CallingFailed(self.name, f"failed to call webhook: {error}") from error
         except InvalidReview as error:

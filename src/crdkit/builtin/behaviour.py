@@ -59,7 +59,9 @@ class MetadataRules(NamedTuple):
     standard_finalizers: bool = False
     """Whether finalizers have a domain or are known."""
 
-    def check_new(self, metadata: JsonObject, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion) -> list[FieldError]:
+    def check_new(
+        self, metadata: JsonObject, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion
+    ) -> list[FieldError]:
         found = objectmeta.check_create(metadata, _METADATA, namespaced=namespaced, name_check=name_check, kube=kube)
         return found + self._check_finalizers(metadata)
 

@@ -35,7 +35,9 @@ def check_conditions(conditions: list[JsonObject], at: FieldPath, kube: KubeVers
 
 
 def _check_condition(condition: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from (errors.invalid(at / "type", condition["type"], fault) for fault in names.label_key(condition["type"], kube))
+    yield from (
+        errors.invalid(at / "type", condition["type"], fault) for fault in names.label_key(condition["type"], kube)
+    )
     if condition["status"] not in _STATES:
         yield errors.not_supported(at / "status", condition["status"], sorted(_STATES))
     if (generation := condition.get("observedGeneration", 0)) < 0:

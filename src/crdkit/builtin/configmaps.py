@@ -77,4 +77,6 @@ def bytes_size(text: str) -> int:
     return len(base64.b64decode(text)) if text else 0
 
 
-CONFIG_MAP: Final = Behaviour(fields=FIELDS, metadata=CORE_RULES, default=default, check=check, check_change=check_change)
+CONFIG_MAP: Final = Behaviour(
+    fields=FIELDS, metadata=CORE_RULES, default=default, check=check, check_change=check_change
+)

@@ -91,7 +91,11 @@ def to_core(event: JsonObject) -> JsonObject:
 def from_core(event: JsonObject) -> JsonObject:
     """A stored event as events.k8s.io shows it."""
     renamed = {_NEW_NAMES.get(field, field): value for field, value in event.items()}
-    shown = {field: value for field, value in renamed.items() if value != "" or field not in ("reportingController", "reportingInstance")}
+    shown = {
+        field: value
+        for field, value in renamed.items()
+        if value != "" or field not in ("reportingController", "reportingInstance")
+    }
     return _in_order(FIELDS, {**shown, "apiVersion": "events.k8s.io/v1"})
 
 
@@ -111,7 +115,9 @@ def check_core(event: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     controller = event.get("reportingComponent", "")
     if not controller:
         yield errors.required("reportingController")
-    yield from (errors.invalid("reportingController", controller, message) for message in names.label_key(controller, kube))
+    yield from (
+        errors.invalid("reportingController", controller, message) for message in names.label_key(controller, kube)
+    )
     for field in ("reportingInstance", "action", "reason"):
         if not event.get(field):
             yield errors.required(field)
@@ -127,13 +133,19 @@ def _check_length(event: JsonObject, field: str, limit: int) -> Iterator[FieldEr
 def check_new(event: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """What events.k8s.io asks of a new event (in its stored form) beside that."""
     at = ROOT / "metadata"
-    yield from objectmeta.check_create(event["metadata"], at, namespaced=True, name_check=names.dns1123_subdomain, kube=kube)
+    yield from objectmeta.check_create(
+        event["metadata"], at, namespaced=True, name_check=names.dns1123_subdomain, kube=kube
+    )
     yield from _check_series(event.get("series"))
     if event.get("eventTime") is None:
         yield errors.required("eventTime")
     if (kind := event.get("type", "")) not in _TYPES:
         yield errors.invalid("type", "", f"has invalid value: {kind}")
-    yield from (errors.invalid(field, "", _UNSET) for field in ("firstTimestamp", "lastTimestamp", "count", "source") if event.get(field))
+    yield from (
+        errors.invalid(field, "", _UNSET)
+        for field in ("firstTimestamp", "lastTimestamp", "count", "source")
+        if event.get(field)
+    )
 
 
 def _check_series(series: JsonObject | None) -> Iterator[FieldError]:
@@ -183,7 +195,10 @@ def _source(value: JsonObject | None) -> golang.Typed:
 
 
 def _struct(kind: str, fields: dict[str, str]) -> golang.Typed:
-    return golang.Typed(golang.Ordered(fields), f"{kind}{{{', '.join(f'{name}:{golang.quote(value)}' for name, value in fields.items())}}}")
+    return golang.Typed(
+        golang.Ordered(fields),
+        f"{kind}{{{', '.join(f'{name}:{golang.quote(value)}' for name, value in fields.items())}}}",
+    )
 
 
 def _text(value: Json) -> Json:
@@ -236,7 +251,9 @@ def _selectable() -> dict[str, Callable[[JsonObject], str]]:
 
 
 SELECTABLE: Final = _selectable()
-CORE_EVENT: Final = Behaviour(fields=CORE_FIELDS, name_check=lambda _: [], check=check_core, selectable=SELECTABLE, creates_on_update=True)
+CORE_EVENT: Final = Behaviour(
+    fields=CORE_FIELDS, name_check=lambda _: [], check=check_core, selectable=SELECTABLE, creates_on_update=True
+)
 EVENT: Final = Behaviour(fields=FIELDS, name_check=lambda _: [], creates_on_update=True)
 """Its checks are made on the stored form (`check_core`, `check_new`, `check_change`)."""
 

@@ -25,7 +25,9 @@ def fault(certificate: bytes, key: bytes) -> str | None:
 def _chosen(data: bytes, wanted: Callable[[str], bool]) -> tuple[list[bytes], list[str]]:
     """What blocks of the types wanted hold, and the other types."""
     found = [block for block in pem.blocks(data) if block.body is not None]
-    return [block.body for block in found if block.body is not None and wanted(block.type)], [b.type for b in found if not wanted(b.type)]
+    return [block.body for block in found if block.body is not None and wanted(block.type)], [
+        b.type for b in found if not wanted(b.type)
+    ]
 
 
 def _no_certificate(skipped: list[str]) -> str:

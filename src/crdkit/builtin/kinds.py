@@ -82,7 +82,13 @@ def storage_version_hash(group: str, version: str, kind: str) -> str:
 
 def _core(kind: str, plural: str, *short_names: str, namespaced: bool = True) -> BuiltinKind:
     return BuiltinKind(
-        group="", version="v1", kind=kind, plural=plural, prefix=f"/registry/{plural}/", namespaced=namespaced, short_names=short_names
+        group="",
+        version="v1",
+        kind=kind,
+        plural=plural,
+        prefix=f"/registry/{plural}/",
+        namespaced=namespaced,
+        short_names=short_names,
     )
 
 
@@ -111,7 +117,9 @@ def _admission(kind: str, plural: str, *subresources: Subresource, since: KubeVe
 
 
 def _review(group: str, kind: str, plural: str, *, namespaced: bool = False) -> BuiltinKind:
-    return BuiltinKind(group=group, version="v1", kind=kind, plural=plural, prefix="", namespaced=namespaced, verbs=CREATE_ONLY)
+    return BuiltinKind(
+        group=group, version="v1", kind=kind, plural=plural, prefix="", namespaced=namespaced, verbs=CREATE_ONLY
+    )
 
 
 NAMESPACE: Final = BuiltinKind(
@@ -143,7 +151,9 @@ TOKEN_REVIEW: Final = _review("authentication.k8s.io", "TokenReview", "tokenrevi
 LOCAL_SUBJECT_ACCESS_REVIEW: Final = _review(
     "authorization.k8s.io", "LocalSubjectAccessReview", "localsubjectaccessreviews", namespaced=True
 )
-SELF_SUBJECT_ACCESS_REVIEW: Final = _review("authorization.k8s.io", "SelfSubjectAccessReview", "selfsubjectaccessreviews")
+SELF_SUBJECT_ACCESS_REVIEW: Final = _review(
+    "authorization.k8s.io", "SelfSubjectAccessReview", "selfsubjectaccessreviews"
+)
 SELF_SUBJECT_RULES_REVIEW: Final = _review("authorization.k8s.io", "SelfSubjectRulesReview", "selfsubjectrulesreviews")
 SUBJECT_ACCESS_REVIEW: Final = _review("authorization.k8s.io", "SubjectAccessReview", "subjectaccessreviews")
 CLUSTER_ROLE_BINDING: Final = _rbac("ClusterRoleBinding", "clusterrolebindings", namespaced=False)
@@ -151,7 +161,9 @@ CLUSTER_ROLE: Final = _rbac("ClusterRole", "clusterroles", namespaced=False)
 ROLE_BINDING: Final = _rbac("RoleBinding", "rolebindings", namespaced=True)
 ROLE: Final = _rbac("Role", "roles", namespaced=True)
 MUTATING_POLICY: Final = _admission("MutatingAdmissionPolicy", "mutatingadmissionpolicies", since=V1_36)
-MUTATING_POLICY_BINDING: Final = _admission("MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings", since=V1_36)
+MUTATING_POLICY_BINDING: Final = _admission(
+    "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings", since=V1_36
+)
 MUTATING_WEBHOOKS: Final = _admission("MutatingWebhookConfiguration", "mutatingwebhookconfigurations")
 VALIDATING_POLICY: Final = _admission("ValidatingAdmissionPolicy", "validatingadmissionpolicies", STATUS)
 VALIDATING_POLICY_BINDING: Final = _admission("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings")
@@ -168,7 +180,12 @@ DEFINITION: Final = BuiltinKind(
     stored_as=StorageKind("apiextensions.k8s.io", "v1beta1"),
 )
 LEASE: Final = BuiltinKind(
-    group="coordination.k8s.io", version="v1", kind="Lease", plural="leases", prefix="/registry/leases/", namespaced=True
+    group="coordination.k8s.io",
+    version="v1",
+    kind="Lease",
+    plural="leases",
+    prefix="/registry/leases/",
+    namespaced=True,
 )
 MIGRATION: Final = BuiltinKind(
     group="storagemigration.k8s.io",

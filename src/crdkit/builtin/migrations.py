@@ -28,7 +28,11 @@ _CONDITION_ORDER: Final = ("type", "status", "observedGeneration", "lastTransiti
 FIELDS: Final = StructTable(
     package="v1beta1",
     structs={
-        "StorageVersionMigration": {**HEAD, "spec": "StorageVersionMigrationSpec?", "status": "StorageVersionMigrationStatus?"},
+        "StorageVersionMigration": {
+            **HEAD,
+            "spec": "StorageVersionMigrationSpec?",
+            "status": "StorageVersionMigrationStatus?",
+        },
         "StorageVersionMigrationSpec": {"resource": "v1.GroupResource"},
         "StorageVersionMigrationStatus": {"conditions": "[]Condition?", "resourceVersion": "string?"},
         "v1.GroupResource": {"group": "string", "resource": "string"},
@@ -46,7 +50,9 @@ def is_true(migration: JsonObject, kind: str) -> bool:
 def state_of(migration: JsonObject) -> str:
     """What kubectl shows of a migration: its last condition that is true."""
     conditions = (migration.get("status") or {}).get("conditions") or ()
-    return next((str(condition["type"]) for condition in reversed(conditions) if condition["status"] == "True"), "Unknown")
+    return next(
+        (str(condition["type"]) for condition in reversed(conditions) if condition["status"] == "True"), "Unknown"
+    )
 
 
 def check(migration: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
@@ -55,7 +61,10 @@ def check(migration: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     if not resource["resource"]:
         yield errors.required(at / "resource", "resource is required to be set")
     else:
-        yield from (errors.invalid(at / "resource", resource["resource"], fault) for fault in names.dns1035_label(resource["resource"]))
+        yield from (
+            errors.invalid(at / "resource", resource["resource"], fault)
+            for fault in names.dns1035_label(resource["resource"])
+        )
     if group := resource["group"]:
         yield from (errors.invalid(at / "group", group, fault) for fault in names.dns1123_subdomain(group))
 
@@ -96,7 +105,10 @@ def _contradictions(new: JsonObject, old: JsonObject) -> Iterator[str]:
 def _in_order(conditions: list[JsonObject] | None) -> list[golang.Ordered] | None:
     if conditions is None:
         return None
-    return [golang.Ordered({field: condition[field] for field in _CONDITION_ORDER if field in condition}) for condition in conditions]
+    return [
+        golang.Ordered({field: condition[field] for field in _CONDITION_ORDER if field in condition})
+        for condition in conditions
+    ]
 
 
 def _begin(migration: JsonObject) -> None:

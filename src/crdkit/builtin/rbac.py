@@ -75,7 +75,9 @@ def _check_rule(rule: JsonObject, at: FieldPath, *, namespaced: bool) -> Iterato
         yield errors.required(at / "verbs", "verbs must contain at least one value")
     if urls := rule.get("nonResourceURLs"):
         if namespaced:
-            yield errors.invalid(at / "nonResourceURLs", golang.strings(urls), "namespaced rules cannot apply to non-resource URLs")
+            yield errors.invalid(
+                at / "nonResourceURLs", golang.strings(urls), "namespaced rules cannot apply to non-resource URLs"
+            )
         if rule.get("apiGroups") or rule.get("resources") or rule.get("resourceNames"):
             why = "rules cannot apply to both regular resources and non-resource URLs"
             yield errors.invalid(at / "nonResourceURLs", golang.strings(urls), why)
@@ -134,7 +136,9 @@ def check_binding_change(new: JsonObject, old: JsonObject, kube: KubeVersion) ->
     if role != old["roleRef"]:
         fields = {"APIGroup": role["apiGroup"], "Kind": role["kind"], "Name": role["name"]}
         shown = ", ".join(f"{field}:{golang.quote(value)}" for field, value in fields.items())
-        yield errors.invalid("roleRef", golang.Typed(golang.Ordered(fields), f"rbac.RoleRef{{{shown}}}"), "cannot change roleRef")
+        yield errors.invalid(
+            "roleRef", golang.Typed(golang.Ordered(fields), f"rbac.RoleRef{{{shown}}}"), "cannot change roleRef"
+        )
 
 
 def _role(*, namespaced: bool) -> Behaviour:

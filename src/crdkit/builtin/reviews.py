@@ -20,7 +20,11 @@ AUTHORIZATION_FIELDS: Final = StructTable(
     structs={
         "SubjectAccessReview": {**HEAD, "spec": "SubjectAccessReviewSpec", "status": "SubjectAccessReviewStatus?"},
         "LocalSubjectAccessReview": {**HEAD, "spec": "SubjectAccessReviewSpec", "status": "SubjectAccessReviewStatus?"},
-        "SelfSubjectAccessReview": {**HEAD, "spec": "SelfSubjectAccessReviewSpec", "status": "SubjectAccessReviewStatus?"},
+        "SelfSubjectAccessReview": {
+            **HEAD,
+            "spec": "SelfSubjectAccessReviewSpec",
+            "status": "SubjectAccessReviewStatus?",
+        },
         "SelfSubjectRulesReview": {**HEAD, "spec": "SelfSubjectRulesReviewSpec", "status": "SubjectRulesReviewStatus?"},
         "SubjectAccessReviewSpec": {
             "resourceAttributes": "*ResourceAttributes?",
@@ -62,7 +66,12 @@ AUTHORIZATION_FIELDS: Final = StructTable(
             "incomplete": "bool",
             "evaluationError": "string?",
         },
-        "ResourceRule": {"verbs": "[]string", "apiGroups": "[]string?", "resources": "[]string?", "resourceNames": "[]string?"},
+        "ResourceRule": {
+            "verbs": "[]string",
+            "apiGroups": "[]string?",
+            "resources": "[]string?",
+            "resourceNames": "[]string?",
+        },
         "NonResourceRule": {"verbs": "[]string", "nonResourceURLs": "[]string?"},
     },
     aliases={"ExtraValue": "[]string", "FieldSelectorOperator": "string"},
@@ -110,13 +119,19 @@ def check_local_access(review: JsonObject, kube: KubeVersion) -> Iterator[FieldE
     """What is wrong with a LocalSubjectAccessReview: it is about resources in its own namespace."""
     spec, own = review["spec"], review["metadata"].get("namespace", "")
     yield from _check_subject(spec)
-    yield from _check_metadata({"metadata": {name: value for name, value in review["metadata"].items() if name != "namespace"}}, kube)
+    yield from _check_metadata(
+        {"metadata": {name: value for name, value in review["metadata"].items() if name != "namespace"}}, kube
+    )
     resource = spec.get("resourceAttributes")
     if resource is not None and resource.get("namespace", "") != own:
-        yield errors.invalid(_SPEC / "resourceAttributes" / "namespace", resource.get("namespace", ""), "must match metadata.namespace")
+        yield errors.invalid(
+            _SPEC / "resourceAttributes" / "namespace", resource.get("namespace", ""), "must match metadata.namespace"
+        )
     if spec.get("nonResourceAttributes") is not None:
         yield errors.invalid(
-            _SPEC / "nonResourceAttributes", _path_value(spec["nonResourceAttributes"]), "disallowed on this kind of request"
+            _SPEC / "nonResourceAttributes",
+            _path_value(spec["nonResourceAttributes"]),
+            "disallowed on this kind of request",
         )
 
 
@@ -130,10 +145,14 @@ def _check_question(spec: JsonObject, other: str) -> Iterator[FieldError]:
     """Either a resource or a path is asked about."""
     resource, path = spec.get("resourceAttributes"), spec.get(other)
     if resource is not None and path is not None:
-        yield errors.invalid(_SPEC / other, _path_value(path), "cannot be specified in combination with resourceAttributes")
+        yield errors.invalid(
+            _SPEC / other, _path_value(path), "cannot be specified in combination with resourceAttributes"
+        )
     if resource is None and path is None:
         yield errors.invalid(
-            _SPEC / "resourceAttributes", _nothing(), "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+            _SPEC / "resourceAttributes",
+            _nothing(),
+            "exactly one of nonResourceAttributes or resourceAttributes must be specified",
         )
     if resource is not None:
         for name in ("fieldSelector", "labelSelector"):

@@ -41,7 +41,9 @@ def warnings(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> list
     del kube
     if not _is_limited(new) or (old is not None and _is_limited(old)):
         return []
-    return [f"metadata.annotations[{_MOUNTABLE}]: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets"]
+    return [
+        f"metadata.annotations[{_MOUNTABLE}]: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets"
+    ]
 
 
 SERVICE_ACCOUNT: Final = Behaviour(

@@ -6,7 +6,21 @@ from typing import Final
 
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.types import Type
-from crdkit.cel.values import LISTS, MAPS, MISSING, NONE, Duration, ListValue, MapValue, Opaque, Optional, Timestamp, Uint, Value, find
+from crdkit.cel.values import (
+    LISTS,
+    MAPS,
+    MISSING,
+    NONE,
+    Duration,
+    ListValue,
+    MapValue,
+    Opaque,
+    Optional,
+    Timestamp,
+    Uint,
+    Value,
+    find,
+)
 
 _NUMBERS: Final = frozenset({int, Uint, float})
 _PLAIN: Final = frozenset({str, bytes, bool, Timestamp, Duration})

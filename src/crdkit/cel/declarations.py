@@ -102,13 +102,27 @@ class Library:
         self.types: list[Type] = []
 
     def function(
-        self, name: str, arguments: Sequence[Type], result: Type, *, id: str, cost: Cost = CONSTANT, size: Estimate | None = None
+        self,
+        name: str,
+        arguments: Sequence[Type],
+        result: Type,
+        *,
+        id: str,
+        cost: Cost = CONSTANT,
+        size: Estimate | None = None,
     ) -> Callable[[C], C]:
         """Declare ``name(arguments)``; ``size`` tells the size of the result, if it can be told."""
         return self._adding(name, Overload(id, tuple(arguments), result, member=False, cost=cost, size=size))
 
     def member(
-        self, name: str, arguments: Sequence[Type], result: Type, *, id: str, cost: Cost = CONSTANT, size: Estimate | None = None
+        self,
+        name: str,
+        arguments: Sequence[Type],
+        result: Type,
+        *,
+        id: str,
+        cost: Cost = CONSTANT,
+        size: Estimate | None = None,
     ) -> Callable[[C], C]:
         """Declare ``target.name(…)``; the target's type is the first of the arguments."""
         return self._adding(name, Overload(id, tuple(arguments), result, member=True, cost=cost, size=size))

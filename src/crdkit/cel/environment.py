@@ -86,7 +86,11 @@ class Expression:
     @property
     def variables(self) -> frozenset[str]:
         """The variables that it refers to."""
-        return frozenset(ident.name.removeprefix(".") for ident in free_names(self.root) if self.checked.type(ident).kind is not Kind.TYPE)
+        return frozenset(
+            ident.name.removeprefix(".")
+            for ident in free_names(self.root)
+            if self.checked.type(ident).kind is not Kind.TYPE
+        )
 
     def estimate(self, sizes: SizeHints | None = None) -> Interval:
         """The least and the most that evaluating it may cost; ``sizes`` bounds its variables."""

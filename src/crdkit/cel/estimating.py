@@ -157,7 +157,9 @@ class _Estimator:
             arguments.insert(0, self.argument(node.target))
         return target.plus(self.overloads(node, overloads, arguments, costs))
 
-    def overloads(self, node: Call, overloads: Sequence[Overload], arguments: list[_Argument], costs: list[Interval]) -> Interval:
+    def overloads(
+        self, node: Call, overloads: Sequence[Overload], arguments: list[_Argument], costs: list[Interval]
+    ) -> Interval:
         total, size = _EMPTY, None
         for overload in overloads:
             cost, result = self.overload(node, overload, arguments, costs)

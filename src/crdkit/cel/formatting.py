@@ -110,7 +110,10 @@ def _precision(digits: str) -> tuple[str, int]:
     if not digits:
         return 'error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax', 0
     if len(digits.lstrip("0")) > 18:
-        return f"error while converting precision to integer: strconv.Atoi: parsing {quote(digits)}: value out of range", 0
+        return (
+            f"error while converting precision to integer: strconv.Atoi: parsing {quote(digits)}: value out of range",
+            0,
+        )
     return "", int(digits)
 
 

@@ -88,7 +88,18 @@ class Maker:
 
     def bind(self, name: str, value: Node, result: Node) -> Fold:
         """``result`` with a name for ``value``."""
-        return Fold(self.ids.next(), self.at, self.list(), _UNUSED, "", name, value, self.literal(False), self.ident(name), result)
+        return Fold(
+            self.ids.next(),
+            self.at,
+            self.list(),
+            _UNUSED,
+            "",
+            name,
+            value,
+            self.literal(False),
+            self.ident(name),
+            result,
+        )
 
     def copy(self, node: Node) -> Node:
         """The same expression with nodes of its own."""
@@ -98,7 +109,9 @@ class Maker:
                 return replace(node, id=fresh, operand=self.copy(node.operand))
             case Call():
                 target = None if node.target is None else self.copy(node.target)
-                return replace(node, id=fresh, target=target, arguments=[self.copy(argument) for argument in node.arguments])
+                return replace(
+                    node, id=fresh, target=target, arguments=[self.copy(argument) for argument in node.arguments]
+                )
             case ListLiteral():
                 return replace(node, id=fresh, elements=[self.copy(element) for element in node.elements])
             case MapLiteral():

@@ -65,7 +65,13 @@ class Address(Opaque):
     def is_global_unicast(self) -> bool:
         """None of the other kinds, nor the broadcast address; private addresses count."""
         broadcast = self.family == 4 and self.number == 0xFFFFFFFF
-        return not (self.is_unspecified() or broadcast or self.is_loopback() or self.is_multicast() or self.is_link_local_unicast())
+        return not (
+            self.is_unspecified()
+            or broadcast
+            or self.is_loopback()
+            or self.is_multicast()
+            or self.is_link_local_unicast()
+        )
 
     def is_mapped(self) -> bool:
         """Whether it is an IPv4 address written as IPv6: ``::ffff:1.2.3.4``."""

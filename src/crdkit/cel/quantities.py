@@ -52,7 +52,9 @@ class Quantity(Opaque):
     __slots__ = ("_text", "computed", "exponent", "notation", "number", "small")
     cel_type: ClassVar[Type] = QUANTITY
 
-    def __init__(self, number: int, exponent: int, notation: str, *, small: bool, text: str | None = None, computed: bool = False) -> None:
+    def __init__(
+        self, number: int, exponent: int, notation: str, *, small: bool, text: str | None = None, computed: bool = False
+    ) -> None:
         self.number = number
         self.exponent = exponent
         self.notation = notation
@@ -141,7 +143,9 @@ def parse(text: str) -> Quantity:
         number = int(whole + fraction)
         if number * mantissa <= _MAX_INT:
             kept = text if _is_canonical(number, whole + fraction, scale, exponent, notation) else None
-            return Quantity(-number * mantissa if sign == "-" else number * mantissa, scale, notation, small=True, text=kept)
+            return Quantity(
+                -number * mantissa if sign == "-" else number * mantissa, scale, notation, small=True, text=kept
+            )
     if not any(char.isdigit() for char in match.group()[: match.start(5)]) or len(whole) + len(fraction) > _MOST_DIGITS:
         raise QuantityError(_WRONG_NUMBER)
     return _large(sign, whole, fraction, unit)
@@ -161,7 +165,11 @@ def _unit(suffix: str) -> _Unit:
     if (exponent := _BINARY_SUFFIXES.get(suffix)) is not None:
         return _Unit(2, exponent, BINARY_SI)
     match = _SUFFIX_EXPONENT.fullmatch(suffix)
-    if match is None or len(digits := match[1].lstrip("+-0")) > 19 or not _MIN_INT <= int(match[1][0] + "0" + digits) <= _MAX_INT:
+    if (
+        match is None
+        or len(digits := match[1].lstrip("+-0")) > 19
+        or not _MIN_INT <= int(match[1][0] + "0" + digits) <= _MAX_INT
+    ):
         raise QuantityError(_WRONG_SUFFIX)
     exponent = int(match[1])
     return _Unit(10, (exponent + 2**31) % 2**32 - 2**31, DECIMAL_EXPONENT)

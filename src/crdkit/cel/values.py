@@ -171,7 +171,9 @@ class LiteralMap(MapValue):
     __slots__ = ("_entries",)
 
     def __init__(self, entries: Iterable[tuple[Value, Value]]) -> None:
-        self._entries: dict[tuple[type, Value], tuple[Value, Value]] = {_hashed(key): (key, value) for key, value in entries}
+        self._entries: dict[tuple[type, Value], tuple[Value, Value]] = {
+            _hashed(key): (key, value) for key, value in entries
+        }
 
     def __len__(self) -> int:
         return len(self._entries)

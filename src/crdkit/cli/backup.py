@@ -30,7 +30,11 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
     from crdkit.storage.errors import StorageError  # noqa: PLC0415
 
     try:
-        count = asyncio.run(_back_up_etcd(etcd, file, kube_version)) if etcd else back_up_directory(options.store_directory(data_dir), file)
+        count = (
+            asyncio.run(_back_up_etcd(etcd, file, kube_version))
+            if etcd
+            else back_up_directory(options.store_directory(data_dir), file)
+        )
     except StorageError as error:
         raise click.ClickException(str(error)) from error
     click.echo(f"{count} objects are in {file}.")

@@ -24,10 +24,22 @@ _UNGIVEN: Final = {
 @click.argument("expression", metavar="EXPR")
 @click.option("--self", "self_file", metavar="FILE", help="What self is: a YAML or JSON file; - is standard input.")
 @click.option("--old", "old_file", metavar="FILE", help="What oldSelf is.")
-@click.option("--schema", nargs=2, metavar="FILE PATH", help="The definition, and the field (spec.jobs[*]), that the types are taken from.")
+@click.option(
+    "--schema",
+    nargs=2,
+    metavar="FILE PATH",
+    help="The definition, and the field (spec.jobs[*]), that the types are taken from.",
+)
 @click.option("--version", help="The version of the definition; by default the one that is stored.")
 @options.kube_version
-@click.option("-o", "--output", type=click.Choice(("text", "json")), default="text", show_default=True, help="The form of the answer.")
+@click.option(
+    "-o",
+    "--output",
+    type=click.Choice(("text", "json")),
+    default="text",
+    show_default=True,
+    help="The form of the answer.",
+)
 def cel(
     *,
     expression: str,

@@ -16,8 +16,14 @@ if TYPE_CHECKING:
 
 @click.command(short_help="Convert objects in files to another version.")
 @options.inputs
-@click.option("--to", "version", required=True, metavar="VERSION", help="The version wanted, such as v1 or example.com/v1.")
-@click.option("--using", metavar="MODULE:FUNCTION", help="A Python function in place of the webhook: it gets an object and an apiVersion.")
+@click.option(
+    "--to", "version", required=True, metavar="VERSION", help="The version wanted, such as v1 or example.com/v1."
+)
+@click.option(
+    "--using",
+    metavar="MODULE:FUNCTION",
+    help="A Python function in place of the webhook: it gets an object and an apiVersion.",
+)
 @options.services
 @options.kube_version
 def convert(

@@ -14,8 +14,17 @@ from crdkit.meta.version import KubeVersion
 @options.inputs
 @click.option("--all", "all_rules", is_flag=True, help="Show cheap rules too.")
 @options.kube_version
-@click.option("-o", "--output", type=click.Choice(("text", "json")), default="text", show_default=True, help="The form of the report.")
-def cost(*, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str) -> None:
+@click.option(
+    "-o",
+    "--output",
+    type=click.Choice(("text", "json")),
+    default="text",
+    show_default=True,
+    help="The form of the report.",
+)
+def cost(
+    *, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str
+) -> None:
     """Estimate the costs of the rules (x-kubernetes-validations) of definitions, as a server does before it accepts one.
 
     PATHs are YAML or JSON files, folders, patterns, or - for standard input; what is no definition is skipped.

@@ -46,5 +46,7 @@ def lint(
     with reporting.progress() as shown:
         inputs = reporting.read([*paths, *filenames], shown)
         shown.begin("Checking", len(inputs))
-        report = linting.lint(inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=shown.advance)
+        report = linting.lint(
+            inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=shown.advance
+        )
     reporting.finish(report, output, failed=bool(report.findings))

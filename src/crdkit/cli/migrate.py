@@ -16,7 +16,11 @@ if TYPE_CHECKING:
 
 @click.command(short_help="Store objects of a server in one version alone.")
 @click.argument("names", nargs=-1, metavar="[DEFINITION...]")
-@click.option("--kubeconfig", type=click.Path(dir_okay=False, path_type=Path), help="How to reach the server [default: as kubectl does].")
+@click.option(
+    "--kubeconfig",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="How to reach the server [default: as kubectl does].",
+)
 @click.option("--context", help="The kubeconfig's context to use.")
 @click.option("--dry-run", is_flag=True, help="Only tell which definitions have objects to migrate.")
 def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool) -> None:

@@ -49,7 +49,9 @@ def store_directory(data_dir: Path | None) -> Path:
 def services(command: _Command) -> _Command:
     """``--service-resolver``."""
     told = "Where a service really listens that a webhook is named by. May be given several times."
-    return click.option("--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=told)(command)
+    return click.option("--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=told)(
+        command
+    )
 
 
 def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], texts: Sequence[str]) -> _Parsed:
@@ -62,9 +64,9 @@ def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], texts: Sequen
 
 def output(command: _Command) -> _Command:
     """``--output``."""
-    return click.option("-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="The form of the report.")(
-        command
-    )
+    return click.option(
+        "-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="The form of the report."
+    )(command)
 
 
 def inputs(command: _Command) -> _Command:

@@ -22,7 +22,9 @@ if TYPE_CHECKING:
 @etcd_options
 @options.kube_version
 @click.option("--replace", is_flag=True, help="Let the objects go that are there.")
-def restore(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion, replace: bool) -> None:
+def restore(
+    *, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion, replace: bool
+) -> None:
     """Make a store hold exactly the objects of FILE, which `crdkit backup` wrote, from this or from another store.
 
     A data directory must not be in use; an etcd may be, and its servers tell their clients of every change. What clients know of

@@ -26,16 +26,28 @@ if TYPE_CHECKING:
 
 @click.command()
 @click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
-@click.option("--port", default=6443, show_default=True, type=click.IntRange(0, 65535), help="Port to listen on; 0 picks a free one.")
-@click.option("--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token then, so they are anonymous.")
+@click.option(
+    "--port",
+    default=6443,
+    show_default=True,
+    type=click.IntRange(0, 65535),
+    help="Port to listen on; 0 picks a free one.",
+)
+@click.option(
+    "--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token then, so they are anonymous."
+)
 @options.data_dir
 @click.option("--memory", is_flag=True, help="Keep objects in memory alone and forget them at the end.")
 @etcd_options
 @click.option(
-    "--etcd-shared", is_flag=True, help="Others' API servers use this etcd: leave its history and, unless told, controllers to them."
+    "--etcd-shared",
+    is_flag=True,
+    help="Others' API servers use this etcd: leave its history and, unless told, controllers to them.",
 )
 @click.option(
-    "--token-file", type=click.Path(exists=True, dir_okay=False, path_type=Path), help='More users: lines of token,user,uid,"group,group".'
+    "--token-file",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help='More users: lines of token,user,uid,"group,group".',
 )
 @click.option(
     "--client-ca-file",
@@ -76,7 +88,11 @@ if TYPE_CHECKING:
     metavar="GROUP/VERSION=BOOL",
     help="Serve a built-in API that is not served by itself (storagemigration.k8s.io/v1beta1), or do not.",
 )
-@click.option("--ready-file", type=click.Path(dir_okay=False, path_type=Path), help="Write what --json prints here once it is ready.")
+@click.option(
+    "--ready-file",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write what --json prints here once it is ready.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print url, token and kubeconfig as one line of JSON.")
 def serve(
     *,
@@ -103,7 +119,9 @@ def serve(
     """Serve the Kubernetes API for CustomResourceDefinitions."""
     gc.disable()  # what is loaded is no garbage; `run` has it collected again
     if memory and etcd:
-        raise click.UsageError("objects are kept in memory or in etcd: --memory and --etcd-endpoints exclude each other")
+        raise click.UsageError(
+            "objects are kept in memory or in etcd: --memory and --etcd-endpoints exclude each other"
+        )
     if etcd_shared and not etcd:
         raise click.UsageError("--etcd-shared needs --etcd-endpoints")
     click.get_current_context().with_resource(readyfile.cleared(ready_file))

@@ -18,11 +18,22 @@ if TYPE_CHECKING:
 @click.command(short_help="Rewrite definitions of v1beta1 to v1.")
 @options.inputs
 @click.option("--in-place", is_flag=True, help="Write the files instead of printing them.")
-@click.option("--check", "check_only", is_flag=True, help="Only tell which files hold definitions to rewrite; exit with 1 if any does.")
+@click.option(
+    "--check",
+    "check_only",
+    is_flag=True,
+    help="Only tell which files hold definitions to rewrite; exit with 1 if any does.",
+)
 @click.option("--prune", is_flag=True, help="Let unknown fields be dropped where v1beta1 kept them.")
 @options.kube_version
 def upgrade(
-    *, paths: tuple[str, ...], filenames: tuple[str, ...], in_place: bool, check_only: bool, prune: bool, kube_version: KubeVersion
+    *,
+    paths: tuple[str, ...],
+    filenames: tuple[str, ...],
+    in_place: bool,
+    check_only: bool,
+    prune: bool,
+    kube_version: KubeVersion,
 ) -> None:
     """Rewrite definitions of apiextensions.k8s.io/v1beta1, which is gone since Kubernetes 1.22, to v1.
 

@@ -14,7 +14,9 @@ FIELD_VALIDATIONS: Final = {"strict": "Strict", "warn": "Warn", "ignore": "Ignor
 
 @click.command(short_help="Check objects and definitions in files.")
 @options.inputs
-@click.option("--against", multiple=True, metavar="PATH", help="Older objects: those found here are checked as updates of these.")
+@click.option(
+    "--against", multiple=True, metavar="PATH", help="Older objects: those found here are checked as updates of these."
+)
 @click.option(
     "--field-validation",
     type=click.Choice(tuple(FIELD_VALIDATIONS)),

@@ -51,6 +51,11 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
 
 
 def _table(found: list[Asker]) -> str:
-    rows = [HEAD, *((one.version, str(one.requests), one.last[:19], one.user or "-", one.agent or "-") for one in found)]
+    rows = [
+        HEAD,
+        *((one.version, str(one.requests), one.last[:19], one.user or "-", one.agent or "-") for one in found),
+    ]
     widths = [max(len(row[column]) for row in rows) for column in range(len(HEAD))]
-    return "\n".join("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows)
+    return "\n".join(
+        "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows
+    )

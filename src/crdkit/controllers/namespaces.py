@@ -51,15 +51,24 @@ def conditions(remains: Remains) -> list[tuple[str, str, str, str]]:
     """The conditions of a terminating namespace, in their order: type, status, reason, message."""
     failures = "; ".join(remains.failures)
     objects = ", ".join(f"{name} has {count} resource instances" for name, count in sorted(remains.objects.items()))
-    finalizers = ", ".join(f"{name} in {count} resource instances" for name, count in sorted(remains.finalizers.items()))
+    finalizers = ", ".join(
+        f"{name} in {count} resource instances" for name, count in sorted(remains.finalizers.items())
+    )
     return [
         ("NamespaceDeletionDiscoveryFailure", "False", "ResourcesDiscovered", "All resources successfully discovered"),
-        ("NamespaceDeletionGroupVersionParsingFailure", "False", "ParsedGroupVersions", "All legacy kube types successfully parsed"),
+        (
+            "NamespaceDeletionGroupVersionParsingFailure",
+            "False",
+            "ParsedGroupVersions",
+            "All legacy kube types successfully parsed",
+        ),
         _condition(
             "NamespaceDeletionContentFailure",
             (
                 "ContentDeletionFailed",
-                f"Failed to delete all resource types, {len(remains.failures)} remaining: {failures}" if failures else "",
+                f"Failed to delete all resource types, {len(remains.failures)} remaining: {failures}"
+                if failures
+                else "",
             ),
             ("ContentDeleted", "All content successfully deleted, may be waiting on finalization"),
         ),
@@ -70,7 +79,10 @@ def conditions(remains: Remains) -> list[tuple[str, str, str, str]]:
         ),
         _condition(
             "NamespaceFinalizersRemaining",
-            ("SomeFinalizersRemain", f"Some content in the namespace has finalizers remaining: {finalizers}" if finalizers else ""),
+            (
+                "SomeFinalizersRemain",
+                f"Some content in the namespace has finalizers remaining: {finalizers}" if finalizers else "",
+            ),
             ("ContentHasNoFinalizers", "All content-preserving finalizers finished"),
         ),
     ]
@@ -117,7 +129,10 @@ class NamespaceController:
         self._unsubscribe: list[Callable[[], None]] = []
 
     async def start(self) -> None:
-        self._unsubscribe = [self._cache.subscribe(PREFIX, self._namespace_changed), self._cache.subscribe("", self._content_changed)]
+        self._unsubscribe = [
+            self._cache.subscribe(PREFIX, self._namespace_changed),
+            self._cache.subscribe("", self._content_changed),
+        ]
         for entry in self._cache.list(PREFIX).entries:
             self._look_at(entry.key, entry.value)
 

@@ -84,13 +84,19 @@ class RoleAggregation:
     async def _apply(self, entry: Entry, role: JsonObject, rules: list[JsonObject] | None) -> None:
         """Apply rules to a role and store it; one that somebody else has changed meanwhile comes round again."""
         endpoint = self._resource.main
-        config: JsonObject = {"apiVersion": endpoint.api_version, "kind": endpoint.kind, "metadata": {"name": role["metadata"]["name"]}}
+        config: JsonObject = {
+            "apiVersion": endpoint.api_version,
+            "kind": endpoint.kind,
+            "metadata": {"name": role["metadata"]["name"]},
+        }
         if rules:
             config["rules"] = rules
         role = (await endpoint.owners.apply(role, config, _OWNER, force=True)).new
         role["rules"] = rules
         ordered: JsonObject = {
-            field: role[field] for field in ("kind", "apiVersion", "metadata", "rules", "aggregationRule") if field in role
+            field: role[field]
+            for field in ("kind", "apiVersion", "metadata", "rules", "aggregationRule")
+            if field in role
         }
         value = self._resource.stored_head + (await self._resource.dump(ordered)).text()
         with contextlib.suppress(Conflict):

@@ -93,7 +93,9 @@ def is_open(migration: JsonObject) -> bool:
 
 def started(migration: JsonObject, now: str) -> JsonObject:
     """The migration once it runs."""
-    return with_conditions(migration, Condition(RUNNING, "True", "MigrationRunning", "The migration is running"), now=now)
+    return with_conditions(
+        migration, Condition(RUNNING, "True", "MigrationRunning", "The migration is running"), now=now
+    )
 
 
 def ended(migration: JsonObject, now: str, failure: str | None) -> JsonObject:
@@ -143,7 +145,9 @@ class StorageMigration:
         migration: JsonObject = json.decode(value)
         target = Target.of(migration)
         if target not in self._tasks and is_open(migration):
-            task = self._tasks[target] = asyncio.create_task(self._work(target), name=f"storage migration of {target.definition}")
+            task = self._tasks[target] = asyncio.create_task(
+                self._work(target), name=f"storage migration of {target.definition}"
+            )
             task.add_done_callback(lambda _: self._tasks.pop(target, None))
 
     async def _work(self, target: Target) -> None:
@@ -159,7 +163,9 @@ class StorageMigration:
     def _next(self, target: Target) -> str | None:
         """The oldest migration of a resource that is still to be done."""
         found = [json.decode(entry.value) for entry in self._cache.list(PREFIX).entries]
-        waiting = [migration["metadata"] for migration in found if Target.of(migration) == target and is_open(migration)]
+        waiting = [
+            migration["metadata"] for migration in found if Target.of(migration) == target and is_open(migration)
+        ]
         order = sorted((metadata["creationTimestamp"], metadata["name"]) for metadata in waiting)
         return order[0][1] if order else None
 
@@ -225,7 +231,9 @@ class StorageMigration:
         if definition is None or not definition.served_versions:
             return None
         with contextlib.suppress(Refusal):  # its webhook cannot be called
-            return self._registry.definitions.resource(target.group, definition.served_versions[0].name, target.resource)
+            return self._registry.definitions.resource(
+                target.group, definition.served_versions[0].name, target.resource
+            )
         return None
 
     async def _write_anew(self, resource: Resource, entry: Entry) -> None:
@@ -248,7 +256,9 @@ class StorageMigration:
             if refusal.status.get("reason") not in _PASSED_OVER:
                 raise MigrationFailed(f"migration encountered unhandled error: {refusal}") from refusal
         except PlainRefusal as refusal:
-            raise MigrationFailed("migration encountered unhandled error: the server could not find the requested resource") from refusal
+            raise MigrationFailed(
+                "migration encountered unhandled error: the server could not find the requested resource"
+            ) from refusal
 
     async def _change(self, name: str, change: Callable[[JsonObject], JsonObject]) -> None:
         """Write a migration's status. Raises `_Gone`."""

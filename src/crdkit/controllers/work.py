@@ -98,7 +98,9 @@ class Work:
         failures = self._failures[key] = self._failures.get(key, 0) + 1
         pause = min(FIRST_PAUSE * 2 ** min(failures - 1, 30), LONGEST_PAUSE)
         unexpected = not isinstance(error, StorageError | Refusal)
-        logger.warning("%s is looked at again in %g seconds: %s", key, pause, error, exc_info=unexpected and failures == 1)
+        logger.warning(
+            "%s is looked at again in %g seconds: %s", key, pause, error, exc_info=unexpected and failures == 1
+        )
         self._timers[key] = asyncio.get_running_loop().call_later(pause, self._due_again, key)
 
     def _due_again(self, key: str) -> None:

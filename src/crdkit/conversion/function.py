@@ -41,5 +41,7 @@ class FunctionConverter:
         except Exception as error:
             raise ConversionFailed(f"{about} failed: {told(error)}") from error
         if type(after) is not dict:
-            raise ConversionFailed(f"{about} returned {'None' if after is None else type(returned).__name__}, not an object")
+            raise ConversionFailed(
+                f"{about} returned {'None' if after is None else type(returned).__name__}, not an object"
+            )
         return accepted(obj, after, wanted, text=lambda: json.encode(after).decode(), kube=self._kube)

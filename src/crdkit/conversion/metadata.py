@@ -78,7 +78,9 @@ def _checked(field: str, value: Json, before: JsonObject, kube: KubeVersion) -> 
         raise BadMetadata(f"invalid metadata.{field} of type {type_of(value)} in converted object")
     for key in sorted(value):
         if not isinstance(value[key], str):
-            raise BadMetadata(f"metadata.{field}[{key}] must be a string, but is {type_of(value[key])} in converted object")
+            raise BadMetadata(
+                f"metadata.{field}[{key}] must be a string, but is {type_of(value[key])} in converted object"
+            )
     check, at = CHANGEABLE[field]
     if value != before and (found := list(check(value, at, kube))):
         raise BadMetadata(aggregate(found, kube))

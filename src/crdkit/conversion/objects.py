@@ -22,7 +22,13 @@ _ONE_OF_MANY: Final = {
 
 
 def accepted(
-    before: JsonObject, after: Json, wanted: str, *, text: Callable[[], str], kube: KubeVersion, index: int | None = None
+    before: JsonObject,
+    after: Json,
+    wanted: str,
+    *,
+    text: Callable[[], str],
+    kube: KubeVersion,
+    index: int | None = None,
 ) -> JsonObject:
     """The converted object with its metadata restored; it is changed in place. Raises `ConversionFailed`.
 
@@ -40,7 +46,13 @@ def accepted(
 
 
 def accepted_in_full(
-    before: JsonObject, after: Json, wanted: str, *, text: Callable[[], str], kube: KubeVersion, index: int | None = None
+    before: JsonObject,
+    after: Json,
+    wanted: str,
+    *,
+    text: Callable[[], str],
+    kube: KubeVersion,
+    index: int | None = None,
 ) -> JsonObject:
     """The same for whatever was answered."""
     kind = before["kind"]

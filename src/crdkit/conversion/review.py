@@ -20,15 +20,30 @@ KIND: Final = "ConversionReview"
 KNOWN: Final = ("v1", "v1beta1")
 
 _OTHERS: Final = frozenset(
-    (f"{GROUP}/{version}", kind) for version in KNOWN for kind in (KIND, "CustomResourceDefinition", "CustomResourceDefinitionList")
+    (f"{GROUP}/{version}", kind)
+    for version in KNOWN
+    for kind in (KIND, "CustomResourceDefinition", "CustomResourceDefinitionList")
 )
 _STRUCTS: Final = {
     version: StructTable(
         package=version,
         structs={
-            KIND: {"kind": "string?", "apiVersion": "string?", "request": "*ConversionRequest?", "response": "*ConversionResponse?"},
-            "ConversionRequest": {"uid": "types.UID", "desiredAPIVersion": "string", "objects": "[]runtime.RawExtension"},
-            "ConversionResponse": {"uid": "types.UID", "convertedObjects": "[]runtime.RawExtension", "result": "v1.Status"},
+            KIND: {
+                "kind": "string?",
+                "apiVersion": "string?",
+                "request": "*ConversionRequest?",
+                "response": "*ConversionResponse?",
+            },
+            "ConversionRequest": {
+                "uid": "types.UID",
+                "desiredAPIVersion": "string",
+                "objects": "[]runtime.RawExtension",
+            },
+            "ConversionResponse": {
+                "uid": "types.UID",
+                "convertedObjects": "[]runtime.RawExtension",
+                "result": "v1.Status",
+            },
         },
         includes=(STATUSES,),
         special={"runtime.RawExtension": lambda _table, value, _run: value},
@@ -121,7 +136,10 @@ def _read_short(data: bytes, version: str, sent: Sequence[Text]) -> Answered | N
         document = read_document(shortened.data)
     except DocumentError:
         return None
-    if not _is_plain(document, version) or sum(map(marks_of_owners, document.value["response"]["convertedObjects"])) != shortened.marks:
+    if (
+        not _is_plain(document, version)
+        or sum(map(marks_of_owners, document.value["response"]["convertedObjects"])) != shortened.marks
+    ):
         return None
     return Answered(document.value, document._replace(text=data), version)
 
@@ -143,7 +161,11 @@ def _check_type(api_version: str, kind: str, version: str) -> None:
     """An answer must tell what it is, too."""
     expected = f"{GROUP}/{version}"
     if (api_version, kind) != (expected, KIND):
-        got = f"{api_version or '/'}, Kind={kind}" if "/" in api_version or not api_version else f"/{api_version}, Kind={kind}"
+        got = (
+            f"{api_version or '/'}, Kind={kind}"
+            if "/" in api_version or not api_version
+            else f"/{api_version}, Kind={kind}"
+        )
         raise BadReview(f"expected webhook response of {expected}, Kind={KIND}, got {got}")
 
 

@@ -27,5 +27,7 @@ class Strategies:
         if conversion.get("strategy") == "Webhook":
             from crdkit.conversion.webhook import WebhookConverter  # noqa: PLC0415 (few definitions have a webhook)
 
-            return WebhookConverter(definition, conversion, self.caller, self.calls, kube=kube, batch_size=self.batch_size)
+            return WebhookConverter(
+                definition, conversion, self.caller, self.calls, kube=kube, batch_size=self.batch_size
+            )
         return NoneConverter()

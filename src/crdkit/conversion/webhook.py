@@ -31,7 +31,14 @@ class WebhookConverter:
     """Converts by calls of one webhook, as the ``spec.conversion`` of the definition of that name describes it."""
 
     def __init__(
-        self, definition: str, conversion: JsonObject, caller: Caller, calls: Calls, *, kube: KubeVersion, batch_size: int = 1
+        self,
+        definition: str,
+        conversion: JsonObject,
+        caller: Caller,
+        calls: Calls,
+        *,
+        kube: KubeVersion,
+        batch_size: int = 1,
     ) -> None:
         self.batch_size = batch_size
         self._definition = definition
@@ -77,9 +84,13 @@ class WebhookConverter:
             self._calls.note(key, time.perf_counter() - began)
         return Converted(converted, answered.nulls)
 
-    def _accepted(self, heads: Sequence[JsonObject], found: Sequence[Json], wanted: str, answered: Answered) -> list[JsonObject]:
+    def _accepted(
+        self, heads: Sequence[JsonObject], found: Sequence[Json], wanted: str, answered: Answered
+    ) -> list[JsonObject]:
         several = len(heads) > 1
         return [
-            accepted(head, found[at], wanted, text=partial(answered.text, at), kube=self._kube, index=at if several else None)
+            accepted(
+                head, found[at], wanted, text=partial(answered.text, at), kube=self._kube, index=at if several else None
+            )
             for at, head in enumerate(heads)
         ]

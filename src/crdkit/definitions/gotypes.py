@@ -29,7 +29,10 @@ def _version(version: JsonObject) -> Rendered:
         ("DeprecationWarning", _text_pointer(version.get("deprecationWarning"))),
         ("Schema", _pointer("CustomResourceValidation", _validation(version.get("schema")))),
         ("Subresources", _pointer("CustomResourceSubresources", _subresources(version.get("subresources")))),
-        ("AdditionalPrinterColumns", _list("CustomResourceColumnDefinition", None if columns is None else [_column(c) for c in columns])),
+        (
+            "AdditionalPrinterColumns",
+            _list("CustomResourceColumnDefinition", None if columns is None else [_column(c) for c in columns]),
+        ),
         ("SelectableFields", _list("SelectableField", None if fields is None else [_selectable(f) for f in fields])),
     )
 
@@ -82,7 +85,11 @@ def _plain(value: Json) -> Rendered:
 
 
 def _text_pointer(value: str | None) -> Rendered:
-    return Rendered("null", "(*string)(nil)") if value is None else Rendered(golang.to_json(value), f"(*string)({ADDRESS})")
+    return (
+        Rendered("null", "(*string)(nil)")
+        if value is None
+        else Rendered(golang.to_json(value), f"(*string)({ADDRESS})")
+    )
 
 
 def _pointer(name: str, value: Rendered | None) -> Rendered:

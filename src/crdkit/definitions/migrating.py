@@ -9,7 +9,9 @@ from crdkit.meta.types import JsonObject
 
 _TYPE: Final = "StorageMigrating"
 _UPDATED: Final = "The migration has succeeded and the stored versions have been updated"
-_CHANGED: Final = "The migration has succeeded but the stored versions have not been updated due to a generation mismatch"
+_CHANGED: Final = (
+    "The migration has succeeded but the stored versions have not been updated due to a generation mismatch"
+)
 
 
 def begin(definition: JsonObject, migration: str, now: str) -> JsonObject:
@@ -36,7 +38,9 @@ def finish(definition: JsonObject, now: str, *, succeeded: bool, begun: int | No
         reason, message = "MigrationSucceeded", _UPDATED if is_same else _CHANGED
     after = _observed(with_conditions(definition, Condition(_TYPE, "False", reason, message), now=now))
     if is_same:
-        after["status"]["storedVersions"] = [version["name"] for version in after["spec"]["versions"] if version.get("storage")]
+        after["status"]["storedVersions"] = [
+            version["name"] for version in after["spec"]["versions"] if version.get("storage")
+        ]
     return after
 
 

@@ -26,8 +26,14 @@ class Taken(NamedTuple):
     @classmethod
     def by(cls, definitions: Iterable[JsonObject], group: str) -> Taken:
         """The accepted names of the group's definitions."""
-        held = [definition["status"]["acceptedNames"] for definition in definitions if definition["spec"]["group"] == group]
-        resources = {name for names in held for name in (names["plural"], names.get("singular", ""), *(names.get("shortNames") or ()))}
+        held = [
+            definition["status"]["acceptedNames"] for definition in definitions if definition["spec"]["group"] == group
+        ]
+        resources = {
+            name
+            for names in held
+            for name in (names["plural"], names.get("singular", ""), *(names.get("shortNames") or ()))
+        }
         kinds = {name for names in held for name in (names["kind"], names.get("listKind", ""))}
         return cls(frozenset(resources), frozenset(kinds))
 

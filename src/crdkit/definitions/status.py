@@ -17,14 +17,18 @@ from crdkit.definitions.definition import CLEANUP_FINALIZER
 from crdkit.meta.types import JsonObject
 
 _ESTABLISHED: Final = Condition("Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
-_INVALID_BUNDLE: Final = Condition("Established", "False", "InvalidCABundle", "The conversion webhook CABundle is invalid")
+_INVALID_BUNDLE: Final = Condition(
+    "Established", "False", "InvalidCABundle", "The conversion webhook CABundle is invalid"
+)
 _PENDING: Final = Condition(
     "Terminating",
     "True",
     "InstanceDeletionPending",
     "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
 )
-_IN_PROGRESS: Final = Condition("Terminating", "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress")
+_IN_PROGRESS: Final = Condition(
+    "Terminating", "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress"
+)
 _COMPLETED: Final = Condition("Terminating", "False", "InstanceDeletionCompleted", "removed all instances")
 _NEVER_ESTABLISHED: Final = Condition("Terminating", "False", "NeverEstablished", "resource was never established")
 
@@ -37,7 +41,10 @@ def next_status(definition: JsonObject, group: Iterable[JsonObject], now: str) -
     ``group`` are the stored definitions, this one among them. The result is a new object, the argument stays as it is.
     """
     return (
-        names.settle(definition, group, now) or establish(definition, now) or tell_approval(definition, now) or untell_structure(definition)
+        names.settle(definition, group, now)
+        or establish(definition, now)
+        or tell_approval(definition, now)
+        or untell_structure(definition)
     )
 
 
@@ -64,7 +71,10 @@ def untell_structure(definition: JsonObject) -> JsonObject | None:
     if find(definition, _NON_STRUCTURAL) is None:
         return None
     status = definition["status"]
-    return {**definition, "status": {**status, "conditions": [each for each in status["conditions"] if each["type"] != _NON_STRUCTURAL]}}
+    return {
+        **definition,
+        "status": {**status, "conditions": [each for each in status["conditions"] if each["type"] != _NON_STRUCTURAL]},
+    }
 
 
 def mark_for_deletion(definition: JsonObject, now: str) -> JsonObject:

@@ -11,7 +11,9 @@ from crdkit.meta.version import KubeVersion
 
 NESTED_FIELDS: Final = KubeVersion(1, 34)
 """From here on the field told in an error goes on below a type that decodes itself (a schema's ``items``)."""
-TYPE_META: Final = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
+TYPE_META: Final = (
+    'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
+)
 """What Go calls the type that it reads of any object first."""
 _MOST_PROBLEMS: Final = 100
 """A real server remembers no more unknown and duplicate fields (sigs.k8s.io/json)."""
@@ -96,7 +98,9 @@ class Decoding:
         if self.mismatch is None:
             fields = self._fields
             struct, where = fields[-1].struct if fields else "", tuple(step.name for step in fields)
-            self.mismatch = TypeMismatch(found or sort_of(value), wanted.go, struct, where, restoring=_restoring(value, wanted))
+            self.mismatch = TypeMismatch(
+                found or sort_of(value), wanted.go, struct, where, restoring=_restoring(value, wanted)
+            )
 
     def failed(self, error: DecodeError) -> None:
         if self.mismatch is None:
@@ -105,7 +109,9 @@ class Decoding:
     def unknown(self, name: str) -> None:
         self._note(self._text("unknown", name), self._below(name))
         if len(self.restoring) < _MOST_PROBLEMS:
-            path = "".join((*(_step_text(step) for step in self.place if type(step) is not str), f".{name}")).removeprefix(".")
+            path = "".join(
+                (*(_step_text(step) for step in self.place if type(step) is not str), f".{name}")
+            ).removeprefix(".")
             self.restoring.append(f'unknown field "{path}"')
 
     @property

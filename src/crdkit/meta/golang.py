@@ -206,7 +206,11 @@ def go_syntax(value: Any) -> str:
     if isinstance(value, float):
         return format_float(value)
     if isinstance(value, dict):
-        return "map[string]interface {}{" + ", ".join(f"{quote(key)}:{go_syntax(value[key])}" for key in sorted(value)) + "}"
+        return (
+            "map[string]interface {}{"
+            + ", ".join(f"{quote(key)}:{go_syntax(value[key])}" for key in sorted(value))
+            + "}"
+        )
     if isinstance(value, list | tuple):
         return "[]interface {}{" + ", ".join(go_syntax(item) for item in value) + "}"
     if isinstance(value, Typed | Rendered):

@@ -30,7 +30,13 @@ DEEPEST: Final = 200
 """Messages nested deeper are refused: each takes a few frames of the interpreter's stack to read."""
 _NOTHING: Final = memoryview(b"")
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
-_ACRONYMS: Final = {"apiVersion": "APIVersion", "uid": "UID", "url": "URL", "metadata": "ObjectMeta", "caBundle": "CABundle"}
+_ACRONYMS: Final = {
+    "apiVersion": "APIVersion",
+    "uid": "UID",
+    "url": "URL",
+    "metadata": "ObjectMeta",
+    "caBundle": "CABundle",
+}
 
 
 class Codec(ABC):
@@ -196,7 +202,9 @@ class _Repeated(_Field):
 
 class _Map(_Field):
     def write(self, obj: JsonObject) -> bytes:
-        return b"".join([self._framed(self._entry(key, value)) for key, value in sorted((obj.get(self.name) or {}).items())])
+        return b"".join(
+            [self._framed(self._entry(key, value)) for key, value in sorted((obj.get(self.name) or {}).items())]
+        )
 
     def _entry(self, key: str, value: Json) -> bytes:
         name, content = key.encode("utf-8", "surrogatepass"), self.codec.write(value)
@@ -222,7 +230,9 @@ class Message(Codec):
 
     @cached_property
     def _fields(self) -> list[_Field]:
-        return sorted((self._table.field(name, text) for name, text in self._written.items()), key=lambda one: one.number)
+        return sorted(
+            (self._table.field(name, text) for name, text in self._written.items()), key=lambda one: one.number
+        )
 
     @cached_property
     def _by_number(self) -> dict[int, _Field]:
@@ -256,7 +266,9 @@ def _go_name(name: str) -> str:
 class Special(Codec):
     """A JSON value that can be of several sorts, each in a field of its own: ``to_message`` and ``to_json`` translate."""
 
-    def __init__(self, message: Message, to_message: Callable[[Json], JsonObject], to_json: Callable[[JsonObject], Json]) -> None:
+    def __init__(
+        self, message: Message, to_message: Callable[[Json], JsonObject], to_json: Callable[[JsonObject], Json]
+    ) -> None:
         self._message, self._to_message, self._to_json = message, to_message, to_json
 
     def write(self, value: Json) -> bytes:
@@ -286,7 +298,9 @@ class MessageTable:
     messages: Mapping[str, Mapping[str, str]]
     includes: tuple[MessageTable, ...] = ()
     """Tables whose messages may be named too."""
-    special: Mapping[str, tuple[Callable[[Json], JsonObject], Callable[[JsonObject], Json]]] = field(default_factory=dict)
+    special: Mapping[str, tuple[Callable[[Json], JsonObject], Callable[[JsonObject], Json]]] = field(
+        default_factory=dict
+    )
     """Messages of this table that are no objects in JSON, and how they are made of what they are there, and the other way."""
     _codecs: dict[str, Codec] = field(default_factory=dict, init=False, repr=False, compare=False)
 

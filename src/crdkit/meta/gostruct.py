@@ -59,7 +59,10 @@ class _Struct(Kind):
     @cached_property
     def _ways(self) -> dict[str, tuple[type | None, FieldStep, Callable[[Json, Decoding], Json]]]:
         """By field: what need not be decoded, the step into it, and how the rest is decoded."""
-        return {name: (known.kind.plain, FieldStep(self._name, name), known.kind.decode) for name, known in self._fields.items()}
+        return {
+            name: (known.kind.plain, FieldStep(self._name, name), known.kind.decode)
+            for name, known in self._fields.items()
+        }
 
     def decode(self, value: Json, run: Decoding) -> Json:
         if type(value) is not dict:
@@ -142,7 +145,13 @@ class StructTable:
     _kinds: dict[str, Kind] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     def decode(
-        self, name: str, value: Json, *, kube: KubeVersion = DEFAULT, duplicates: Iterable[str] = (), keep_empty: bool = False
+        self,
+        name: str,
+        value: Json,
+        *,
+        kube: KubeVersion = DEFAULT,
+        duplicates: Iterable[str] = (),
+        keep_empty: bool = False,
     ) -> Decoded:
         """Decode a value into the type of that name. Raises `DecodeError`.
 

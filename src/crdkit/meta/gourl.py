@@ -139,7 +139,11 @@ def _parse(text: str, *, request: bool, strict_port: bool) -> Url:
             raise _error(text, "invalid URI for request")
         if ":" in rest.partition("/")[0]:
             raise _error(text, "first path segment in URL cannot contain colon")
-    user, host, has_authority = None, "", rest.startswith("//") and bool(scheme or (not request and not rest.startswith("///")))
+    user, host, has_authority = (
+        None,
+        "",
+        rest.startswith("//") and bool(scheme or (not request and not rest.startswith("///"))),
+    )
     if has_authority:
         authority, slash, path = rest[2:].partition("/")
         user, at, host = authority.rpartition("@")

@@ -103,7 +103,9 @@ def _holds_all(value: Json, data: bytes) -> bool:
         return False
     if text == data:
         return True
-    return text.count(b":") == data.count(b":") and not (b"\\" in data and any(escape in data for escape in _COLON_ESCAPES))
+    return text.count(b":") == data.count(b":") and not (
+        b"\\" in data and any(escape in data for escape in _COLON_ESCAPES)
+    )
 
 
 def _decode(data: bytes, decoder: json.JSONDecoder) -> tuple[Json, list[str]]:
@@ -142,7 +144,9 @@ def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
 
 
 _lenient: Final = json.JSONDecoder(parse_int=_integer, parse_float=_float, parse_constant=_constant)
-_unique_fields: Final = json.JSONDecoder(parse_int=_integer, parse_float=_float, parse_constant=_constant, object_pairs_hook=_unique)
+_unique_fields: Final = json.JSONDecoder(
+    parse_int=_integer, parse_float=_float, parse_constant=_constant, object_pairs_hook=_unique
+)
 
 
 def _whole(decoder: json.JSONDecoder, text: str) -> Json:
@@ -179,7 +183,11 @@ _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?:[^"\\]|\\.)*"|-0(?=[,}\]]|\Z
 
 def unsigned_zeros(text: bytes) -> bytes:
     """A text with negative zeros as they are read again: as an integer, which has no sign."""
-    return _STRING_OR_NEGATIVE_ZERO.sub(lambda found: b"0" if found[0] == b"-0" else found[0], text) if b"-0" in text else text
+    return (
+        _STRING_OR_NEGATIVE_ZERO.sub(lambda found: b"0" if found[0] == b"-0" else found[0], text)
+        if b"-0" in text
+        else text
+    )
 
 
 def encode_without_floats(value: Json, *, sort: bool = False) -> bytes:

@@ -78,7 +78,9 @@ def patched(document: JsonObject, operations: list[JsonObject], kube: KubeVersio
             raise PatchFailed(_COPIES_TOO_MUCH)
         root = apply(root, operation)
     if type(root) is not dict:
-        raise PatchFailed(f"couldn't get version/kind; json parse error: json: cannot unmarshal array into Go value of type {TYPE_META}")
+        raise PatchFailed(
+            f"couldn't get version/kind; json parse error: json: cannot unmarshal array into Go value of type {TYPE_META}"
+        )
     return root
 
 
@@ -109,7 +111,9 @@ def _no_pointer(kind: str, value: Json, field: str) -> str:
         return _ABSENT
     if value is not None:
         return f"json: cannot unmarshal {sort_of(value)} into Go value of type string"
-    return f"operation missing path field: {_ABSENT}" if field == "path" else f"operation, missing from field: {_ABSENT}"
+    return (
+        f"operation missing path field: {_ABSENT}" if field == "path" else f"operation, missing from field: {_ABSENT}"
+    )
 
 
 def _find(root: Json, path: str) -> tuple[Json, str]:

@@ -211,7 +211,9 @@ class _Parser:
     def _identifiers(self) -> set[str]:
         values: set[str] = set()
         tokens, at = self._tokens, self._position
-        while tokens[at][0] == _NAME and tokens[at + 1][0] == "," and tokens[at + 2][0] == _NAME:  # there may be very many
+        while (
+            tokens[at][0] == _NAME and tokens[at + 1][0] == "," and tokens[at + 2][0] == _NAME
+        ):  # there may be very many
             values.add(tokens[at][1])
             at += 2
         self._position = at

@@ -25,14 +25,19 @@ _PLAIN_FINALIZERS: Final = frozenset((ORPHAN, FOREGROUND_DELETION, "kubernetes")
 NO_STANDARD_FINALIZER: Final = "name is neither a standard finalizer name nor is it fully qualified"
 _COMMON: Final = frozenset(("name", "namespace", "labels", "annotations"))
 _IMMUTABLE: Final = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
-_EMPTY_OWNER_FIELD: Final = ((KubeVersion(1, 34), "must not be empty"), (KubeVersion(1, 0), "{field} must not be empty"))
+_EMPTY_OWNER_FIELD: Final = (
+    (KubeVersion(1, 34), "must not be empty"),
+    (KubeVersion(1, 0), "{field} must not be empty"),
+)
 _FIXED: Final = ("generateName", *_IMMUTABLE, "ownerReferences", "finalizers")
 _OPERATIONS: Final = ("Apply", "Update")
 
 NameCheck = Callable[[str], list[str]]
 
 
-def check_create(metadata: JsonObject, at: FieldPath, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion) -> list[FieldError]:
+def check_create(
+    metadata: JsonObject, at: FieldPath, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion
+) -> list[FieldError]:
     """What is wrong with the metadata of a new object, whose name has been generated if one was to be."""
     if _is_valid_new(metadata, namespaced=namespaced, name_check=name_check):
         return []
@@ -68,7 +73,9 @@ def is_common(metadata: JsonObject, namespace: str) -> bool:
     name, labels, annotations = metadata.get("name"), metadata.get("labels"), metadata.get("annotations")
     if not name or names.dns1123_subdomain(name) or (namespace and not _is_namespace(namespace)):
         return False
-    return (labels is None or _are_valid_labels(labels)) and (annotations is None or _are_valid_annotations(annotations))
+    return (labels is None or _are_valid_labels(labels)) and (
+        annotations is None or _are_valid_annotations(annotations)
+    )
 
 
 @functools.lru_cache(maxsize=1024)
@@ -188,7 +195,10 @@ def _are_valid_annotations(annotations: dict[str, str]) -> bool:
     return (len("".join(annotations)) + len("".join(annotations.values()))) * _MOST_BYTES <= ANNOTATIONS_LIMIT
 
 
-_MAP_CHECKS: Final[dict[str, Callable[[dict[str, str]], bool]]] = {"labels": _are_valid_labels, "annotations": _are_valid_annotations}
+_MAP_CHECKS: Final[dict[str, Callable[[dict[str, str]], bool]]] = {
+    "labels": _are_valid_labels,
+    "annotations": _are_valid_annotations,
+}
 
 
 def check_owners(owners: list[JsonObject], at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -267,7 +277,10 @@ def is_standard_finalizer(name: str) -> bool:
 def check_no_new_finalizers(new: list[str], old: list[str], at: FieldPath) -> Iterator[FieldError]:
     """An object that is being deleted may only lose finalizers."""
     if extra := sorted(set(new) - set(old)):
-        detail = "no new finalizers can be added if the object is being deleted, found new finalizers " + golang.strings(extra).go
+        detail = (
+            "no new finalizers can be added if the object is being deleted, found new finalizers "
+            + golang.strings(extra).go
+        )
         yield errors.forbidden(at, detail)
 
 

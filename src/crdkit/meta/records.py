@@ -15,7 +15,9 @@ def record(cls: type[T], /) -> type[T]: ...
 @overload
 def record(*, frozen: bool = True, kw_only: bool = False) -> Callable[[type[T]], type[T]]: ...
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def record(cls: type[T] | None = None, /, *, frozen: bool = True, kw_only: bool = False) -> type[T] | Callable[[type[T]], type[T]]:
+def record(
+    cls: type[T] | None = None, /, *, frozen: bool = True, kw_only: bool = False
+) -> type[T] | Callable[[type[T]], type[T]]:
     """A dataclass with slots that is quickly defined: in a sixth of a millisecond, where a frozen ``dataclass`` takes one.
 
     A server has a hundred of them before it listens. ``dataclass`` writes and compiles six functions for a class; here it writes

@@ -16,7 +16,10 @@ def _more() -> list[str]:
     raw = os.urandom(16 * _AT_ONCE)
     variants = raw[8::16].translate(_VARIANTS)  # of bits that no other digit is made of
     groups = _groups(raw.hex().encode())
-    return [(b"%b-%b-4%b-%c%b-%b" % (a, b, c, variant, d, e)).decode() for variant, (a, b, c, d, e) in zip(variants, groups, strict=True)]
+    return [
+        (b"%b-%b-4%b-%c%b-%b" % (a, b, c, variant, d, e)).decode()
+        for variant, (a, b, c, d, e) in zip(variants, groups, strict=True)
+    ]
 
 
 _ready: Final[list[str]] = []

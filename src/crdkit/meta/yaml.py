@@ -222,7 +222,11 @@ class _Reader:
     def _shown(self, node: Any) -> str:
         """A value in Go's syntax, as it is before keys become texts."""
         value = self.value(node)
-        return "<nil>" if value is None else golang.go_syntax(value).replace("map[string]interface {}", "map[interface {}]interface {}")
+        return (
+            "<nil>"
+            if value is None
+            else golang.go_syntax(value).replace("map[string]interface {}", "map[interface {}]interface {}")
+        )
 
 
 class _AliasReader(_Reader):

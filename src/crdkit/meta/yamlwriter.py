@@ -13,11 +13,16 @@ from crdkit.meta.types import Json
 
 _Base: Any = getattr(pyyaml, "CSafeDumper", pyyaml.SafeDumper)
 _sexagesimal = re.compile(r"[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?").fullmatch
-_timestamp = re.compile(r"\d{4}-\d{1,2}-\d{1,2}(?:[Tt ]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d*)?(?:Z|[-+]\d\d:\d\d)?)?").fullmatch
+_timestamp = re.compile(
+    r"\d{4}-\d{1,2}-\d{1,2}(?:[Tt ]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d*)?(?:Z|[-+]\d\d:\d\d)?)?"
+).fullmatch
 _number_in_key = re.compile(r"\d+|\D").findall
 _LARGEST_FIXED: Final = 6
 _SCALAR: Final = "tag:yaml.org,2002:str"
-_TAGS: Final[dict[type, str]] = {pyyaml.MappingNode: "tag:yaml.org,2002:map", pyyaml.SequenceNode: "tag:yaml.org,2002:seq"}
+_TAGS: Final[dict[type, str]] = {
+    pyyaml.MappingNode: "tag:yaml.org,2002:map",
+    pyyaml.SequenceNode: "tag:yaml.org,2002:seq",
+}
 _CONSTANTS: Final[dict[object, str]] = {None: "null", True: "true", False: "false"}
 
 
@@ -52,7 +57,8 @@ def _sorted(value: Json) -> Json:
 def _natural(key: str) -> list[tuple[int, int, str]]:
     """Go-yaml's order of keys: numbers within them by value, digits and signs before letters."""
     return [
-        (0, gonumbers.of_digits(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part) for part in _number_in_key(key)
+        (0, gonumbers.of_digits(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part)
+        for part in _number_in_key(key)
     ]
 
 

@@ -70,7 +70,11 @@ class _Known:
 
 
 def check(
-    inputs: Iterable[Input], settings: Settings, *, against: Iterable[Input] = (), advance: Callable[[], None] = lambda: None
+    inputs: Iterable[Input],
+    settings: Settings,
+    *,
+    against: Iterable[Input] = (),
+    advance: Callable[[], None] = lambda: None,
 ) -> Report:
     """Check all that was read, as new objects or, where ``against`` has an older state, as updates of it.
 
@@ -168,7 +172,9 @@ class Run:
         self._tell(document, subject, self._judge(definition, document, subject, key))
 
     def _judge(self, definition: Definition, document: Document, subject: Subject, key: Key) -> Verdict:
-        validation = FieldValidation.IGNORE if self.settings.validation is FieldValidation.IGNORE else FieldValidation.WARN
+        validation = (
+            FieldValidation.IGNORE if self.settings.validation is FieldValidation.IGNORE else FieldValidation.WARN
+        )
         older = self._older.get(key) if key.name else None  # a name that is yet to be generated is nobody's
         if older is not None:
             try:
@@ -204,7 +210,13 @@ class Run:
         self._subjects += 1
         return Subject(file, self._subjects, name)
 
-    def _tell(self, document: Document, subject: Subject, verdict: Verdict, place: Callable[[Document, str], str] | None = None) -> None:
+    def _tell(
+        self,
+        document: Document,
+        subject: Subject,
+        verdict: Verdict,
+        place: Callable[[Document, str], str] | None = None,
+    ) -> None:
         report, validation = self.report, self.settings.validation
         report.checked.append(subject)
         for twice in document.twice if validation is not FieldValidation.IGNORE else ():
@@ -214,7 +226,9 @@ class Run:
             line = document.line(place(document, path) if place else path)
             report.findings.append(Finding(subject, line, Severity.ERROR, problem.path, problem.message))
         for path in verdict.unknown_fields if validation is not FieldValidation.IGNORE else ():
-            report.findings.append(Finding(subject, document.line(path), self._strictness, path, f'unknown field "{path}"'))
+            report.findings.append(
+                Finding(subject, document.line(path), self._strictness, path, f'unknown field "{path}"')
+            )
         unknown = {f'unknown field "{path}"' for path in verdict.unknown_fields}
         for text in verdict.warnings:
             if text not in unknown:
@@ -233,14 +247,23 @@ def label(value: JsonObject, *, namespaced: bool = False) -> str:
         return ""
     name = metadata.get("name") or f"{metadata.get('generateName') or ''}*"
     namespace = metadata.get("namespace") or (DEFAULT_NAMESPACE if namespaced else "")
-    return f"{value.get('kind') or 'object'} {namespace}/{name}" if namespace else f"{value.get('kind') or 'object'} {name}"
+    return (
+        f"{value.get('kind') or 'object'} {namespace}/{name}"
+        if namespace
+        else f"{value.get('kind') or 'object'} {name}"
+    )
 
 
 def _key(value: JsonObject) -> Key:
     metadata = value.get("metadata")
     metadata = metadata if isinstance(metadata, dict) else {}
     group = str(value.get("apiVersion") or "").rpartition("/")[0]
-    return Key(group, str(value.get("kind") or ""), str(metadata.get("namespace") or DEFAULT_NAMESPACE), str(metadata.get("name") or ""))
+    return Key(
+        group,
+        str(value.get("kind") or ""),
+        str(metadata.get("namespace") or DEFAULT_NAMESPACE),
+        str(metadata.get("name") or ""),
+    )
 
 
 def _served_as(value: JsonObject) -> tuple[str, str]:

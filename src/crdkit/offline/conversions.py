@@ -47,7 +47,11 @@ async def convert_all(
 
 
 async def _converted(
-    document: Document, definitions: dict[tuple[str, str], Definition], wanted: str, function: Convert | None, strategies: Strategies
+    document: Document,
+    definitions: dict[tuple[str, str], Definition],
+    wanted: str,
+    function: Convert | None,
+    strategies: Strategies,
 ) -> JsonObject | str:
     obj = document.value
     group, kind = str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")

@@ -109,9 +109,13 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     if not version.prices:
         yield f"{title}: no rules"
         return
-    told = f"{counted(len(version.prices), 'expression')}, {_share(version.total / SCHEMA_LIMIT)} the budget of the schema"
+    told = (
+        f"{counted(len(version.prices), 'expression')}, {_share(version.total / SCHEMA_LIMIT)} the budget of the schema"
+    )
     yield f"{title}: {told}{' (refused)' if version.is_refused else ''}"
-    ordered = sorted(zip(version.prices, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total))
+    ordered = sorted(
+        zip(version.prices, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
+    )
     shown = [entry for entry in ordered if all_rules or entry[0].error or entry[0].share_of_rule >= 0.01]
     for price, line in shown:
         yield from _price_lines(price, line)
@@ -195,7 +199,9 @@ def _price_json(price: Price, line: int) -> JsonObject:
         return {**told, "error": price.error}
     remedies = [
         {
-            "bounds": [{"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in remedy.bounds],
+            "bounds": [
+                {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in remedy.bounds
+            ],
             "costWithOne": remedy.least,
             "enough": remedy.enough,
         }

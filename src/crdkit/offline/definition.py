@@ -277,7 +277,9 @@ class Definition:
         return old
 
 
-def judge_definition(raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None, strict: bool = False) -> Verdict:
+def judge_definition(
+    raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None, strict: bool = False
+) -> Verdict:
     """A server's answer to a definition: to its creation, or to its change of an older one, which has been accepted (`Verdict.object`)."""
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
     judging = Judging(DefinitionResource(kube).main, copied(raw), validation)

@@ -100,7 +100,9 @@ def _files(path: str) -> list[str]:
         return [path]
     if Path(path).is_dir():
         inside = sorted(
-            str(one) for one in Path(path).rglob("*") if one.suffix in SUFFIXES and one.is_file() and not _is_hidden(one, Path(path))
+            str(one)
+            for one in Path(path).rglob("*")
+            if one.suffix in SUFFIXES and one.is_file() and not _is_hidden(one, Path(path))
         )
         if not inside:
             msg = f"no YAML or JSON files in {path}"
@@ -237,4 +239,7 @@ def _objects(file: str, value: Json, text: Text, twice: list[Twice]) -> Iterator
 
 def _with_lines(twice: list[Twice], text: Text) -> tuple[Twice, ...]:
     """JSON's duplicates are told by their path: ``duplicate field "spec.a"``."""
-    return tuple(one if one.line else Twice(one.text, text.first_line + lines.find(text.node, one.text.split('"')[1])) for one in twice)
+    return tuple(
+        one if one.line else Twice(one.text, text.first_line + lines.find(text.node, one.text.split('"')[1]))
+        for one in twice
+    )

@@ -55,7 +55,9 @@ class Judging:
             metadata.wipe_system_fields(meta)
             named = self._name(meta)
             self._resource.prepare_create(self.obj)
-            self._refuse_if(self._resource.with_rules(self._resource.check_create(self.obj), self.obj, None, self.warnings))
+            self._refuse_if(
+                self._resource.with_rules(self._resource.check_create(self.obj), self.obj, None, self.warnings)
+            )
         except Refusal as refusal:
             return self._refused(refusal)
         self.warnings += self.endpoint.warnings(self.obj, None)
@@ -93,7 +95,9 @@ class Judging:
             if not isinstance(sent_kind, str) or not sent_kind or not isinstance(sent_version, str):
                 raise bodies.unrecognized(endpoint.kind, str(error), text) from error
             raise bodies.unhandled(sent_kind, sent_version, endpoint.kind, str(error)) from error
-        self.unknown_fields += [problem.removeprefix(_UNKNOWN).strip('"') for problem in told if problem.startswith(_UNKNOWN)]
+        self.unknown_fields += [
+            problem.removeprefix(_UNKNOWN).strip('"') for problem in told if problem.startswith(_UNKNOWN)
+        ]
         if told and self.validation is FieldValidation.STRICT:
             raise bodies.unhandled(obj["kind"], sent_version, endpoint.kind, fieldvalidation.strict_text(told))
         self.warnings += fieldvalidation.warnings_of(told)
@@ -103,7 +107,9 @@ class Judging:
     def _enter(self) -> JsonObject:
         """Put the object into its namespace; its metadata."""
         meta = metadata.metadata_of(self.obj)
-        metadata.ensure_namespace(meta, (meta.get("namespace") or DEFAULT_NAMESPACE) if self._resource.namespaced else "")
+        metadata.ensure_namespace(
+            meta, (meta.get("namespace") or DEFAULT_NAMESPACE) if self._resource.namespaced else ""
+        )
         metadata.drop_repeated_owners(meta, self.warnings)
         return meta
 
@@ -125,7 +131,9 @@ class Judging:
 
     def _refused(self, refusal: Refusal) -> Verdict:
         status = refusal.status
-        return Verdict(status["code"], None, self._problems(refusal), self.warnings, self.unknown_fields, status["message"])
+        return Verdict(
+            status["code"], None, self._problems(refusal), self.warnings, self.unknown_fields, status["message"]
+        )
 
     def _problems(self, refusal: Refusal) -> list[Problem]:
         if isinstance(refusal, _Invalid):

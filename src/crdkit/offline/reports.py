@@ -29,7 +29,11 @@ def summary(report: Report) -> str:
     """The outcome in a line."""
     errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
     warnings = len(report.findings) - errors
-    parts = [f"{counted(len(report.checked), 'object')} checked", counted(errors, "error"), counted(warnings, "warning")]
+    parts = [
+        f"{counted(len(report.checked), 'object')} checked",
+        counted(errors, "error"),
+        counted(warnings, "warning"),
+    ]
     if report.skipped:
         whys = "; ".join(f"{why}: {count}" for why, count in sorted(report.skipped.items()))
         parts.append(f"{report.skipped.total()} skipped ({whys})")
@@ -45,7 +49,9 @@ def text_of(finding: Finding) -> str:
     """``file:line: error: CronTab default/a: spec.replicas: Invalid value: ...``, with why and what to do on lines of their own."""
     name = f"{finding.subject.name}: " if finding.subject.name else ""
     first = f"{finding.file}:{finding.line}: {finding.severity}: {name}{finding.text}"
-    return "\n".join([first, *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text)])
+    return "\n".join(
+        [first, *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text)]
+    )
 
 
 def _text(report: Report) -> str:
@@ -97,7 +103,10 @@ def _junit(report: Report) -> str:
         errors = [finding for finding in findings if finding.severity is Severity.ERROR]
         suites.setdefault(subject.file, []).append(_case(subject, findings))
         failures[subject.file] = failures.get(subject.file, 0) + bool(errors)
-    lines = ['<?xml version="1.0" encoding="UTF-8"?>', f'<testsuites tests="{len(found)}" failures="{sum(failures.values())}">']
+    lines = [
+        '<?xml version="1.0" encoding="UTF-8"?>',
+        f'<testsuites tests="{len(found)}" failures="{sum(failures.values())}">',
+    ]
     for file, cases in suites.items():
         lines.append(f'  <testsuite name={_attribute(file)} tests="{len(cases)}" failures="{failures[file]}">')
         lines += [*cases, "  </testsuite>"]

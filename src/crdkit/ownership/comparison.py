@@ -42,7 +42,9 @@ def compare(type_: Type, old: Json, new: Json) -> Comparison:
     return Comparison(removed or {}, modified or {}, added or {})
 
 
-def compare_changes(type_: Type, old: JsonObject, new: JsonObject, changes: Changes, *, conforms: bool = False) -> Comparison:
+def compare_changes(
+    type_: Type, old: JsonObject, new: JsonObject, changes: Changes, *, conforms: bool = False
+) -> Comparison:
     """The same for an object that is known to be equal, but for some of its fields, to one which is of the type.
 
     Unless it is known that it ``conforms`` itself, raises `Unnameable` if one of these fields is not of its type now.
@@ -57,7 +59,11 @@ def same(one: Json, other: Json) -> bool:
         return True
     kind = one.__class__
     if kind is dict:
-        return other.__class__ is dict and len(one) == len(other) and all(name in other and same(one[name], other[name]) for name in one)
+        return (
+            other.__class__ is dict
+            and len(one) == len(other)
+            and all(name in other and same(one[name], other[name]) for name in one)
+        )
     if kind is list:
         return other.__class__ is list and len(one) == len(other) and all(map(same, one, other))
     if kind is bool or other.__class__ is bool:
@@ -203,7 +209,10 @@ def _compare_lists(list_: ListType, old: list[Json], new: list[Json]) -> _Nodes:
     if old == new and not is_loose(list_.items):
         return _NOTHING
     before_names = items.elements_of(list_, old)
-    if len(old) == len(new) == len(set(before_names)) and (found := _compare_in_place(list_, before_names, old, new)) is not None:
+    if (
+        len(old) == len(new) == len(set(before_names))
+        and (found := _compare_in_place(list_, before_names, old, new)) is not None
+    ):
         return found
     after_names = items.elements_of(list_, new)
     before, after = dict(zip(before_names, old, strict=True)), dict(zip(after_names, new, strict=True))
@@ -248,7 +257,13 @@ def _compare_grouped(type_: Type, old: dict[Element, list[Json]], new: dict[Elem
     modified: FieldSet = {}
     added: FieldSet = {}
     for element in {**old, **new}:
-        _note(element, _compare_items(type_, old.get(element, _NO_ITEMS), new.get(element, _NO_ITEMS)), removed, modified, added)
+        _note(
+            element,
+            _compare_items(type_, old.get(element, _NO_ITEMS), new.get(element, _NO_ITEMS)),
+            removed,
+            modified,
+            added,
+        )
     return removed or None, modified or None, added or None
 
 

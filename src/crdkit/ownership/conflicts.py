@@ -38,7 +38,11 @@ class Conflicts(Exception):
 
     def refusal(self) -> Refusal:
         causes = [
-            {"reason": "FieldManagerConflict", "message": f"conflict with {conflict.owner.shown}", "field": conflict.where}
+            {
+                "reason": "FieldManagerConflict",
+                "message": f"conflict with {conflict.owner.shown}",
+                "field": conflict.where,
+            }
             for conflict in self.conflicts
         ]
         details: JsonObject = {"causes": causes}

@@ -86,12 +86,18 @@ def _ready(type_: Type, *, duplicates: bool) -> Conforms:
 
 
 def _compile(type_: Type, *, duplicates: bool) -> Conforms:
-    checks = {facet: _compile_facet(facet, duplicates=duplicates) for facet in (type_.map, type_.list, type_.scalar) if facet is not None}
+    checks = {
+        facet: _compile_facet(facet, duplicates=duplicates)
+        for facet in (type_.map, type_.list, type_.scalar)
+        if facet is not None
+    }
     if len(checks) == 1:
         return next(iter(checks.values()))
     if type_.scalar is not Scalar.UNTYPED:
         return lambda value: checks[type_.facet(value)](value)
-    return lambda value: (value.__class__ is not dict and value.__class__ is not list) or checks[type_.facet(value)](value)
+    return lambda value: (
+        (value.__class__ is not dict and value.__class__ is not list) or checks[type_.facet(value)](value)
+    )
 
 
 def _compile_facet(facet: Facet, *, duplicates: bool) -> Conforms:
@@ -113,7 +119,9 @@ def _compile_map(map_: MapType, *, duplicates: bool) -> Conforms:
                 type_ = fields.get(name, values)
                 if type_ is None:
                     return False
-                check = (type_.conforms if duplicates else type_.conforms_strictly) or _ready(type_, duplicates=duplicates)
+                check = (type_.conforms if duplicates else type_.conforms_strictly) or _ready(
+                    type_, duplicates=duplicates
+                )
                 if not check(child):
                     return False
         return True
@@ -126,16 +134,27 @@ def _class_of(type_: Type | None) -> type | None:
     return _CLASSES.get(type_.scalar) if type_ is not None and type_.scalar is not None else None
 
 
-_CLASSES: Final[dict[Scalar, type]] = {Scalar.STRING: str, Scalar.NUMERIC: int, Scalar.BOOLEAN: bool, Scalar.UNTYPED: str}
+_CLASSES: Final[dict[Scalar, type]] = {
+    Scalar.STRING: str,
+    Scalar.NUMERIC: int,
+    Scalar.BOOLEAN: bool,
+    Scalar.UNTYPED: str,
+}
 
 
 def _compile_list(list_: ListType, *, duplicates: bool) -> Conforms:
     def check_list(value: Json) -> bool:
         if value.__class__ is not list:
             return value is None
-        if not list_.atomic and not (duplicates and _are_nameable(list_, value)) and not _are_named(list_, value, duplicates=duplicates):
+        if (
+            not list_.atomic
+            and not (duplicates and _are_nameable(list_, value))
+            and not _are_named(list_, value, duplicates=duplicates)
+        ):
             return False
-        check = (list_.items.conforms if duplicates else list_.items.conforms_strictly) or _ready(list_.items, duplicates=duplicates)
+        check = (list_.items.conforms if duplicates else list_.items.conforms_strictly) or _ready(
+            list_.items, duplicates=duplicates
+        )
         return all(map(check, value))
 
     return check_list
@@ -146,7 +165,9 @@ def _are_nameable(list_: ListType, value: list[Json]) -> bool:
     if not list_.keys:
         return all(item.__class__ is str for item in value)
     first = list_.keys[0]
-    return all(item.__class__ is dict and first in item for item in value) and (len(list_.keys) == 1 or not list_.needs_all_keys)
+    return all(item.__class__ is dict and first in item for item in value) and (
+        len(list_.keys) == 1 or not list_.needs_all_keys
+    )
 
 
 def _are_named(list_: ListType, value: list[Json], *, duplicates: bool) -> bool:

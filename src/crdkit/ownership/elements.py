@@ -62,7 +62,9 @@ def scalar_text(item: Json) -> str:
     if item.__class__ is int:
         return str(item)
     if item.__class__ is float:
-        return golang.format_float(item, low=-6, high=21)  # unlike encoding/json, with two digits of the exponent: 1e-07
+        return golang.format_float(
+            item, low=-6, high=21
+        )  # unlike encoding/json, with two digits of the exponent: 1e-07
     return golang.to_json(item)
 
 
@@ -71,7 +73,10 @@ def _string(text: str) -> str:
     """As jsoniter writes a string: unlike encoding/json, backspace and form feed have no short form."""
     if "\b" not in text and "\f" not in text:
         return golang.json_string(text)
-    parts = [f"\\u{ord(part):04x}" if part in ("\b", "\f") else golang.json_string(part)[1:-1] for part in _controls.split(text)]
+    parts = [
+        f"\\u{ord(part):04x}" if part in ("\b", "\f") else golang.json_string(part)[1:-1]
+        for part in _controls.split(text)
+    ]
     return f'"{"".join(parts)}"'
 
 

@@ -19,10 +19,10 @@ class Unnameable(ValueError):
 
 _ABSENT: Final = object()
 _TEXTS: Final = frozenset((str,))
-_ONE_MISSING: Final = "associative list with keys has an element that omits key field {} (and doesn't have default value)"
-_ALL_MISSING: Final = (
-    "associative list with keys has an element that omits all key fields [{}] (and doesn't have default values for any key fields)"
+_ONE_MISSING: Final = (
+    "associative list with keys has an element that omits key field {} (and doesn't have default value)"
 )
+_ALL_MISSING: Final = "associative list with keys has an element that omits all key fields [{}] (and doesn't have default values for any key fields)"
 
 
 def element_of(list_: ListType, item: Json) -> Element:

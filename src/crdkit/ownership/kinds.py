@@ -118,10 +118,14 @@ def _reset_through_status(version: DefinitionVersion) -> Mapping[str, FieldSet]:
     return {other.api_version: fields for other in others if other.has_status}
 
 
-def builtin(kind: BuiltinKind, kube: KubeVersion, *, subresource: str = "", empty: JsonObject | None = None) -> FieldManager:
+def builtin(
+    kind: BuiltinKind, kube: KubeVersion, *, subresource: str = "", empty: JsonObject | None = None
+) -> FieldManager:
     """The manager of a built-in kind, or of a subresource. ``empty`` is what Go writes of an object in which nothing is set."""
     has_status = any(part.name == "status" for part in kind.subresources)
-    fields = _beside_builtin_status(kind, kube) if subresource == "status" else _STATUS if has_status else fieldsets.EMPTY
+    fields = (
+        _beside_builtin_status(kind, kube) if subresource == "status" else _STATUS if has_status else fieldsets.EMPTY
+    )
     from crdkit.builtin.schemas.tables import type_name  # noqa: PLC0415 (large, and not needed before the first write)
 
     return FieldManager(

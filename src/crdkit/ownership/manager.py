@@ -93,7 +93,9 @@ class FieldManager:
         except (NotOfType, Unnameable):
             return
         if fields:
-            metadata["managedFields"] = entries.encode({self._version.identity(manager, UPDATE): Owned(fields, self.api_version, now)})
+            metadata["managedFields"] = entries.encode(
+                {self._version.identity(manager, UPDATE): Owned(fields, self.api_version, now)}
+            )
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str, *, sound: bool = False) -> None:
         """Who changes a field owns it alone; who removes one owns it no more. Sets ``metadata.managedFields`` of ``new`` in place.
@@ -151,7 +153,9 @@ class FieldManager:
             managers = await self._before_first_apply(live, now)
         self._check_config(config)
         if sound and self._version.is_spoken_by(managers):
-            applied = self._applied_here(live, config, managers, self._version.identity(manager, APPLY), force=force, now=now)
+            applied = self._applied_here(
+                live, config, managers, self._version.identity(manager, APPLY), force=force, now=now
+            )
             if applied is not None and not (manager == lastapplied.KUBECTL and lastapplied.has_annotation(applied.new)):
                 return applied
         before = without_managers(live)
@@ -188,7 +192,9 @@ class FieldManager:
             require(self._type, new, duplicates=True)
             require_beside(self._type, live, new)
 
-    async def _updated(self, live: JsonObject, new: JsonObject, managers: Managers, owner: Identity, now: str) -> Managers:
+    async def _updated(
+        self, live: JsonObject, new: JsonObject, managers: Managers, owner: Identity, now: str
+    ) -> Managers:
         before = self._typed(live)
         held = await self._tracking.reconciled(before, managers)
         change = await self._tracking.update(before, self._typed(new), held, owner)
@@ -238,7 +244,11 @@ class FieldManager:
             held = await self._tracking.reconciled(live, managers)
             return held, await self._tracking.apply(live, config, held, owner, force=force)
         except Conflicts as conflicts:
-            left = lastapplied.left_over(conflicts.conflicts, live) if owner.manager == lastapplied.KUBECTL else conflicts.conflicts
+            left = (
+                lastapplied.left_over(conflicts.conflicts, live)
+                if owner.manager == lastapplied.KUBECTL
+                else conflicts.conflicts
+            )
             if left:
                 raise Conflicts(left).refusal() from conflicts
             return await self._merged(live, config, managers, owner, force=True)

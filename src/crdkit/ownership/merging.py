@@ -89,7 +89,9 @@ def _places(live: list[Element], applied: list[Element]) -> list[int] | None:
     return places if is_in_order and len(index_of) == len(live) else None
 
 
-def _merge_in_place(type_: Type, live: list[Json], places: list[int], applied: list[Json]) -> tuple[list[Json], Places | None]:
+def _merge_in_place(
+    type_: Type, live: list[Json], places: list[int], applied: list[Json]
+) -> tuple[list[Json], Places | None]:
     merged = live
     changes: dict[int, Changes | Whole] = {}
     for place, item in zip(places, applied, strict=True):
@@ -103,7 +105,12 @@ def _merge_in_place(type_: Type, live: list[Json], places: list[int], applied: l
 
 class _ListMerge:
     def __init__(
-        self, list_: ListType, live: list[Json], live_names: list[Element], applied: list[Json], applied_names: list[Element]
+        self,
+        list_: ListType,
+        live: list[Json],
+        live_names: list[Element],
+        applied: list[Json],
+        applied_names: list[Element],
     ) -> None:
         self._list = list_
         self._live = live

@@ -58,7 +58,9 @@ class OneVersion:
         self.tracking.take_here(change, held, owner)
         return self.with_change(held, change, owner, managers.get(owner), now)
 
-    def with_change(self, managers: Managers, change: Change, owner: Identity, known: Owned | None, now: str) -> Managers:
+    def with_change(
+        self, managers: Managers, change: Change, owner: Identity, known: Owned | None, now: str
+    ) -> Managers:
         """The owners with what one of them wrote and removed, which was taken from the others; ``known`` is how his set is written."""
         held = managers.get(owner, _NOTHING_OWNED)
         written = ownable(change.written)

@@ -43,7 +43,9 @@ class OwnerTexts:
         """The owners of a stored object, as the following take them; None where those are of no help."""
         return self._outcomes.taken_apart(text)
 
-    def follow(self, owners: OwnersText, live: JsonObject, new: JsonObject, changes: Changes, manager: str, *, now: str) -> bytes | None:
+    def follow(
+        self, owners: OwnersText, live: JsonObject, new: JsonObject, changes: Changes, manager: str, *, now: str
+    ) -> bytes | None:
         """The text of the owners after a change of ``live``, which is of the type. None where that takes a look at them."""
         version = self._version
         try:
@@ -52,9 +54,13 @@ class OwnerTexts:
             return None
         owner = version.identity(manager, UPDATE)
         key = (owner, _text_of(compared), owners.sort)
-        return self._looked_up(key, owners, now, lambda managers: version.after_update(managers, compared, owner, outcomes.NOW))
+        return self._looked_up(
+            key, owners, now, lambda managers: version.after_update(managers, compared, owner, outcomes.NOW)
+        )
 
-    def apply(self, owners: OwnersText, live: JsonObject, config: JsonObject, manager: str, *, force: bool, now: str) -> Applied | None:
+    def apply(
+        self, owners: OwnersText, live: JsonObject, config: JsonObject, manager: str, *, force: bool, now: str
+    ) -> Applied | None:
         """Merge a configuration into ``live``, which is of the type. None where it takes more than a look at what differs, or is wrong."""
         version = self._version
         if not self._is_ordinary(config):
@@ -71,11 +77,16 @@ class OwnerTexts:
         key = (owner, force, sort, _text_of(compared), owners.sort)
         time = outcomes.NOW if changes else ""
         text = self._looked_up(
-            key, owners, now, lambda managers: version.after_apply(managers, compared, fields, owner, force=force, now=time)
+            key,
+            owners,
+            now,
+            lambda managers: version.after_apply(managers, compared, fields, owner, force=force, now=time),
         )
         return None if text is None else Applied(new, changes, text)
 
-    def _looked_up(self, key: Hashable, owners: OwnersText, now: str, left_by: Callable[[Managers], Managers | None]) -> bytes | None:
+    def _looked_up(
+        self, key: Hashable, owners: OwnersText, now: str, left_by: Callable[[Managers], Managers | None]
+    ) -> bytes | None:
         """The text of the owners that a change of some sort leaves, worked out if none of the sort came before; None if that takes more."""
         outcome = self._outcomes.find(key)
         if outcome is None:
@@ -88,7 +99,9 @@ class OwnerTexts:
         version = self._version
         if config.get("apiVersion") != version.api_version or config.get("kind") != version.kind:
             return False
-        return conforms(version.type, config, duplicates=False) and "managedFields" not in (config.get("metadata") or ())
+        return conforms(version.type, config, duplicates=False) and "managedFields" not in (
+            config.get("metadata") or ()
+        )
 
     def _fields_of(self, config: JsonObject) -> tuple[FieldSet, Hashable]:
         """The fields that a configuration sets, and something that stands for them. Raises `Unnameable`."""

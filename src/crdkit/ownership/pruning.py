@@ -16,14 +16,18 @@ from crdkit.ownership.versions import ConversionFailed, UnknownVersion, Versions
 _DANGLING: Final = "failed add back dangling items: failed to convert pruned object to last applied version: "
 
 
-async def prune(merged: Typed, managers: Managers, owner: Identity, last: Owned | None, *, versions: Versions, kube: KubeVersion) -> Typed:
+async def prune(
+    merged: Typed, managers: Managers, owner: Identity, last: Owned | None, *, versions: Versions, kube: KubeVersion
+) -> Typed:
     """The merged object without what ``owner`` gave up. ``managers`` have its new set already, ``last`` is the one before."""
     if last is None or not last.fields:
         return merged
     if last.api_version == merged.api_version and fieldsets.is_subset(last.fields, managers[owner].fields):
         return merged  # nothing was given up
     pruning = _Pruning(versions, kube)
-    whole = await pruning.converted(merged, last.api_version, "failed to convert merged object to last applied version: ")
+    whole = await pruning.converted(
+        merged, last.api_version, "failed to convert merged object to last applied version: "
+    )
     if whole is None:
         return merged
     given_up = with_named_fields(whole.type, last.fields)

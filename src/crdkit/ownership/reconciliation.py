@@ -41,7 +41,9 @@ def _find_wholes(type_: Type) -> Wholes:
         return {}, list_.items if list_ is not None and _has_wholes(list_.items) else None
     others = map_.values if map_.values is not None and _has_wholes(map_.values) else None
     named = {elements.field(name): child if _has_wholes(child) else None for name, child in map_.fields.items()}
-    return named if others is not None else {element: child for element, child in named.items() if child is not None}, others
+    return named if others is not None else {
+        element: child for element, child in named.items() if child is not None
+    }, others
 
 
 def _facet(type_: Type) -> MapType | ListType | None:

@@ -26,9 +26,15 @@ class _Removal(NamedTuple):
     def run(self, type_: Type, value: Json, fields: FieldSet) -> Json:
         facet = type_.facet(value)
         if isinstance(facet, MapType):
-            return self._from_map(facet, value, fields) if isinstance(value, dict) and value and not facet.atomic else None
+            return (
+                self._from_map(facet, value, fields) if isinstance(value, dict) and value and not facet.atomic else None
+            )
         if isinstance(facet, ListType):
-            return self._from_list(facet, value, fields) if isinstance(value, list) and value and not facet.atomic else None
+            return (
+                self._from_list(facet, value, fields)
+                if isinstance(value, list) and value and not facet.atomic
+                else None
+            )
         return value
 
     def _from_map(self, map_: MapType, value: dict[str, Json], fields: FieldSet) -> Json:

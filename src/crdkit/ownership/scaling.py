@@ -28,7 +28,9 @@ class ScaleFieldManager(FieldManager):
     """Follows changes of a Scale. Applies succeed only where they change nothing: a real server fails to convert what they make."""
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(api_version=_API_VERSION, kind=_KIND, versions=scale_versions(kube), kube=kube, subresource="scale")
+        super().__init__(
+            api_version=_API_VERSION, kind=_KIND, versions=scale_versions(kube), kube=kube, subresource="scale"
+        )
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str, *, sound: bool = False) -> None:
         """A Scale that does not tell its version has no owners any more: a real server does not find out what to compare it as."""
@@ -58,7 +60,8 @@ class ScaleOwners:
     def __init__(self, version: DefinitionVersion) -> None:
         self._api_version = version.api_version
         self._paths: Mapping[str, Path | None] = {
-            other.api_version: _path(other.scale.spec_path) if other.scale is not None else None for other in version.definition.versions
+            other.api_version: _path(other.scale.spec_path) if other.scale is not None else None
+            for other in version.definition.versions
         }
 
     def of_scale(self, parent: list[JsonObject]) -> list[JsonObject]:

@@ -121,7 +121,9 @@ class _Compiler:
             if shape is _of_names:  # most lists: no call for each item
                 return lambda value: tuple([(item.get(key), *item) for item in value]) if value else value is None
             return lambda value: tuple([(item.get(key), shape(item)) for item in value]) if value else value is None
-        return lambda value: tuple([(*[item.get(key) for key in keys], shape(item)) for item in value]) if value else value is None
+        return lambda value: (
+            tuple([(*[item.get(key) for key in keys], shape(item)) for item in value]) if value else value is None
+        )
 
 
 def _has_loose_names(list_: ListType) -> bool:
@@ -156,6 +158,9 @@ def _shape_of_free_entries(values: Shape) -> Shape:
         if not value:
             return value is None
         below = value.values()
-        return (*value, *[values(child) if child.__class__ is dict or child.__class__ is list else _LEAF for child in below])
+        return (
+            *value,
+            *[values(child) if child.__class__ is dict or child.__class__ is list else _LEAF for child in below],
+        )
 
     return of_entries

@@ -79,7 +79,9 @@ class Tracking(NamedTuple):
         await self._take(live, new, change, managers, owner, force=True)
         return change
 
-    async def apply(self, live: Typed, config: JsonObject, managers: Managers, owner: Identity, *, force: bool) -> JsonObject | None:
+    async def apply(
+        self, live: Typed, config: JsonObject, managers: Managers, owner: Identity, *, force: bool
+    ) -> JsonObject | None:
         """Merge a configuration into an object and remove what its owner names no longer; ``managers`` change in place.
 
         None if the object stays as it is. Raises `Conflicts`, unless forced.
@@ -95,7 +97,9 @@ class Tracking(NamedTuple):
             del managers[owner]
         return None if changes.is_same and same(live.value, new.value) else new.value
 
-    async def _take(self, old: Typed, new: Typed, change: Change, managers: Managers, owner: Identity, *, force: bool) -> None:
+    async def _take(
+        self, old: Typed, new: Typed, change: Change, managers: Managers, owner: Identity, *, force: bool
+    ) -> None:
         """Take from all but ``owner`` what was changed or removed."""
         by_version = {old.api_version: change}
         conflicts: dict[Identity, FieldSet] = {}
@@ -132,7 +136,9 @@ class Tracking(NamedTuple):
 
     def is_free(self, change: Change, managers: Managers, owner: Identity) -> bool:
         """Whether nobody but ``owner`` owns what a change writes."""
-        return not any(fieldsets.intersection(owned.fields, change.written) for key, owned in managers.items() if key != owner)
+        return not any(
+            fieldsets.intersection(owned.fields, change.written) for key, owned in managers.items() if key != owner
+        )
 
     def take_here(self, change: Change, managers: Managers, owner: Identity) -> None:
         """Take, in place, from all but ``owner`` what a change writes or removes. All of them speak in words of one version."""

@@ -71,7 +71,9 @@ class _StructuralBuilder:
             fields["apiVersion"] = fields["kind"] = Type(scalar=Scalar.STRING)
             fields["metadata"] = of_builtin(_OBJECT_META, self._kube)
         defaults = {name: child.default for name, child in schema.properties.items() if child.has_default}
-        return MapType(fields, defaults, self._values(schema, known=bool(fields), keep=keep), schema.map_type == "atomic")
+        return MapType(
+            fields, defaults, self._values(schema, known=bool(fields), keep=keep), schema.map_type == "atomic"
+        )
 
     def _values(self, schema: Structural, *, known: bool, keep: bool) -> Type | None:
         values = schema.additional_properties

@@ -101,7 +101,9 @@ DEDUCED: Final = _deduced()
 def is_loose(type_: Type) -> bool:
     """Whether values of a type may differ though Python calls them equal (``True == 1``): somewhere within is an untyped scalar."""
     if type_.loose is None:
-        type_.loose = True  # while it is not known: a recursive type that is not loose elsewhere costs no more than a look
+        type_.loose = (
+            True  # while it is not known: a recursive type that is not loose elsewhere costs no more than a look
+        )
         type_.loose = _is_loose(type_)
     return type_.loose
 

@@ -57,7 +57,11 @@ class EndpointTarget(Target):
         endpoint = self._endpoint
         if endpoint.is_part:
             return endpoint.restored(obj)
-        return await self.convert(obj, self.variant.kind) if obj.get("apiVersion") != self.variant.kind.api_version else obj
+        return (
+            await self.convert(obj, self.variant.kind)
+            if obj.get("apiVersion") != self.variant.kind.api_version
+            else obj
+        )
 
     def complete(self, obj: JsonObject) -> JsonObject:
         try:
@@ -83,7 +87,9 @@ class Admitted:
         self._told: Told = {}
 
     @classmethod
-    def creation(cls, store: Store, resource: Resource, request: Request, options: WriteOptions, obj: JsonObject) -> Admitted:
+    def creation(
+        cls, store: Store, resource: Resource, request: Request, options: WriteOptions, obj: JsonObject
+    ) -> Admitted:
         """The creation of an object, which may have no name yet."""
         name = obj["metadata"].get("name") or ""
         about = _attributes(resource.main, request, CREATE, name, dry_run=options.dry_run)
@@ -91,7 +97,9 @@ class Admitted:
         return cls(store, resource.main, about)
 
     @classmethod
-    def change(cls, store: Store, endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject) -> Admitted:
+    def change(
+        cls, store: Store, endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject
+    ) -> Admitted:
         about = _attributes(endpoint, request, UPDATE, request.name, dry_run=options.dry_run)
         about.options = _write_options("UpdateOptions", request)
         about.old = endpoint.starting(old)
@@ -112,7 +120,9 @@ class Admitted:
         new = endpoint.taken(about.obj)
         meta = new["metadata"] = dict(metadata.metadata_of(new))
         if not endpoint.subresource and type(told) is dict:
-            self._told = {name: (value, meta.get(name)) for name, value in told.items() if meta.get(name, _ABSENT) != value}
+            self._told = {
+                name: (value, meta.get(name)) for name, value in told.items() if meta.get(name, _ABSENT) != value
+            }
         namespace = about.namespace if endpoint.resource.namespaced else ""
         if not endpoint.is_part:
             metadata.ensure_namespace(meta, namespace)
@@ -135,7 +145,10 @@ class Admitted:
 def _with(view: JsonObject, told: Told) -> JsonObject:
     """The view with the metadata as admission has told it, where nobody has set it since: what cannot be read is dropped only to be stored."""
     meta = view["metadata"]
-    return {**view, "metadata": meta | {name: value for name, (value, taken) in told.items() if meta.get(name) == taken}}
+    return {
+        **view,
+        "metadata": meta | {name: value for name, (value, taken) in told.items() if meta.get(name) == taken},
+    }
 
 
 def _restore_managers(meta: JsonObject, before: Json, warnings: list[str]) -> None:
@@ -152,7 +165,9 @@ def _restore_managers(meta: JsonObject, before: Json, warnings: list[str]) -> No
             meta["managedFields"] = before
 
 
-async def admit_deletion(store: Store, resource: Resource, request: Request, options: DeleteOptions, obj: JsonObject) -> None:
+async def admit_deletion(
+    store: Store, resource: Resource, request: Request, options: DeleteOptions, obj: JsonObject
+) -> None:
     """Ask those that have a say in a deletion; one of a collection names no object. Raises a `Refusal`."""
     if store.admission.configurations.idle:
         return
@@ -166,7 +181,9 @@ async def admit_deletion(store: Store, resource: Resource, request: Request, opt
 
 def _attributes(endpoint: Endpoint, request: Request, operation: str, name: str, *, dry_run: bool) -> Attributes:
     resource = endpoint.resource
-    namespace = name if (resource.group, resource.plural) == _NAMESPACES else request.namespace if resource.namespaced else ""
+    namespace = (
+        name if (resource.group, resource.plural) == _NAMESPACES else request.namespace if resource.namespaced else ""
+    )
     return Attributes(
         EndpointTarget.of(endpoint),
         operation=operation,

@@ -13,7 +13,15 @@ from crdkit.meta.types import Json, JsonObject
 
 _ABSENT: Final = object()
 _METADATA: Final = "metadata"
-_KEPT: Final = ("labels", "annotations", "finalizers", "ownerReferences", "generateName", "deletionTimestamp", "deletionGracePeriodSeconds")
+_KEPT: Final = (
+    "labels",
+    "annotations",
+    "finalizers",
+    "ownerReferences",
+    "generateName",
+    "deletionTimestamp",
+    "deletionGracePeriodSeconds",
+)
 """What of its metadata a client may apply, and the server does not set itself."""
 
 Differing = dict[str, tuple[Json, object]]
@@ -59,7 +67,9 @@ def _differing(applied: JsonObject, read: JsonObject, names: Iterable[str]) -> D
     if applied is read:
         return {}
     return {
-        name: (applied[name], read.get(name, _ABSENT)) for name in names if name in applied and applied[name] != read.get(name, _ABSENT)
+        name: (applied[name], read.get(name, _ABSENT))
+        for name in names
+        if name in applied and applied[name] != read.get(name, _ABSENT)
     }
 
 

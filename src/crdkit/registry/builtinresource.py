@@ -100,7 +100,9 @@ class BuiltinEndpoint(Endpoint):
 
     def field_manager(self) -> FieldManager:
         resource = self.resource
-        return owned_kinds.builtin(resource.builtin_kind, resource.kube, subresource=self.subresource, empty=resource.empty())
+        return owned_kinds.builtin(
+            resource.builtin_kind, resource.kube, subresource=self.subresource, empty=resource.empty()
+        )
 
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
         resource, strict = self.resource, bodies.is_strict(request, options.field_validation)
@@ -108,7 +110,9 @@ class BuiltinEndpoint(Endpoint):
         kind, api_version = body.kind or self.kind, body.api_version or self.api_version
         version = api_version.rpartition("/")[2]
         if (kind, api_version) != (self.kind, self.api_version):
-            if kind == self.kind and (api_version, kind) in REGISTERED:  # an Event of the other API, which is read as one of this
+            if (
+                kind == self.kind and (api_version, kind) in REGISTERED
+            ):  # an Event of the other API, which is read as one of this
                 raise bodies.wrong_version(api_version, self.api_version)
             raise bodies.unhandled(kind, version, self.kind, self._another(kind, api_version))
         try:

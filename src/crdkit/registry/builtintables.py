@@ -133,9 +133,21 @@ _EVENT_COLUMNS: Final = (
         " have some well-defined way of referencing a part of an object.",
         1,
     ),
-    Column("Source", "string", "", "The component reporting this event. Should be a short machine understandable string.", 1),
+    Column(
+        "Source",
+        "string",
+        "",
+        "The component reporting this event. Should be a short machine understandable string.",
+        1,
+    ),
     Column("Message", "string", "", "A human-readable description of the status of this operation."),
-    Column("First Seen", "string", "", "The time at which the event was first recorded. (Time of server receipt is in TypeMeta.)", 1),
+    Column(
+        "First Seen",
+        "string",
+        "",
+        "The time at which the event was first recorded. (Time of server receipt is in TypeMeta.)",
+        1,
+    ),
     Column("Count", "string", "", "The number of times this event has occurred.", 1),
     Column(NAME.name, NAME.type, NAME.format, NAME.description, 1),
 )
@@ -159,15 +171,23 @@ def _webhooks_table() -> Table:
 
 
 def _policy_table(title: str, field: str, noun: str) -> Table:
-    counted = Column(title, "integer", "", f"{title} indicates the number of {noun} rules defined in this configuration")
-    param = Column("ParamKind", "string", "", "ParamKind specifies the kind of resources used to parameterize this policy")
+    counted = Column(
+        title, "integer", "", f"{title} indicates the number of {noun} rules defined in this configuration"
+    )
+    param = Column(
+        "ParamKind", "string", "", "ParamKind specifies the kind of resources used to parameterize this policy"
+    )
     return _table((NAME, _name), (counted, _count_in_spec(field)), (param, _param_kind), (AGE, age))
 
 
 def _policy_binding_table() -> Table:
-    policy = Column("PolicyName", "string", "", "PolicyName indicates the policy definition which the policy binding binded to")
+    policy = Column(
+        "PolicyName", "string", "", "PolicyName indicates the policy definition which the policy binding binded to"
+    )
     param = Column("ParamRef", "string", "", "ParamRef indicates the param resource which sets the configration param")
-    return _table((NAME, _name), (policy, lambda obj: obj["spec"].get("policyName", "")), (param, _param_ref), (AGE, age))
+    return _table(
+        (NAME, _name), (policy, lambda obj: obj["spec"].get("policyName", "")), (param, _param_ref), (AGE, age)
+    )
 
 
 _TABLES: Final = {

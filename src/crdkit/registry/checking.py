@@ -18,9 +18,13 @@ _PATIENCE: Final = 10_000
 """What rules may cost at once: some milliseconds."""
 
 
-async def check_new(resource: Resource, obj: JsonObject, survey: Survey | None, warnings: list[str]) -> list[FieldError]:
+async def check_new(
+    resource: Resource, obj: JsonObject, survey: Survey | None, warnings: list[str]
+) -> list[FieldError]:
     """What is wrong with a prepared new object; ``warnings`` are added to."""
-    found = await offload(resource.check_new, obj, survey) if resource.takes_long(obj) else resource.check_new(obj, survey)
+    found = (
+        await offload(resource.check_new, obj, survey) if resource.takes_long(obj) else resource.check_new(obj, survey)
+    )
     try:
         return resource.with_rules(found, obj, None, warnings, patience=_PATIENCE)
     except Impatient:

@@ -28,7 +28,9 @@ def custom_table(columns: Sequence[definitions.Column]) -> Table:
             path = Path(column.json_path)
         except PathError:
             break
-        description = column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
+        description = (
+            column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
+        )
         heads.append(Column(column.name, column.type, column.format, description, column.priority))
         cells.append(_cell(path, column.type))
     return Table(heads, lambda obj: [cell(obj) for cell in cells])

@@ -31,7 +31,9 @@ if TYPE_CHECKING:
 
 _NAME_ATTEMPTS: Final = 8
 """How often a taken generated name is followed by another."""
-_KEPT_METADATA: Final = frozenset({"name", "namespace", "generateName", "labels", "annotations", "finalizers", "ownerReferences"})
+_KEPT_METADATA: Final = frozenset(
+    {"name", "namespace", "generateName", "labels", "annotations", "finalizers", "ownerReferences"}
+)
 """What of its metadata a client may give that is judged and owned as given. Owners that are given count for nothing, and are not judged."""
 
 
@@ -83,13 +85,21 @@ async def create_object(
 
 
 async def create_missing(
-    store: Store, resource: Resource, request: Request, options: WriteOptions, obj: JsonObject, *, applied: AsApplied | None = None
+    store: Store,
+    resource: Resource,
+    request: Request,
+    options: WriteOptions,
+    obj: JsonObject,
+    *,
+    applied: AsApplied | None = None,
 ) -> Reply:
     """Create what another verb was to change, but is not there: who asks must have the right to create too.
 
     Unlike where that is asked for, it may come into being as one that is being deleted. What was ``applied`` tells already who owns what.
     """
-    about = ResourceAction("create", resource.group, resource.plural, request.namespace, request.name, version=resource.version)
+    about = ResourceAction(
+        "create", resource.group, resource.plural, request.namespace, request.name, version=resource.version
+    )
     require(store.gate.authorizer, request.user, about)
     meta = obj["metadata"]
     metadata.check_revision_text(meta)
@@ -133,7 +143,9 @@ class _Creation:
             admitted, survey = Admitted.creation(self.store, resource, request, self.options, obj), None
             obj = await admitted.mutate(obj)
         await offload_if(long, self._prepare, obj, generated)
-        found = await check_new(resource, obj, survey, request.warnings) or resource.main.check_references(request, obj, None)
+        found = await check_new(resource, obj, survey, request.warnings) or resource.main.check_references(
+            request, obj, None
+        )
         if found:
             raise invalid(resource.main.told_as(obj), obj["metadata"].get("name") or "", found, self.store.kube)
         if self.applied is None and not owns_early:
@@ -147,7 +159,9 @@ class _Creation:
         """Store an object that is in order, if that is wanted, and answer with it."""
         resource, request, meta = self.resource, self.request, obj["metadata"]
         dry_run = self.options.dry_run
-        if not dry_run and self.applied is None:  # what applying creates is stored like an update, of no matter which revision
+        if (
+            not dry_run and self.applied is None
+        ):  # what applying creates is stored like an update, of no matter which revision
             metadata.check_no_revision(meta)
         claimed = meta.pop("resourceVersion", None)
         name = meta.get("name") or ""
@@ -155,16 +169,28 @@ class _Creation:
         if dry_run and (existing := self.store.cache.get(key)) is not None:
             raise _taken(resource, name, existing, generated=generated)
         parts = resource.style.parts(obj) if resource.dumps_at_once and not long else await self._dumped(obj, long=long)
-        if self.applied is None and is_too_large(len(resource.stored_head) + parts.size) and meta.pop("managedFields", None):
+        if (
+            self.applied is None
+            and is_too_large(len(resource.stored_head) + parts.size)
+            and meta.pop("managedFields", None)
+        ):
             parts = await self._dumped(obj, long=True)
-        plain = resource.creates_plain and (self.applied is None or (NULL not in parts.text() and resource.main.is_clean(obj)))
+        plain = resource.creates_plain and (
+            self.applied is None or (NULL not in parts.text() and resource.main.is_clean(obj))
+        )
         if dry_run:
             # Only the store would refuse or replace a revision that is given.
             revision = Revision(gonumbers.of_digits(claimed)) if claimed and claimed.isdecimal() else ABSENT
             if plain and not request.form.kind:
                 return Reply(201, resource.renderings.join(parts, revision))
-            return Reply(201, await forms.unstored(resource.main, request, resource.stored_head + parts.text(), revision))
-        if self.applied is not None and resource.is_stored_version and (stored := self.applied.as_stored(obj)) is not obj:
+            return Reply(
+                201, await forms.unstored(resource.main, request, resource.stored_head + parts.text(), revision)
+            )
+        if (
+            self.applied is not None
+            and resource.is_stored_version
+            and (stored := self.applied.as_stored(obj)) is not obj
+        ):
             plain, parts = False, await self._dumped(stored, long=long)
         entry = await self._stored(key, parts, name, generated=generated)
         if plain:
@@ -202,7 +228,9 @@ class _Creation:
     async def _stored(self, key: str, parts: Parts, name: str, *, generated: bool) -> Entry:
         value = self.resource.stored_head + parts.text()
         check_size(value)
-        return Entry(key, value, await _store(self.store, self.resource, key, value, self.guards, name=name, generated=generated))
+        return Entry(
+            key, value, await _store(self.store, self.resource, key, value, self.guards, name=name, generated=generated)
+        )
 
 
 async def _store(

@@ -75,7 +75,9 @@ class CustomEndpoint(Endpoint):
         if strict and (unknown or body.duplicates):
             problems = body.duplicates + _told(unknown)
             if options.field_validation == STRICT:
-                raise bodies.unhandled(body.kind, body.api_version, resource.kind, fieldvalidation.strict_text(problems))
+                raise bodies.unhandled(
+                    body.kind, body.api_version, resource.kind, fieldvalidation.strict_text(problems)
+                )
             request.warnings += fieldvalidation.warnings_of(problems)
         if body.api_version != resource.api_version:
             raise bodies.wrong_version(body.api_version, resource.api_version)
@@ -199,7 +201,9 @@ class CustomEndpoint(Endpoint):
         below = changes.get("metadata")
         if below is not None and not (isinstance(below, dict) and below.keys() <= _FREE_METADATA):
             return False
-        if ("status" in changes and self.resource.has_status) or not self._settle_content(new, changes, applied=applied):
+        if ("status" in changes and self.resource.has_status) or not self._settle_content(
+            new, changes, applied=applied
+        ):
             return False
         if below is not None and not objectmeta.keeps_valid(new["metadata"], old["metadata"], below):
             return False
@@ -210,12 +214,18 @@ class CustomEndpoint(Endpoint):
     def _settle_content(self, new: JsonObject, changes: Changes, *, applied: bool) -> bool:
         version = self.resource.served
         scale = version.scale
-        return version.compiled.settle(new, changes, keep_nulls=applied) and (scale is None or scalefields.keeps_valid(new, scale, changes))
+        return version.compiled.settle(new, changes, keep_nulls=applied) and (
+            scale is None or scalefields.keeps_valid(new, scale, changes)
+        )
 
     def _keeps_valid_metadata(self, new: JsonObject, old: JsonObject, changes: Changes | None) -> bool:
         """Whether the metadata is valid, of which what is shared was so."""
         below = {} if changes is None else changes.get("metadata", {})
-        if changes is not None and isinstance(below, dict) and objectmeta.keeps_valid(new["metadata"], old["metadata"], below):
+        if (
+            changes is not None
+            and isinstance(below, dict)
+            and objectmeta.keeps_valid(new["metadata"], old["metadata"], below)
+        ):
             return True
         return not self.resource.check_common_metadata(new, old)
 
@@ -241,7 +251,11 @@ class CustomEndpoint(Endpoint):
 
     def is_plain(self, made: JsonObject) -> bool:
         """What is of another type by its own account was not completed by this one's schema."""
-        return self.resource.is_stored_version and made.get("kind") == self.kind and made.get("apiVersion") == self.api_version
+        return (
+            self.resource.is_stored_version
+            and made.get("kind") == self.kind
+            and made.get("apiVersion") == self.api_version
+        )
 
 
 class StatusEndpoint(CustomEndpoint):

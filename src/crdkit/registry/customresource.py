@@ -38,9 +38,7 @@ if TYPE_CHECKING:
     from crdkit.schema.survey import Survey
 
 NONE: Final = NoneConverter()
-_RULES_NOT_RUN: Final = (
-    "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation"
-)
+_RULES_NOT_RUN: Final = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation"
 DEFINITIONS: Final = "/registry/apiextensions.k8s.io/customresourcedefinitions/"
 FORBIDDEN_WHILE_TERMINATING: Final = KubeVersion(1, 34)
 """From here on nothing may be created under a definition that goes (403); before, the verb was not allowed (405), but a patch could."""
@@ -299,7 +297,11 @@ class CustomResource(Resource):
         if wrong := self.check_type(obj):
             return wrong
         found = objectmeta.check_create(
-            obj["metadata"], ROOT / "metadata", namespaced=self.namespaced, name_check=names.dns1123_subdomain, kube=self.kube
+            obj["metadata"],
+            ROOT / "metadata",
+            namespaced=self.namespaced,
+            name_check=names.dns1123_subdomain,
+            kube=self.kube,
         )
         if survey is None or not survey.is_valid:
             found += self.served.compiled.validate_new(obj, survey)

@@ -65,7 +65,10 @@ class DefinitionIndex:
 
     def served(self) -> list[Definition]:
         """The definitions whose objects are served, in the order of their names."""
-        return sorted((definition for definition in self._by_name.values() if definition.served), key=lambda definition: definition.name)
+        return sorted(
+            (definition for definition in self._by_name.values() if definition.served),
+            key=lambda definition: definition.name,
+        )
 
     def resource(self, group: str, version: str, plural: str) -> CustomResource | None:
         """What serves the objects of a version, if it is served. Raises a `Refusal` (500) where it lacks a name, or its webhook cannot be called at all."""
@@ -74,7 +77,9 @@ class DefinitionIndex:
         if definition is None or not definition.served:
             return None
         found = self._serving[name].version(version)
-        if found is not None and not (definition.fully_named and (definition.established or has_valid_bundle(definition.conversion))):
+        if found is not None and not (
+            definition.fully_named and (definition.established or has_valid_bundle(definition.conversion))
+        ):
             raise internal_error("error resolving resource")
         return found
 
@@ -131,7 +136,9 @@ class DefinitionIndex:
 class _Serving:
     """What is made of a definition's spec and accepted names: kept while these stay, whatever else of it changes."""
 
-    def __init__(self, definition: Definition, current: Callable[[str], Definition | None], converter: Converter) -> None:
+    def __init__(
+        self, definition: Definition, current: Callable[[str], Definition | None], converter: Converter
+    ) -> None:
         self.definition = definition
         self._current = current
         self._converter = converter

@@ -37,7 +37,9 @@ if TYPE_CHECKING:
     from crdkit.storage.cache import Cache
 
 _CREATED: Final = Column("Created At", "date", "", CREATED_DESCRIPTION)
-_TABLE: Final = Table((NAME, _CREATED), lambda obj: [obj["metadata"].get("name", ""), obj["metadata"].get("creationTimestamp")])
+_TABLE: Final = Table(
+    (NAME, _CREATED), lambda obj: [obj["metadata"].get("name", ""), obj["metadata"].get("creationTimestamp")]
+)
 _SCHEME: Final = "k8s.io/apiextensions-apiserver/pkg/apiserver/apiserver.go:55"
 _KEPT: Final = 8
 """Definitions as read last: each is read by several when it is written."""
@@ -177,11 +179,16 @@ def _has_many_nodes(definition: JsonObject) -> bool:
 
 def check_plain_preconditions(about: GroupResource, metadata: JsonObject, options: DeleteOptions) -> None:
     """Only the object meant is deleted: in the words of kinds that look at this themselves. Raises a `Refusal` (409)."""
-    asked = (("UID", options.uid, metadata.get("uid", "")), ("ResourceVersion", options.resource_version, metadata["resourceVersion"]))
+    asked = (
+        ("UID", options.uid, metadata.get("uid", "")),
+        ("ResourceVersion", options.resource_version, metadata["resourceVersion"]),
+    )
     for what, wanted, found in asked:
         if wanted is not None and wanted != found:
             raise conflict(
-                about, metadata["name"], f"Precondition failed: {what} in precondition: {wanted}, {what} in object meta: {found}"
+                about,
+                metadata["name"],
+                f"Precondition failed: {what} in precondition: {wanted}, {what} in object meta: {found}",
             )
 
 
@@ -287,7 +294,9 @@ class DefinitionEndpoint(Endpoint):
 
     def field_manager(self) -> FieldManager:
         kube = self.resource.kube
-        return kinds.builtin(DEFINITION, kube, subresource=self.subresource, empty=self.view(decoding.decode({}, kube=kube).value))
+        return kinds.builtin(
+            DEFINITION, kube, subresource=self.subresource, empty=self.view(decoding.decode({}, kube=kube).value)
+        )
 
     def prepare(self, new: JsonObject, old: JsonObject) -> None:
         preparing.prepare_update(new, old, kube=self.resource.kube)
@@ -300,7 +309,9 @@ class DefinitionEndpoint(Endpoint):
 
     def warnings(self, new: JsonObject, old: JsonObject | None) -> list[str]:
         kube = self.resource.kube
-        return warnings.create_warnings(new, kube=kube) if old is None else warnings.update_warnings(new, old, kube=kube)
+        return (
+            warnings.create_warnings(new, kube=kube) if old is None else warnings.update_warnings(new, old, kube=kube)
+        )
 
     def is_plain(self, made: JsonObject) -> bool:
         del made

@@ -85,10 +85,14 @@ def _check_policy(options: DeleteOptions) -> list[errors.FieldError]:
     found = []
     if options.orphan_dependents is not None:
         found.append(
-            errors.invalid("propagationPolicy", options.propagation, "orphanDependents and deletionPropagation cannot be both set")
+            errors.invalid(
+                "propagationPolicy", options.propagation, "orphanDependents and deletionPropagation cannot be both set"
+            )
         )
     if options.propagation not in (FOREGROUND, BACKGROUND, ORPHAN):
-        found.append(errors.not_supported("propagationPolicy", options.propagation, [FOREGROUND, BACKGROUND, ORPHAN, "nil"]))
+        found.append(
+            errors.not_supported("propagationPolicy", options.propagation, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
+        )
     return found
 
 

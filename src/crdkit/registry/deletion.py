@@ -16,7 +16,11 @@ from crdkit.storage.types import Conflict, Entry
 
 def is_due(new: JsonObject, old: JsonObject) -> bool:
     """Whether an update takes the last finalizer of an object that was marked as deleted (both are metadata)."""
-    return not new.get("finalizers") and old.get("deletionTimestamp") is not None and not old.get("deletionGracePeriodSeconds")
+    return (
+        not new.get("finalizers")
+        and old.get("deletionTimestamp") is not None
+        and not old.get("deletionGracePeriodSeconds")
+    )
 
 
 async def delete(store: Store, resource: Resource, request: Request) -> Reply:
@@ -81,7 +85,9 @@ async def _attempt(
     return await _mark(store, resource, entry, obj, options)
 
 
-async def _mark(store: Store, resource: Resource, entry: Entry, obj: JsonObject, options: DeleteOptions) -> Entry | bytes:
+async def _mark(
+    store: Store, resource: Resource, entry: Entry, obj: JsonObject, options: DeleteOptions
+) -> Entry | bytes:
     plain = resource.renderings.is_plain(entry)
     parts = await resource.dump(obj)
     value = resource.stored_head + parts.text()

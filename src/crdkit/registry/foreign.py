@@ -32,7 +32,9 @@ class _Source(NamedTuple):
 class ForeignObjects:
     """Reads stored objects in the version of a resource; ``stored`` gives the resource of the version that is stored now."""
 
-    def __init__(self, resource: CustomResource, stored: Callable[[], CustomResource | None], converter: TextConverter) -> None:
+    def __init__(
+        self, resource: CustomResource, stored: Callable[[], CustomResource | None], converter: TextConverter
+    ) -> None:
         self._resource, self._stored, self._converter = resource, stored, converter
 
     async def read(self, entries: Sequence[Entry]) -> list[Parts]:
@@ -43,7 +45,10 @@ class ForeignObjects:
         found: dict[int, Parts] = {}
         for api_version, sources in by_version.items():
             if api_version == self._resource.api_version:
-                found |= {position: self._resource.style.parts(self._resource.load_stored(entries[position].value)) for position in sources}
+                found |= {
+                    position: self._resource.style.parts(self._resource.load_stored(entries[position].value))
+                    for position in sources
+                }
             else:
                 found |= zip(sources, await self._converted(list(sources.values())), strict=True)
         return [found[position] for position in range(len(entries))]
@@ -64,7 +69,10 @@ class ForeignObjects:
         heads, texts = [source.head for source in sources], [source.text for source in sources]
         try:
             converted = await self._converter.convert_texts(heads, texts, self._resource.api_version)
-            return [self._parts(source, obj, nulls=converted.nulls) for source, obj in zip(sources, converted.objects, strict=True)]
+            return [
+                self._parts(source, obj, nulls=converted.nulls)
+                for source, obj in zip(sources, converted.objects, strict=True)
+            ]
         except (ConversionFailed, ValueError) as error:
             raise unknown(str(error)) from error
 

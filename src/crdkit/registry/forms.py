@@ -102,11 +102,16 @@ async def _table_text(endpoint: Endpoint, form: Form, entries: Sequence[Entry], 
 
 
 async def _partials_text(endpoint: Endpoint, form: Form, entries: Sequence[Entry], meta: ListMeta) -> bytes:
-    empty: JsonObject = {"kind": "PartialObjectMetadataList", "apiVersion": f"{_META}/{form.version}", "metadata": meta.fields()}
+    empty: JsonObject = {
+        "kind": "PartialObjectMetadataList",
+        "apiVersion": f"{_META}/{form.version}",
+        "metadata": meta.fields(),
+    }
     if not entries:
         return json.encode({**empty, "items": None})
     return _filled(
-        json.encode({**empty, "items": []}), [json.encode(partial(await endpoint.read(entry), form.version)) for entry in entries]
+        json.encode({**empty, "items": []}),
+        [json.encode(partial(await endpoint.read(entry), form.version)) for entry in entries],
     )
 
 
@@ -137,7 +142,9 @@ def _no_list_as_object(resource: Resource) -> Refusal:
 def _no_object_as_list(endpoint: Endpoint) -> Refusal:
     """An object without a type of its own looks like a list until its items are asked for."""
     if go_type := endpoint.go_type():
-        return _no_such_form(f"you requested PartialObjectMetadataList, but the requested object is not a list (*{go_type})")
+        return _no_such_form(
+            f"you requested PartialObjectMetadataList, but the requested object is not a list (*{go_type})"
+        )
     return unknown("content is not a list")
 
 
@@ -153,7 +160,13 @@ def partial(obj: JsonObject, version: str) -> JsonObject:
 
 
 def table(
-    endpoint: Endpoint, form: Form, meta: JsonObject, objects: Sequence[JsonObject], policy: str, *, with_heads: bool = True
+    endpoint: Endpoint,
+    form: Form,
+    meta: JsonObject,
+    objects: Sequence[JsonObject],
+    policy: str,
+    *,
+    with_heads: bool = True,
 ) -> JsonObject:
     """A table of objects; the heads of its columns can be left out where they have been sent before."""
     return {

@@ -21,7 +21,9 @@ async def create_initial_roles(cache: Cache, kube: KubeVersion) -> None:
     """Create them all at once: the store commits such writes together."""
     roles = PlainResource(CLUSTER_ROLE, rbac.CLUSTER_ROLE, kube)
     bindings = PlainResource(CLUSTER_ROLE_BINDING, rbac.CLUSTER_ROLE_BINDING, kube)
-    wanted = [(roles, obj) for obj in bootstrap.cluster_roles()] + [(bindings, obj) for obj in bootstrap.cluster_role_bindings()]
+    wanted = [(roles, obj) for obj in bootstrap.cluster_roles()] + [
+        (bindings, obj) for obj in bootstrap.cluster_role_bindings()
+    ]
     await asyncio.gather(*(_create(cache, resource, obj) for resource, obj in wanted))
 
 

@@ -28,7 +28,9 @@ class KnownLabels:
         known = self._known.get(entry.key)
         if known is not None and known[0] == entry.revision:
             return known[1]
-        labels = (json.decode(entry.value)["metadata"].get("labels") or _NONE) if b'"labels":{' in entry.value else _NONE
+        labels = (
+            (json.decode(entry.value)["metadata"].get("labels") or _NONE) if b'"labels":{' in entry.value else _NONE
+        )
         self._known.pop(entry.key, None)
         self._known[entry.key] = (entry.revision, labels)
         if len(self._known) > MOST_ENTRIES:

@@ -42,7 +42,11 @@ class NamespaceLifecycle:
 
     def _terminating(self, resource: Resource, namespace: str, name: str) -> Refusal:
         why = f"namespace {namespace} is being terminated"
-        refusal = forbidden(resource.about, name, f"unable to create new content in namespace {namespace} because it is being terminated")
+        refusal = forbidden(
+            resource.about,
+            name,
+            f"unable to create new content in namespace {namespace} because it is being terminated",
+        )
         cause = {"reason": "NamespaceTerminating", "message": why, "field": "metadata.namespace"}
         refusal.status["details"]["causes"] = [cause]
         return refusal

@@ -87,7 +87,9 @@ def prefix_of(resource: Resource, request: Request, options: ListOptions) -> str
     return f"{resource.prefix}{namespace}/" if namespace else resource.prefix
 
 
-async def select(store: Store, resource: Resource, request: Request, options: ListOptions) -> tuple[list[Entry], ListMeta]:
+async def select(
+    store: Store, resource: Resource, request: Request, options: ListOptions
+) -> tuple[list[Entry], ListMeta]:
     """The entries that a request is about, and what their list says of itself. Raises a `Refusal`."""
     prefix = prefix_of(resource, request, options)
     selection = Selection(resource, options)

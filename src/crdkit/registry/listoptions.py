@@ -46,7 +46,9 @@ class ListOptions:
 
 def has_long_selector(query: Query) -> bool:
     """Whether it takes long to parse the options."""
-    return bool(query) and any(len(query.first(name) or "") > LONG_SELECTOR for name in ("labelSelector", "fieldSelector"))
+    return bool(query) and any(
+        len(query.first(name) or "") > LONG_SELECTOR for name in ("labelSelector", "fieldSelector")
+    )
 
 
 def list_options(request: Request, kube: KubeVersion) -> ListOptions:
@@ -89,7 +91,9 @@ def _check_list(options: ListOptions) -> list[FieldError]:
     found = []
     if match := options.match:
         if not options.resource_version:
-            found.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden unless resourceVersion is provided"))
+            found.append(
+                errors.forbidden(_MATCH, "resourceVersionMatch is forbidden unless resourceVersion is provided")
+            )
         if options.continue_token:
             found.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
         if match not in (EXACT, NOT_OLDER_THAN):
@@ -106,13 +110,19 @@ def _check_watch(options: ListOptions, kube: KubeVersion) -> list[FieldError]:
     match = options.match
     if options.initial_events is not None:
         if match != NOT_OLDER_THAN:
-            found.append(errors.forbidden(_MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"))
+            found.append(
+                errors.forbidden(_MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
+            )
         if kube < WATCH_LIST:
             detail = "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"
             found.append(errors.forbidden(_INITIAL, detail))
     if match:
         if options.initial_events is None:
-            found.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"))
+            found.append(
+                errors.forbidden(
+                    _MATCH, "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
+                )
+            )
         if match != NOT_OLDER_THAN:
             found.append(errors.not_supported(_MATCH, match, [NOT_OLDER_THAN]))
         if options.continue_token:

@@ -12,9 +12,7 @@ from crdkit.registry.bodies import Unfit, Unreadable
 from crdkit.registry.request import Request
 
 _KINDS: Final = {(kind.group, kind.version, kind.plural): kind for kind in KINDS}
-_NO_MESSAGES: Final = (
-    "object *unstructured.Unstructured does not implement the protobuf marshalling interface and cannot be encoded to a protobuf message"
-)
+_NO_MESSAGES: Final = "object *unstructured.Unstructured does not implement the protobuf marshalling interface and cannot be encoded to a protobuf message"
 
 
 def read(request: Request) -> JsonObject:

@@ -17,7 +17,9 @@ _SUFFIX_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
 _SUFFIX_LENGTH: Final = 5
 _GENERATED_PREFIX_LIMIT: Final = 58
 _UINT64: Final = 1 << 64
-_SYSTEM_FIELDS: Final = frozenset(("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink"))
+_SYSTEM_FIELDS: Final = frozenset(
+    ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
+)
 _FREE: Final = frozenset(("labels", "annotations", "finalizers"))
 _CHANGED: Final = "the object has been modified; please apply your changes to the latest version and try again"
 _SET_ON_CREATE: Final = "resourceVersion should not be set on objects to be created"
@@ -84,7 +86,11 @@ def check_path(name: str) -> None:
     """Names that can be part of no key are refused, those that no object can have are not. Raises a `Refusal` (400)."""
     if "%" not in name and "/" not in name and name not in UNNAMABLE:
         return
-    why = f"may not be '{name}'" if name in UNNAMABLE else ";".join(f"may not contain '{char}'" for char in "/%" if char in name)
+    why = (
+        f"may not be '{name}'"
+        if name in UNNAMABLE
+        else ";".join(f"may not contain '{char}'" for char in "/%" if char in name)
+    )
     raise bad_request(f"Name parameter invalid: {golang.quote(name)}: {why}")
 
 
@@ -136,7 +142,9 @@ def check_revision(metadata: JsonObject, revision: int, about: GroupResource, na
     """An update names the resourceVersion that it is based on, and that is the stored one. Raises a `Refusal`."""
     if names_no_revision(metadata):
         value = golang.Typed(0, "0x0")
-        raise invalid(about, name, [errors.invalid("metadata.resourceVersion", value, "must be specified for an update")], kube)
+        raise invalid(
+            about, name, [errors.invalid("metadata.resourceVersion", value, "must be specified for an update")], kube
+        )
     try:
         given = parse_revision(metadata["resourceVersion"])
     except ValueError as error:

@@ -80,7 +80,9 @@ class NamespaceResource(BuiltinResource):
         return CORE_RULES.check_new(obj["metadata"], namespaced=False, name_check=names.dns1123_label, kube=self.kube)
 
     def check_metadata_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        return self.check_common_metadata(new, old) + CORE_RULES.check_change(new["metadata"], old["metadata"], self.kube)
+        return self.check_common_metadata(new, old) + CORE_RULES.check_change(
+            new["metadata"], old["metadata"], self.kube
+        )
 
     def may_be_deleted_by_update(self, new: JsonObject) -> bool:
         return not (new.get("spec") or {}).get("finalizers")

@@ -49,7 +49,11 @@ def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -
 
 @functools.lru_cache(maxsize=256)
 def _options(query: Query, verb: str, apply: bool, kube: KubeVersion) -> WriteOptions:
-    manager, validation, dry_run = query.first("fieldManager") or "", query.first("fieldValidation") or "", query.all("dryRun")
+    manager, validation, dry_run = (
+        query.first("fieldManager") or "",
+        query.first("fieldValidation") or "",
+        query.all("dryRun"),
+    )
     force = flag(query, "force") if verb == "patch" and "force" in query else None
     found = [
         *(_check_apply(manager) if apply else _check_force(force)),

@@ -72,11 +72,15 @@ class Owners:
         """The owners of a stored object, as the following take them; None where those are of no help."""
         return self._manager.texts.taken_apart(text)
 
-    def follow_text(self, owners: OwnersText, new: JsonObject, old: JsonObject, changes: Changes, owner: str) -> bytes | None:
+    def follow_text(
+        self, owners: OwnersText, new: JsonObject, old: JsonObject, changes: Changes, owner: str
+    ) -> bytes | None:
         """What `follow` does, where both objects lack their owners: these as they are to be written. None where it takes more to tell."""
         return self._manager.texts.follow(owners, old, new, changes, owner, now=time.now())
 
-    def apply_text(self, owners: OwnersText, old: JsonObject, config: JsonObject, owner: str, *, force: bool) -> Applied | None:
+    def apply_text(
+        self, owners: OwnersText, old: JsonObject, config: JsonObject, owner: str, *, force: bool
+    ) -> Applied | None:
         """What `apply` does, where the old object is sound and lacks its owners. None where it takes more to tell."""
         return self._manager.texts.apply(owners, old, config, owner, force=force, now=time.now())
 
@@ -86,7 +90,9 @@ class Owners:
         await self.update(new, old, owner)
         return new
 
-    async def apply(self, old: JsonObject | None, config: JsonObject, owner: str, *, force: bool, sound: bool = False) -> Changed:
+    async def apply(
+        self, old: JsonObject | None, config: JsonObject, owner: str, *, force: bool, sound: bool = False
+    ) -> Changed:
         """Merge a configuration into what is there, if anything is. Gives a view that is yet to be completed. Raises a `Refusal`.
 
         ``sound`` tells that the view of what is there is sound; it may be told what differs from it then.

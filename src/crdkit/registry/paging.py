@@ -16,7 +16,9 @@ from crdkit.meta.version import DEFAULT
 
 _VERSION: Final = "meta.k8s.io/v1"
 _INVALID: Final = "invalid continue token: continue key is not valid"
-_TOKEN: Final = StructTable(package="storage", structs={"continueToken": {"v": "string", "rv": "int64", "start": "string"}})
+_TOKEN: Final = StructTable(
+    package="storage", structs={"continueToken": {"v": "string", "rv": "int64", "start": "string"}}
+)
 CURRENT: Final = -1
 """The revision of a token that goes on with what is there now, given out when its snapshot is gone."""
 

@@ -79,9 +79,13 @@ class _Application:
             del request.warnings[told:]
             try:
                 if not is_missing:
-                    return await apply_change(self.store, endpoint, request, self.options, self._changed, applied=self._as_applied)
+                    return await apply_change(
+                        self.store, endpoint, request, self.options, self._changed, applied=self._as_applied
+                    )
                 made = (await self._made(None)).new
-                return await create_missing(self.store, endpoint.resource, request, self.options, made, applied=self._as_applied)
+                return await create_missing(
+                    self.store, endpoint.resource, request, self.options, made, applied=self._as_applied
+                )
             except Refusal as refusal:
                 lost = refusal.status.get("reason") == ("AlreadyExists" if is_missing else "NotFound")
                 if not lost or endpoint.subresource or is_missing is (self.store.cache.get(key) is None):
@@ -92,7 +96,9 @@ class _Application:
         new, changes = await self._made(old, sound=sound)
         if not sound:
             return Changed(new)
-        return Changed(new, changes if changes is not None and metadata.is_settled(changes, new) else changes_between(new, old))
+        return Changed(
+            new, changes if changes is not None and metadata.is_settled(changes, new) else changes_between(new, old)
+        )
 
     async def _made(self, old: JsonObject | None, *, sound: bool = False) -> Changed:
         """The view that applying makes, with its defaults. Raises a `Refusal`."""
@@ -109,7 +115,9 @@ class _Application:
             elif old is None:
                 self._fill(view)
             elif not same_but_for_owners(view, endpoint.starting(old)):
-                view = copied(view)  # it shares with the stored one, which lacks the defaults of a version it was not stored in
+                view = copied(
+                    view
+                )  # it shares with the stored one, which lacks the defaults of a version it was not stored in
                 self._fill(view)
         except Undecodable as error:
             raise unknown(endpoint.owners.unconverted(config, error)) from error

@@ -110,7 +110,11 @@ def _followed(reading: _Reading, view: JsonObject) -> Changed:
 def _gives_owners(patched: JsonObject, view: JsonObject) -> bool:
     """Whether a patch that copied everything has other owners in it than the view."""
     metadata = patched.get("metadata")
-    return isinstance(metadata, dict) and "managedFields" in metadata and metadata["managedFields"] != view["metadata"].get("managedFields")
+    return (
+        isinstance(metadata, dict)
+        and "managedFields" in metadata
+        and metadata["managedFields"] != view["metadata"].get("managedFields")
+    )
 
 
 def unsupported(types: Sequence[str]) -> Refusal:
@@ -144,7 +148,9 @@ def _merged_into(patch: JsonObject, view: JsonObject) -> tuple[JsonObject, Chang
 
 
 def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersion, typed: bool) -> _Reading:
-    operations, problems = _plain_operations(request) if options.field_validation == IGNORE else _strict_operations(request, options)
+    operations, problems = (
+        _plain_operations(request) if options.field_validation == IGNORE else _strict_operations(request, options)
+    )
     if len(operations) > _OPERATIONS_LIMIT:
         told = f"The allowed maximum operations in a JSON patch is {_OPERATIONS_LIMIT}, got {len(operations)}"
         raise Refusal(failure(413, "RequestEntityTooLarge", f"Request entity too large: {told}"))

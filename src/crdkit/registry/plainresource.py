@@ -54,7 +54,9 @@ class PlainResource(BuiltinResource):
 
     def _check_new_metadata(self, obj: JsonObject) -> list[FieldError]:
         behaviour = self.behaviour
-        return behaviour.metadata.check_new(obj["metadata"], namespaced=self.namespaced, name_check=behaviour.name_check, kube=self.kube)
+        return behaviour.metadata.check_new(
+            obj["metadata"], namespaced=self.namespaced, name_check=behaviour.name_check, kube=self.kube
+        )
 
     def check_metadata_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         found, rules = self.check_common_metadata(new, old), self.behaviour.metadata

@@ -36,17 +36,31 @@ class Made(NamedTuple):
 
     def answer(self, revision: int) -> bytes:
         """The object with a revision; with none, if that is 0."""
-        return b'%b,"resourceVersion":"%d"%b' % (self.before, revision, self.after) if revision else self.before + self.after
+        return (
+            b'%b,"resourceVersion":"%d"%b' % (self.before, revision, self.after)
+            if revision
+            else self.before + self.after
+        )
 
 
 def make_quickly(
     store: Store, resource: Resource, request: Request, obj: JsonObject, *, options: WriteOptions, survey: Survey | None
 ) -> Made | None:
     """What is to be stored for a decoded object; None where that takes the long way. Raises a `Refusal`."""
-    if survey is None or not survey.is_valid or request.form.kind or "status" in obj or not store.admission.configurations.idle:
+    if (
+        survey is None
+        or not survey.is_valid
+        or request.form.kind
+        or "status" in obj
+        or not store.admission.configurations.idle
+    ):
         return None
     meta, namespace = obj["metadata"], request.namespace
-    if resource.namespaced is not bool(namespace) or not resource.creates_quickly(obj) or not is_common(meta, namespace):
+    if (
+        resource.namespaced is not bool(namespace)
+        or not resource.creates_quickly(obj)
+        or not is_common(meta, namespace)
+    ):
         return None
     name: str = meta["name"]
     resource.check_open(name, request.verb)
@@ -56,7 +70,11 @@ def make_quickly(
     found, now = broken_by_new(resource, obj), time.now()
     if found:
         raise invalid(resource.main.told_as(obj), name, found, store.kube)
-    owners = None if found is None else resource.main.owners.text_of_new(obj, owner_of(request, options), survey.outline, now)
+    owners = (
+        None
+        if found is None
+        else resource.main.owners.text_of_new(obj, owner_of(request, options), survey.outline, now)
+    )
     if owners is None:
         return None
     before = _text_before_uid(resource.stored_head, meta, owners, namespace, now)

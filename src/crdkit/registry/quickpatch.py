@@ -40,14 +40,27 @@ class _Made(NamedTuple):
     owners: bytes
 
 
-async def patch_quickly(store: Store, endpoint: Endpoint, request: Request, kind: str, options: WriteOptions) -> Reply | None:
+async def patch_quickly(
+    store: Store, endpoint: Endpoint, request: Request, kind: str, options: WriteOptions
+) -> Reply | None:
     """Patch an object as the body says; None where that takes the long way."""
     resource, renderings = endpoint.resource, endpoint.resource.renderings
     entry = store.cache.get(resource.key(request.namespace, request.name))
-    if kind not in _KINDS or entry is None or options.dry_run or request.form.kind or is_long(entry.value) or is_long(request.body):
+    if (
+        kind not in _KINDS
+        or entry is None
+        or options.dry_run
+        or request.form.kind
+        or is_long(entry.value)
+        or is_long(request.body)
+    ):
         return None
     pieces = renderings.pieces(entry)
-    if pieces is None or not store.admission.configurations.idle or (owners := endpoint.owners.in_text(pieces.owners)) is None:
+    if (
+        pieces is None
+        or not store.admission.configurations.idle
+        or (owners := endpoint.owners.in_text(pieces.owners)) is None
+    ):
         return None
     guards = resource.guards()
     old: JsonObject = json.decode_exact(pieces.text_without_owners())
@@ -83,7 +96,9 @@ def _owned(obj: JsonObject, owners: bytes) -> JsonObject:
     return {**obj, "metadata": {**obj["metadata"], "managedFields": json.decode_exact(owners)}}
 
 
-def _merged(endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject, owners: OwnersText) -> _Made | None:
+def _merged(
+    endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject, owners: OwnersText
+) -> _Made | None:
     try:
         patch, problems = patch_value(request, strict=options.field_validation != IGNORE)
     except JsonError:
@@ -100,7 +115,9 @@ def _merged(endpoint: Endpoint, request: Request, options: WriteOptions, old: Js
     return None if text is None else _Made(new, changes, text)
 
 
-def _applied(endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject, owners: OwnersText) -> _Made | None:
+def _applied(
+    endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject, owners: OwnersText
+) -> _Made | None:
     from crdkit.meta import yaml  # noqa: PLC0415 (its library is not needed before somebody applies)
 
     config = yaml.decode_json(request.body)

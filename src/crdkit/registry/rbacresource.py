@@ -16,7 +16,9 @@ from crdkit.registry.request import Request
 class RbacResource(PlainResource):
     """Roles, cluster roles, and their bindings."""
 
-    def __init__(self, kind: BuiltinKind, behaviour: Behaviour, kube: KubeVersion, escalation: Escalation | None) -> None:
+    def __init__(
+        self, kind: BuiltinKind, behaviour: Behaviour, kube: KubeVersion, escalation: Escalation | None
+    ) -> None:
         super().__init__(kind, behaviour, kube)
         self._escalation = escalation
 

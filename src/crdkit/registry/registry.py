@@ -81,7 +81,9 @@ class Registry:
         """Create what exists from the start (namespaces, cluster roles), and take up what a stopped server left undone."""
         self.definitions.start()
         self.store.admission.configurations.start()
-        await asyncio.gather(create_initial_namespaces(self.cache, self.kube), create_initial_roles(self.cache, self.kube))
+        await asyncio.gather(
+            create_initial_namespaces(self.cache, self.kube), create_initial_roles(self.cache, self.kube)
+        )
         await self._chores.start()
 
     async def stop(self) -> None:
@@ -110,7 +112,9 @@ class Registry:
     def _remembering(self, key: str) -> list[Resource]:
         """The resources that may remember something of an object, by its key."""
         _, _, first, second, *_ = key.split("/")
-        builtin = [resource for resource in self._builtin.values() if resource.prefix and key.startswith(resource.prefix)]
+        builtin = [
+            resource for resource in self._builtin.values() if resource.prefix and key.startswith(resource.prefix)
+        ]
         return builtin or [*self.definitions.remembering(f"{second}.{first}")]
 
     def builtin(self) -> list[Resource]:
@@ -131,7 +135,9 @@ class Registry:
         ]
         return builtin + [resource for resource in defined if resource is not None]
 
-    def way(self, resource: CustomResource, subresource: str, verb: str) -> Callable[[Request], Awaitable[Reply]] | None:
+    def way(
+        self, resource: CustomResource, subresource: str, verb: str
+    ) -> Callable[[Request], Awaitable[Reply]] | None:
         """What requests come to that create custom objects, or change them or a part of them; None for other verbs.
 
         It stays so until the ``generation`` of the definitions changes; raises `Stale` where what it began under has changed.
@@ -158,7 +164,9 @@ class Registry:
                 return await self._handle(request)
             except Stale:
                 continue
-        raise Refusal(failure(503, "ServiceUnavailable", "the definition of the resource changes too often; please try again"))
+        raise Refusal(
+            failure(503, "ServiceUnavailable", "the definition of the resource changes too often; please try again")
+        )
 
     def check_read(self, request: Request) -> None:
         """Of a request whose answer cannot be put in any form that it accepts: refuse what is refused before that. Raises `Refusal`."""
@@ -221,7 +229,9 @@ def _in_scope(resource: Resource, request: Request) -> bool:
 def not_supported(resource: Resource, verb: str) -> Refusal:
     details: JsonObject = {"group": resource.group} if resource.group else {}
     details["kind"] = resource.plural
-    return Refusal(failure(405, "MethodNotAllowed", f'{verb} is not supported on resources of kind "{resource.about}"', details))
+    return Refusal(
+        failure(405, "MethodNotAllowed", f'{verb} is not supported on resources of kind "{resource.about}"', details)
+    )
 
 
 EndpointVerb = Callable[[Store, Endpoint, Request], Awaitable[Reply]]

@@ -94,12 +94,16 @@ def pieces_of(value: bytes, cut: int) -> Pieces | None:
 
 def text_before_owners(metadata: JsonObject) -> bytes:
     """The text of metadata that comes before its owners, in the order of names."""
-    return json.encode_without_floats({name: value for name, value in metadata.items() if name < "managedFields"}, sort=True)[1:-1]
+    return json.encode_without_floats(
+        {name: value for name, value in metadata.items() if name < "managedFields"}, sort=True
+    )[1:-1]
 
 
 def text_of_content(obj: JsonObject, *, floats: bool = True) -> tuple[bytes, bool]:
     """What follows the metadata of a custom object, with the comma before it; and whether it is exact. ``floats`` tells of any in it."""
-    text, exact = json.encode_told({name: value for name, value in obj.items() if name not in _HEAD}, sort=True, floats=floats)
+    text, exact = json.encode_told(
+        {name: value for name, value in obj.items() if name not in _HEAD}, sort=True, floats=floats
+    )
     return (b"," + text[1:] if len(text) > 2 else b"}"), exact
 
 
@@ -215,7 +219,12 @@ class Renderings:
     def text(self, entry: Entry, known: Known, revision: int) -> bytes:
         """The entry as it is answered, at that revision."""
         start, text = (self._start, entry.value) if known.text is None else (0, known.text)
-        return b'%s%s,"resourceVersion":"%d"%s' % (self._served_head, text[start : known.cut], revision, text[known.cut :])
+        return b'%s%s,"resourceVersion":"%d"%s' % (
+            self._served_head,
+            text[start : known.cut],
+            revision,
+            text[known.cut :],
+        )
 
     def items(self, entries: Sequence[Entry], known: Sequence[Known], head: bytes) -> Items:
         """The entries as they stand in a list, where each begins with ``head``."""
@@ -261,7 +270,9 @@ class Renderings:
         if known is None or known.text is not None:
             return None
         value, cut = entry.value, known.cut
-        return Parts(value[self._start : cut], value[cut : value.index(b"}", cut) + 1])  # behind the resourceVersion is nothing but the uid
+        return Parts(
+            value[self._start : cut], value[cut : value.index(b"}", cut) + 1]
+        )  # behind the resourceVersion is nothing but the uid
 
     def forget(self, key: str) -> None:
         """The object at a key is gone."""

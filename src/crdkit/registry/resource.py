@@ -240,13 +240,19 @@ class Resource(ABC):
     def check_common_metadata(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         """What is wrong with changed metadata of any kind."""
         at = ROOT / "metadata"
-        found = objectmeta.check_create(new["metadata"], at, namespaced=self.namespaced, name_check=names.path_segment, kube=self.kube)
+        found = objectmeta.check_create(
+            new["metadata"], at, namespaced=self.namespaced, name_check=names.path_segment, kube=self.kube
+        )
         return found + objectmeta.check_update(new["metadata"], old["metadata"], at, kube=self.kube)
 
     def check_metadata_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         """The same, for kinds whose own rules begin with it: a real server tells twice what it finds twice."""
         found = self.check_common_metadata(new, old)
-        return found + objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=self.kube) if found else found
+        return (
+            found + objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=self.kube)
+            if found
+            else found
+        )
 
     def guards(self) -> list[Guard]:
         """What must still stand when a write of this resource commits. Raises `Stale` if it does not already."""

@@ -33,7 +33,9 @@ class ReviewResource(BuiltinResource):
     """A kind that is created only, and forgotten."""
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion, gate: Gate) -> None:
-        fields = reviews.AUTHENTICATION_FIELDS if kind.group == kinds.TOKEN_REVIEW.group else reviews.AUTHORIZATION_FIELDS
+        fields = (
+            reviews.AUTHENTICATION_FIELDS if kind.group == kinds.TOKEN_REVIEW.group else reviews.AUTHORIZATION_FIELDS
+        )
         super().__init__(kind, fields, kube)
         self._gate = gate
         self._check, self._answer = _KINDS[kind]
@@ -164,7 +166,10 @@ def _token(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
         return {"user": {}, "error": "invalid bearer token"}
     if not audiences:
         wanted = " ".join(f'"{audience}"' for audience in spec["audiences"])
-        return {"user": {}, "error": f"token audiences {list(_AUDIENCES)} is invalid for the target audiences [{wanted}]"}
+        return {
+            "user": {},
+            "error": f"token audiences {list(_AUDIENCES)} is invalid for the target audiences [{wanted}]",
+        }
     return {"authenticated": True, "user": user_info(user), "audiences": audiences}
 
 

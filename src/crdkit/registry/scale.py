@@ -270,9 +270,7 @@ def _check_restorable(view: JsonObject, kube: KubeVersion) -> None:
         msg = f"converting ({api_version.rpartition('/')[2]}.{kind}) to (v1.Scale): unknown conversion"
     else:
         line = next(line for first, line in _SCHEME_LINES if kube >= first)
-        msg = (
-            f'no kind "{kind}" is registered for version "{api_version}" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{line}"'
-        )
+        msg = f'no kind "{kind}" is registered for version "{api_version}" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{line}"'
     raise ConversionFailed(msg)
 
 

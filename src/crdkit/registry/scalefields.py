@@ -82,7 +82,9 @@ def put(obj: JsonObject, path: str, value: Json) -> JsonObject:
 
 
 def _wrong(names: Sequence[str], value: Json, wanted: str) -> AccessError:
-    return AccessError(f".{'.'.join(names)} accessor error: {golang.to_text(value)} is of the type {_go_type(value)}, expected {wanted}")
+    return AccessError(
+        f".{'.'.join(names)} accessor error: {golang.to_text(value)} is of the type {_go_type(value)}, expected {wanted}"
+    )
 
 
 def _go_type(value: Json) -> str:
@@ -95,7 +97,11 @@ def _go_type(value: Json) -> str:
 def check_all(obj: JsonObject, scale: Scale) -> list[FieldError]:
     """What is wrong with the fields of an object that its scale reads."""
     selector = scale.label_selector_path
-    if _is_count(obj, scale.spec_path) and _is_count(obj, scale.status_path) and (selector is None or _has_text(obj, selector)):
+    if (
+        _is_count(obj, scale.spec_path)
+        and _is_count(obj, scale.status_path)
+        and (selector is None or _has_text(obj, selector))
+    ):
         return []
     return [*_check_count(obj, scale.spec_path), *check_status(obj, scale)]
 

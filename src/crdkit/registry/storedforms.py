@@ -95,4 +95,8 @@ class StoredForms:
     def _resources(self) -> dict[tuple[str, str], BuiltinResource]:
         """The built-in kinds, by what objects say of themselves."""
         found = builtin_resources(self._kube, Gate(), RuntimeConfig(), controllers=True)
-        return {(resource.api_version, resource.kind): resource for resource in found if isinstance(resource, BuiltinResource)}
+        return {
+            (resource.api_version, resource.kind): resource
+            for resource in found
+            if isinstance(resource, BuiltinResource)
+        }

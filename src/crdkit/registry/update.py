@@ -148,7 +148,9 @@ class _Update:
             self._plain = self._sound = False
         check_size(value)
         revision = await self.store.cache.put(entry.key, value, expected=entry.revision, guards=guards)
-        return await self._answer(Entry(entry.key, value, revision), parts, sound=self._sound and "managedFields" in new["metadata"])
+        return await self._answer(
+            Entry(entry.key, value, revision), parts, sound=self._sound and "managedFields" in new["metadata"]
+        )
 
     async def _written(self, new: JsonObject) -> tuple[Parts, bytes]:
         """The text of the new object, which may lose its owners for it."""
@@ -163,7 +165,9 @@ class _Update:
         return parts, value
 
     async def _is_as_it_was(self, value: bytes, entry: Entry) -> bool:
-        return value == entry.value or (self.endpoint.resource.typed and await offload_if(self._long, is_reordered, value, entry.value))
+        return value == entry.value or (
+            self.endpoint.resource.typed and await offload_if(self._long, is_reordered, value, entry.value)
+        )
 
     async def _answer(self, written: Entry, parts: Parts, *, sound: bool) -> Reply:
         renderings = self.endpoint.resource.renderings
@@ -199,7 +203,9 @@ class _Update:
             await offload_if(self._long, keep_times, new, old)
         return new
 
-    async def _prepared(self, entry: Entry, new: JsonObject, old: JsonObject, changes: Changes | None) -> Changes | None:
+    async def _prepared(
+        self, entry: Entry, new: JsonObject, old: JsonObject, changes: Changes | None
+    ) -> Changes | None:
         """Put back, in place, what requests cannot change, and complete the rest. Gives what differs then, where that is known."""
         endpoint, old_meta = self.endpoint, old["metadata"]
         if changes is None or not metadata.is_settled(changes, new):

@@ -58,7 +58,9 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchRepl
     teller = _Teller(resource.main, request, policy, text, shared)
     prefix = listing.prefix_of(resource, request, options)
     bookmarks = _Bookmarks(timeout) if options.bookmarks else None
-    return WatchReply(_Watch(store, resource, prefix, options, Selection(resource, options), teller, bookmarks).events(start), timeout)
+    return WatchReply(
+        _Watch(store, resource, prefix, options, Selection(resource, options), teller, bookmarks).events(start), timeout
+    )
 
 
 async def _nothing() -> AsyncIterator[bytes]:
@@ -106,7 +108,9 @@ class _Teller:
             metadata["annotations"] = {forms.INITIAL_EVENTS_END: "true"}
         obj: JsonObject = {"kind": resource.kind, "apiVersion": resource.api_version, "metadata": metadata}
         if self._form.kind == "Table":
-            return self._headed(forms.event_line("BOOKMARK", forms.table_event(self._endpoint, self._form, obj, self._policy)))
+            return self._headed(
+                forms.event_line("BOOKMARK", forms.table_event(self._endpoint, self._form, obj, self._policy))
+            )
         if self._form.kind:
             obj = forms.partial(obj, self._form.version)
         return forms.event_line("BOOKMARK", json.encode(obj))

@@ -44,12 +44,16 @@ class Client:
         for connection in self._connections:
             connection.close()
 
-    def call(self, method: str, path: str, body: JsonObject | None = None, *, content_type: str = "application/json") -> JsonObject:
+    def call(
+        self, method: str, path: str, body: JsonObject | None = None, *, content_type: str = "application/json"
+    ) -> JsonObject:
         """The object that a request is answered with. Raises `Refused` and `Unreachable`."""
         headers = {**self._access.headers, "Accept": "application/json", "User-Agent": "crdkit"}
         if body is not None:
             headers["Content-Type"] = content_type
-        code, text = self._exchange(method, self._base.path + path, None if body is None else json.encode(body), headers)
+        code, text = self._exchange(
+            method, self._base.path + path, None if body is None else json.encode(body), headers
+        )
         try:
             answer = json.decode(text)
         except json.JsonError:

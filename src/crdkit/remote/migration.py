@@ -96,7 +96,9 @@ def scan(client: Client, definition: JsonObject, advance: Callable[[], None] = l
     return []
 
 
-def migrate(client: Client, definition: JsonObject, objects: Sequence[Found], advance: Callable[[], None] = lambda: None) -> Outcome:
+def migrate(
+    client: Client, definition: JsonObject, objects: Sequence[Found], advance: Callable[[], None] = lambda: None
+) -> Outcome:
     """Write these objects of a definition anew, then leave the storage version alone in its ``storedVersions``.
 
     They stay as they are where an object could not be written, or the definition has changed meanwhile.
@@ -106,7 +108,9 @@ def migrate(client: Client, definition: JsonObject, objects: Sequence[Found], ad
     if not served:
         outcome.failures = ("no version is served",)
         return outcome
-    version = wanted if wanted in served else served[0]  # what another version does not know would be lost by a write in it
+    version = (
+        wanted if wanted in served else served[0]
+    )  # what another version does not know would be lost by a write in it
     write = partial(_write_anew, client, f"/apis/{definition['spec']['group']}/{version}", _plural(definition))
     with ThreadPoolExecutor(THREADS) as threads:
         for told in threads.map(write, objects):
@@ -144,7 +148,10 @@ def _finish(client: Client, definition: JsonObject, outcome: Outcome) -> None:
         outcome.failures = ("the definition has changed meanwhile; its storedVersions stay as they are",)
         return
     stored = storage_version(now)
-    patch = {"metadata": {"resourceVersion": now["metadata"]["resourceVersion"]}, "status": {"storedVersions": [stored]}}
+    patch = {
+        "metadata": {"resourceVersion": now["metadata"]["resourceVersion"]},
+        "status": {"storedVersions": [stored]},
+    }
     try:
         client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)
     except Refused as refused:

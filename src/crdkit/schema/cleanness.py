@@ -46,7 +46,9 @@ class Cleanness(Source):
         if schema.additional_properties is None:
             self.line(f"if not {self.bind(frozenset(schema.properties).issuperset)}({var}): return False")
         elif schema.properties or schema.values is None:
-            self.line("return False")  # named fields beside others, or values without a schema: too rare to be quick about
+            self.line(
+                "return False"
+            )  # named fields beside others, or values without a schema: too rare to be quick about
             return
         if schema.values is not None:
             self.each(f"{var}.values()", schema.values)

@@ -34,7 +34,9 @@ from crdkit.schema.validation.reading import INT32_MAX, Reading
 if TYPE_CHECKING:
     from crdkit.schema.rules.ruleset import SchemaRules
 
-_BLOCKING: Final = frozenset((ErrorKind.TYPE_INVALID, ErrorKind.REQUIRED, ErrorKind.NOT_SUPPORTED, ErrorKind.TOO_LONG, ErrorKind.TOO_MANY))
+_BLOCKING: Final = frozenset(
+    (ErrorKind.TYPE_INVALID, ErrorKind.REQUIRED, ErrorKind.NOT_SUPPORTED, ErrorKind.TOO_LONG, ErrorKind.TOO_MANY)
+)
 _NO_SCHEMA: Final = Structural()
 _METADATA: Final = "metadata"
 _STATUS: Final = "status"
@@ -177,7 +179,9 @@ class CompiledSchema:
     def _prune(self) -> Callable[[Json], list[str]]:
         if self._keeps_unknown:
             return _keep_all
-        return worthwhile(compile_pruning(self.structural, is_resource=True), lambda: compile_quick_pruning(self.structural))
+        return worthwhile(
+            compile_pruning(self.structural, is_resource=True), lambda: compile_quick_pruning(self.structural)
+        )
 
     def prune(self, obj: JsonObject) -> list[str]:
         """Drop the fields that the schema does not name; their paths, in no order."""
@@ -186,11 +190,16 @@ class CompiledSchema:
     @cached_property
     def _is_clean(self) -> IsClean:
         schema = self.structural
-        return worthwhile(lambda value: not compile_node(schema, is_resource=False)(copy_json(value)), lambda: compile_cleanness(schema))
+        return worthwhile(
+            lambda value: not compile_node(schema, is_resource=False)(copy_json(value)),
+            lambda: compile_cleanness(schema),
+        )
 
     def is_clean(self, obj: JsonObject) -> bool:
         """Whether `prune` would find nothing to drop. A no may be wrong."""
-        return self._keeps_unknown or self._is_clean({name: value for name, value in obj.items() if name not in META_FIELDS})
+        return self._keeps_unknown or self._is_clean(
+            {name: value for name, value in obj.items() if name not in META_FIELDS}
+        )
 
     @cached_property
     def _complete(self) -> Complete:
@@ -260,7 +269,12 @@ class CompiledSchema:
         """
         if self.has_embedded:
             return False
-        if changes is not None and self._changes > _MANY_CHANGES and self._soundness is not None and self._soundness.is_valid(obj, changes):
+        if (
+            changes is not None
+            and self._changes > _MANY_CHANGES
+            and self._soundness is not None
+            and self._soundness.is_valid(obj, changes)
+        ):
             return True
         return self._is_valid(obj)
 
@@ -274,7 +288,9 @@ class CompiledSchema:
 
     def _judging(self, schema: Structural) -> IsValid:
         def walk(value: Json) -> bool:
-            return not examine(schema, value, "", self._reading).faults and not any(check_list_types(schema, value, ROOT))
+            return not examine(schema, value, "", self._reading).faults and not any(
+                check_list_types(schema, value, ROOT)
+            )
 
         return worthwhile(walk, lambda: compile_validation(schema, self._reading))
 
@@ -313,9 +329,14 @@ class CompiledSchema:
         if _STATUS not in obj or self._is_status_valid(obj[_STATUS]):
             return []
         old_status = None if old is None else old.get(_STATUS)
-        if old is not None and old_status is None and obj[_STATUS] is None:  # as much as it was: here none and null are the same
+        if (
+            old is not None and old_status is None and obj[_STATUS] is None
+        ):  # as much as it was: here none and null are the same
             return self._duplicates(obj, old)
-        return [*self._value_errors(self._status, obj[_STATUS], old_status, ROOT / _STATUS), *self._duplicates(obj, old)]
+        return [
+            *self._value_errors(self._status, obj[_STATUS], old_status, ROOT / _STATUS),
+            *self._duplicates(obj, old),
+        ]
 
     def _value_errors(self, schema: Structural, value: Json, old: Json, at: FieldPath) -> list[FieldError]:
         if old is None:
@@ -379,7 +400,9 @@ def has_rules(schema: Structural) -> bool:
     """Whether a node, or one below it, has rules."""
     if schema.validations:
         return True
-    return any(child is not None and has_rules(child) for child in (*schema.properties.values(), schema.items, schema.values))
+    return any(
+        child is not None and has_rules(child) for child in (*schema.properties.values(), schema.items, schema.values)
+    )
 
 
 def _keep_all(_: Json) -> list[str]:

@@ -17,8 +17,12 @@ def compile_defaulting(schema: Structural) -> Default | None:
     A field that is missing, or null where it must not be, takes its default, which is then filled in below like any value;
     a null among a map's values or in a list takes the default of those. (Without one a null there stays null.)
     """
-    fills = [(name, _copier(child.default), child.nullable) for name, child in schema.properties.items() if child.has_default]
-    fields = [(name, below) for name, child in schema.properties.items() if (below := compile_defaulting(child)) is not None]
+    fills = [
+        (name, _copier(child.default), child.nullable) for name, child in schema.properties.items() if child.has_default
+    ]
+    fields = [
+        (name, below) for name, child in schema.properties.items() if (below := compile_defaulting(child)) is not None
+    ]
     fill_values = _compile_children(schema.values)
     fill_items = _compile_children(schema.items)
     if not fills and not fields and fill_values is None and fill_items is None:

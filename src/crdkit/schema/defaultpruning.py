@@ -48,7 +48,10 @@ class _Pruning:
             changes["properties"] = properties
         if node.items is not None and (items := self.visit(node.items, (*path, None), in_map=in_map)) is not node.items:
             changes["items"] = items
-        if node.values is not None and (values := self.visit(node.values, (*path, _ANY_KEY), in_map=True)) is not node.values:
+        if (
+            node.values is not None
+            and (values := self.visit(node.values, (*path, _ANY_KEY), in_map=True)) is not node.values
+        ):
             changes["additional_properties"] = values
         return dataclasses.replace(node, **changes) if changes else node  # type: ignore[arg-type]
 

@@ -40,11 +40,18 @@ class Differences:
 _TABLE: Final = (
     (
         KubeVersion(1, 34),
-        Differences(string_formats=_FIRST_FORMATS | _NAME_FORMATS, typed_formats=True, is_whole=numbers.is_whole, missing=""),
+        Differences(
+            string_formats=_FIRST_FORMATS | _NAME_FORMATS, typed_formats=True, is_whole=numbers.is_whole, missing=""
+        ),
     ),
     (
         KubeVersion(1, 0),
-        Differences(string_formats=_FIRST_FORMATS, typed_formats=False, is_whole=numbers.is_whole_from_below, missing="must not be empty"),
+        Differences(
+            string_formats=_FIRST_FORMATS,
+            typed_formats=False,
+            is_whole=numbers.is_whole_from_below,
+            missing="must not be empty",
+        ),
     ),
 )
 

@@ -38,7 +38,9 @@ def has_embedded(schema: Structural) -> bool:
     return any(child is not None and has_embedded(child) for child in children)
 
 
-def coerce(schema: Structural, value: Json, at: FieldPath, *, kube: KubeVersion, drop_invalid: bool = False) -> list[str]:
+def coerce(
+    schema: Structural, value: Json, at: FieldPath, *, kube: KubeVersion, drop_invalid: bool = False
+) -> list[str]:
     """Rewrite, in place, the metadata of embedded resources at a value and below it; returns the paths of unknown fields in them.
 
     Raises `CoercionError` where apiVersion, kind or metadata are of a wrong type; with ``drop_invalid`` they are dropped instead,

@@ -116,7 +116,11 @@ def _map(go_type: str, render: Render) -> Render:
 
 
 def _schema_or_bool(value: Json) -> Rendered:
-    schema = _pointer("JSONSchemaProps", schema_struct)(value) if isinstance(value, dict) else _nil("*apiextensions.JSONSchemaProps")
+    schema = (
+        _pointer("JSONSchemaProps", schema_struct)(value)
+        if isinstance(value, dict)
+        else _nil("*apiextensions.JSONSchemaProps")
+    )
     return _pair("JSONSchemaPropsOrBool", ("Allows", _plain(value is not False)), ("Schema", schema))
 
 

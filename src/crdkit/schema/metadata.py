@@ -149,7 +149,11 @@ def _is_canonical(text: str) -> bool:
 
 
 def _is_manager_list(value: Json) -> bool:
-    return value.__class__ is list and bool(value) and all(entry.__class__ is dict and _is_manager(entry) for entry in value)
+    return (
+        value.__class__ is list
+        and bool(value)
+        and all(entry.__class__ is dict and _is_manager(entry) for entry in value)
+    )
 
 
 def _is_manager(entry: JsonObject) -> bool:

@@ -53,7 +53,11 @@ def compile_node(schema: Structural, *, is_resource: bool) -> Prune:
 
 def _compile_keeping(schema: Structural, *, is_resource: bool) -> Prune:
     """Unknown fields stay, but named ones are pruned again, as are the values of a map; items keep what is unknown to them."""
-    keep_items = _compile_keeping(schema.items, is_resource=schema.items.embedded_resource) if schema.items is not None else _keep_all
+    keep_items = (
+        _compile_keeping(schema.items, is_resource=schema.items.embedded_resource)
+        if schema.items is not None
+        else _keep_all
+    )
     known = _known_fields(schema, is_resource=is_resource)
     others = _others(schema) or _keep_all
     if not known and others is _keep_all and keep_items is _keep_all:

@@ -55,7 +55,12 @@ class Correlated:
         return found
 
     def _field(self, name: str) -> Correlated | None:
-        if not isinstance(self.value, dict) or not isinstance(self.old, dict) or name not in self.value or name not in self.old:
+        if (
+            not isinstance(self.value, dict)
+            or not isinstance(self.old, dict)
+            or name not in self.value
+            or name not in self.old
+        ):
             return None
         schema = self.schema.properties.get(name) or self.schema.values
         return None if schema is None else Correlated(schema, self.value[name], self.old[name])

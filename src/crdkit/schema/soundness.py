@@ -32,7 +32,9 @@ class Node:
         """Those that were asked for before."""
         self.is_open: Final = _is_open(schema)
         """Whether the fields of an object are judged by themselves, so that those that stay the same need no look."""
-        self.lasting: Final = frozenset((*schema.required, *(name for name, child in schema.properties.items() if child.has_default)))
+        self.lasting: Final = frozenset(
+            (*schema.required, *(name for name, child in schema.properties.items() if child.has_default))
+        )
         """The fields that an object does not lose by itself."""
 
     def child(self, name: str) -> Node | None:
@@ -148,7 +150,9 @@ class Soundness:
         found = self._differences(obj, changes)
         if found is None:
             return None
-        deep = [difference for difference in found if not difference[0].is_scalar or difference[1].__class__ in _CONTAINERS]
+        deep = [
+            difference for difference in found if not difference[0].is_scalar or difference[1].__class__ in _CONTAINERS
+        ]
         for node, value in deep:
             if not node.is_clean(value):
                 return None
@@ -204,7 +208,9 @@ def _collect_items(node: Node, items: list[Json], places: Places, found: list[_D
 def _moves_fields(schema: Structural, value: Json, below: Changes | Places | Whole) -> bool:
     if isinstance(below, Places):
         items = schema.items
-        return items is not None and any(_moves_fields(items, value[place], change) for place, change in below.changes.items())
+        return items is not None and any(
+            _moves_fields(items, value[place], change) for place, change in below.changes.items()
+        )
     if isinstance(below, dict):
         for name, change in below.items():
             child = schema.properties.get(name, schema.values)
@@ -219,7 +225,11 @@ def _is_open(schema: Structural) -> bool:
     whole = schema.additional_properties is not None or schema.items is not None or schema.preserve_unknown_fields
     bounds = schema.min_properties is not None or schema.max_properties is not None or schema.enum
     junctors = schema.all_of or schema.any_of or schema.one_of or schema.not_ is not None
-    return schema.type == "object" and bool(schema.properties) and not (whole or schema.embedded_resource or bounds or junctors)
+    return (
+        schema.type == "object"
+        and bool(schema.properties)
+        and not (whole or schema.embedded_resource or bounds or junctors)
+    )
 
 
 def _do_nothing(_: Json) -> None:

@@ -148,7 +148,15 @@ class Source:
 
 def children(schema: Structural) -> list[Structural]:
     """The nodes right below a node, branches of junctors among them."""
-    below = (*schema.properties.values(), schema.items, schema.values, *schema.all_of, *schema.any_of, *schema.one_of, schema.not_)
+    below = (
+        *schema.properties.values(),
+        schema.items,
+        schema.values,
+        *schema.all_of,
+        *schema.any_of,
+        *schema.one_of,
+        schema.not_,
+    )
     return [child for child in below if child is not None]
 
 

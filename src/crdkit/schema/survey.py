@@ -86,7 +86,14 @@ _PLAIN_META: Final = ((False, _OBJECT), (False, Structural(type="string")))
 def _bare(schema: Structural) -> Structural:
     """The node without what has no bearing on a value that is there and not null."""
     return dataclasses.replace(
-        schema, title="", description="", default=ABSENT, nullable=False, example=ABSENT, external_docs=None, validations=()
+        schema,
+        title="",
+        description="",
+        default=ABSENT,
+        nullable=False,
+        example=ABSENT,
+        external_docs=None,
+        validations=(),
     )
 
 
@@ -106,7 +113,11 @@ class _Place(NamedTuple):
     """The variable that is to have those keys of all items, if it is at hand."""
 
     def below(self, name: str) -> _Place:
-        return self._replace(path=f"{self.path}.{name}" if self.path else name) if self.fixed else self._replace(keys=(), seen="")
+        return (
+            self._replace(path=f"{self.path}.{name}" if self.path else name)
+            if self.fixed
+            else self._replace(keys=(), seen="")
+        )
 
     def in_part(self) -> _Place:
         return self if self.fixed else self._replace(prune="", seen="")
@@ -147,7 +158,9 @@ class _Survey(Conditions):
         if _is_free(schema):
             self.free(schema, var, place)
         elif not self.takes(schema):
-            self.line(f"if not {self.part(lambda: _compile(schema, self.reading, place.in_part()))}({var}, o, u, n): ok = False")
+            self.line(
+                f"if not {self.part(lambda: _compile(schema, self.reading, place.in_part()))}({var}, o, u, n): ok = False"
+            )
         elif schema.type == "object" and (is_fixed(schema) or _is_map(schema)):
             self.container("dict", schema, var, place)
         elif schema.type == "array" and _is_plain_list(schema):
@@ -197,7 +210,9 @@ class _Survey(Conditions):
 
     def sizes(self, schema: Structural, var: str) -> None:
         is_list = schema.type == "array"
-        least, most = (schema.min_items, schema.max_items) if is_list else (schema.min_properties, schema.max_properties)
+        least, most = (
+            (schema.min_items, schema.max_items) if is_list else (schema.min_properties, schema.max_properties)
+        )
         if least:
             self.refuse_if(f"len({var}) < {least:d}")
         if most is not None:
@@ -218,7 +233,9 @@ class _Survey(Conditions):
         for name, child in schema.properties.items():
             if name not in but:
                 required = name in schema.required
-                found[name] = self.field(name, child, var, place.below(name), required=required, is_key=name in place.keys)
+                found[name] = self.field(
+                    name, child, var, place.below(name), required=required, is_key=name in place.keys
+                )
         for name in schema.required:
             if name not in known:
                 self.refuse_if(f"{self.bind(name)} not in {var}")
@@ -277,7 +294,9 @@ class _Survey(Conditions):
 
     def free(self, schema: Structural, var: str, place: _Place) -> None:
         """What may be anything, or any object, and is kept as it is."""
-        wrong, otherwise = (".__class__ is not dict", "else") if schema.type else (" is None", f"elif {var}.__class__ is dict")
+        wrong, otherwise = (
+            (".__class__ is not dict", "else") if schema.type else (" is None", f"elif {var}.__class__ is dict")
+        )
         self.line(f"if {var}{wrong}: ok = {self._wrong}({var})")
         holds_floats = f"{self.bind(_may_hold_floats)}({var})"
         if place.owned and schema.map_type != "atomic":
@@ -340,7 +359,11 @@ def _is_plain_list(schema: Structural) -> bool:
         return _is_name(items)
     if schema.list_type == "map":
         keys = schema.list_map_keys
-        return items.type == "object" and bool(keys) and all(key in items.properties and _is_key(items, key) for key in keys)
+        return (
+            items.type == "object"
+            and bool(keys)
+            and all(key in items.properties and _is_key(items, key) for key in keys)
+        )
     return True
 
 
@@ -358,7 +381,9 @@ def _is_free(schema: Structural) -> bool:
     return schema.type in ("", "object") and keeps_everything(schema) and _bare(schema) == plain
 
 
-def _outline_free(value: JsonObject, outline: list[Hashable], numbers: list[Json], deepest: int = _DEEPEST_FREE) -> None:
+def _outline_free(
+    value: JsonObject, outline: list[Hashable], numbers: list[Json], deepest: int = _DEEPEST_FREE
+) -> None:
     """Add to an outline what an object has, all whose fields have owners; lists in it are one value. What may hold floats is added too."""
     if not deepest:
         raise NotPlain

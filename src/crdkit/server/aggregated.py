@@ -20,7 +20,11 @@ def core_document(catalogue: Catalogue, kube: KubeVersion) -> JsonObject:
 def document(catalogue: Catalogue, kube: KubeVersion) -> JsonObject:
     """The aggregated form of ``/apis``: the built-in groups, then those of definitions by their names."""
     groups = [_group(name, _builtin_versions(catalogue, name), kube) for name in catalogue.builtin_groups()]
-    groups += [_group(name, found, kube) for name in catalogue.defined_groups() if (found := _defined_versions(catalogue, name))]
+    groups += [
+        _group(name, found, kube)
+        for name in catalogue.defined_groups()
+        if (found := _defined_versions(catalogue, name))
+    ]
     return _document(groups)
 
 
@@ -43,8 +47,17 @@ def _builtin_versions(catalogue: Catalogue, group: str) -> list[JsonObject]:
 
 
 def _defined_versions(catalogue: Catalogue, group: str) -> list[JsonObject]:
-    names = {version.name for each in catalogue.defined(group) if each.established for version in each.versions if version.served}
-    return [_version(name, [_defined_resource(each) for each in catalogue.resources(group, name)]) for name in ranked(sorted(names))]
+    names = {
+        version.name
+        for each in catalogue.defined(group)
+        if each.established
+        for version in each.versions
+        if version.served
+    }
+    return [
+        _version(name, [_defined_resource(each) for each in catalogue.resources(group, name)])
+        for name in ranked(sorted(names))
+    ]
 
 
 def _version(name: str, resources: list[JsonObject]) -> JsonObject:

@@ -127,7 +127,9 @@ class Application:
         headers = incoming.headers
         info = exchange.info = requestinfo.parse("GET", incoming.path)
         way = self._ways.find(info, headers)
-        if way is None and (info.verb != "get" or not info.is_resource or info.subresource or headers.impersonates or self._cache.shared):
+        if way is None and (
+            info.verb != "get" or not info.is_resource or info.subresource or headers.impersonates or self._cache.shared
+        ):
             return None
         if not self._authorizer.decide(self._authenticated(exchange), info).allowed:
             return None
@@ -184,7 +186,9 @@ class Application:
         except Exception:
             incoming = exchange.incoming
             logger.exception("unhandled error: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.refuse(internal_error(f"the request failed; the server's log tells why (audit id {exchange.audit_id})"))
+            return await exchange.refuse(
+                internal_error(f"the request failed; the server's log tells why (audit id {exchange.audit_id})")
+            )
 
     def _known(self, exchange: Exchange, info: RequestInfo, way: Way) -> Request | None:
         """A write of which all is known but who asks, and what for; None where there is more to it."""
@@ -219,7 +223,9 @@ class Application:
         if headers.impersonates:
             from crdkit.access.impersonation import impersonate  # noqa: PLC0415 (few requests ask for it)
 
-            user = exchange.acts_as = impersonate(user, headers.starting(b"impersonate-"), info, self._authorizer, self._registry.kube)
+            user = exchange.acts_as = impersonate(
+                user, headers.starting(b"impersonate-"), info, self._authorizer, self._registry.kube
+            )
         if self._cache.shared and storagefailures.needs_newest(info, exchange.incoming.query):
             await self._cache.catch_up()
         decision = self._authorizer.decide(user, info)

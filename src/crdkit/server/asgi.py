@@ -62,7 +62,9 @@ async def _answer(application: Answerer, scope: Scope, receive: Receive) -> Outg
         return BAD_REQUEST
     body = await _read(receive)
     client = scope.get("client") or ("",)
-    return await application.answer(Incoming(scope["method"], path, parameters, Headers(list(scope["headers"])), body, address=client[0]))
+    return await application.answer(
+        Incoming(scope["method"], path, parameters, Headers(list(scope["headers"])), body, address=client[0])
+    )
 
 
 async def _read(receive: Receive) -> bytes | None:

@@ -68,7 +68,9 @@ def askers(lines: Iterable[bytes], group: str, plural: str) -> Told:
         asker = found.setdefault(key, Asker(*key))
         asker.requests += 1
         asker.last = max(asker.last, event.get("stageTimestamp", ""))
-    return Told(sorted(found.values(), key=lambda one: (one.version, -one.requests, one.user, one.agent)), events, unread)
+    return Told(
+        sorted(found.values(), key=lambda one: (one.version, -one.requests, one.user, one.agent)), events, unread
+    )
 
 
 def _event(line: bytes) -> JsonObject | None:
@@ -77,6 +79,14 @@ def _event(line: bytes) -> JsonObject | None:
         event = json.decode(line)
     except JsonError:
         return None
-    if type(event) is not dict or event.get("kind") != "Event" or not str(event.get("apiVersion")).startswith("audit.k8s.io/"):
+    if (
+        type(event) is not dict
+        or event.get("kind") != "Event"
+        or not str(event.get("apiVersion")).startswith("audit.k8s.io/")
+    ):
         return None
-    return event if all(isinstance(event.get(key) or {}, dict) for key in ("objectRef", "user", "impersonatedUser")) else None
+    return (
+        event
+        if all(isinstance(event.get(key) or {}, dict) for key in ("objectRef", "user", "impersonatedUser"))
+        else None
+    )

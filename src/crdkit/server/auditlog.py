@@ -28,7 +28,9 @@ class AuditLog:
     """Writes the log to a file. Raises `OSError` where that cannot be opened."""
 
     def __init__(self, path: Path) -> None:
-        self._writer: LineWriter[JsonObject] = LineWriter(TurningFile(path).write, lambda event: json.encode(event) + b"\n")
+        self._writer: LineWriter[JsonObject] = LineWriter(
+            TurningFile(path).write, lambda event: json.encode(event) + b"\n"
+        )
 
     @property
     def dropped(self) -> int:
@@ -69,7 +71,11 @@ def _event(exchange: Exchange, code: int, seconds: float) -> JsonObject:
 def _uri(exchange: Exchange) -> str:
     query = exchange.incoming.query
     path = quote(exchange.incoming.path, safe=_SAFE, errors="replace")
-    return f"{path}?{urlencode([(name, value) for name in query for value in query.all(name)], errors='replace')}" if query else path
+    return (
+        f"{path}?{urlencode([(name, value) for name in query for value in query.all(name)], errors='replace')}"
+        if query
+        else path
+    )
 
 
 def _user(user: User) -> JsonObject:

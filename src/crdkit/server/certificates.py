@@ -55,7 +55,9 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
     server = server.add_extension(x509.SubjectAlternativeName([_general_name(host) for host in hosts]), critical=False)
     server = server.add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
     server = server.add_extension(_key_usage(sign_certificates=False), critical=True)
-    server = server.add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(authority_key.public_key()), critical=False)
+    server = server.add_extension(
+        x509.AuthorityKeyIdentifier.from_issuer_public_key(authority_key.public_key()), critical=False
+    )
     signed_authority = authority.sign(authority_key, hashes.SHA256())
     signed_server = server.sign(authority_key, hashes.SHA256())
     write_private(directory / CERTIFICATE, _pem(signed_server) + _pem_key(server_key))
@@ -65,7 +67,9 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
 def _builder(subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePublicKey) -> x509.CertificateBuilder:
     now = dt.datetime.now(dt.UTC)
     builder = x509.CertificateBuilder().subject_name(subject).issuer_name(issuer).public_key(key)
-    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(now - SKEW).not_valid_after(now + YEARS)
+    builder = (
+        builder.serial_number(x509.random_serial_number()).not_valid_before(now - SKEW).not_valid_after(now + YEARS)
+    )
     return builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
 
 
@@ -99,7 +103,9 @@ def _pem(certificate: x509.Certificate) -> bytes:
 
 
 def _pem_key(key: ec.EllipticCurvePrivateKey) -> bytes:
-    return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
 
 
 if __name__ == "__main__":

@@ -31,7 +31,9 @@ class Found(NamedTuple):
 class Directory:
     """Serves ``/api``, ``/apis`` and what is below, down to the versions. What it made is kept until a definition changes."""
 
-    def __init__(self, definitions: Definitions, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = "") -> None:
+    def __init__(
+        self, definitions: Definitions, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = ""
+    ) -> None:
         self._definitions = definitions
         self._kinds = kinds
         self._kube = kube

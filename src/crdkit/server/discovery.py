@@ -173,7 +173,9 @@ def _defined_entries(version: DefinitionVersion) -> Iterator[JsonObject]:
     if version.has_status:
         yield _entry(f"{names.plural}/status", names.kind, STATUS_VERBS, namespaced=namespaced)
     if version.scale is not None:
-        yield _entry(f"{names.plural}/scale", "Scale", STATUS_VERBS, namespaced=namespaced, group_version=("autoscaling", "v1"))
+        yield _entry(
+            f"{names.plural}/scale", "Scale", STATUS_VERBS, namespaced=namespaced, group_version=("autoscaling", "v1")
+        )
 
 
 def verbs(definition: Definition) -> tuple[str, ...]:

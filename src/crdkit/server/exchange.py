@@ -60,7 +60,19 @@ class Exchange:
     sent it and in whose name (``acts_as``), what those noted that have a say in it, and the Status it was refused with.
     """
 
-    __slots__ = ("accept", "acts_as", "annotations", "audit_id", "incoming", "info", "refusal", "routed", "user", "user_agent", "warnings")
+    __slots__ = (
+        "accept",
+        "acts_as",
+        "annotations",
+        "audit_id",
+        "incoming",
+        "info",
+        "refusal",
+        "routed",
+        "user",
+        "user_agent",
+        "warnings",
+    )
 
     def __init__(self, incoming: Incoming) -> None:
         headers = incoming.headers
@@ -85,7 +97,9 @@ class Exchange:
             lines += f"{name}: {value}\r\n"
         return lines.encode("utf-8", "surrogateescape")
 
-    async def objects(self, code: int, body: bytes | Pieces, media: negotiation.Media, more: Iterable[tuple[str, str]] = ()) -> Outgoing:
+    async def objects(
+        self, code: int, body: bytes | Pieces, media: negotiation.Media, more: Iterable[tuple[str, str]] = ()
+    ) -> Outgoing:
         """An answer that came as compact JSON, in the media type agreed on."""
         pretty = negotiation.wants_indentation(self.incoming.query, media, self.user_agent)
         if isinstance(body, Pieces) and media.type == JSON and not pretty:
@@ -110,7 +124,11 @@ class Exchange:
     def writes_plainly(self, media: negotiation.Media) -> bool:
         """Whether an object is surely written as compact JSON."""
         query = self.incoming.query
-        return media is PLAIN_JSON and not (query and "pretty" in query) and not self.user_agent.startswith(negotiation.HUMANS)
+        return (
+            media is PLAIN_JSON
+            and not (query and "pretty" in query)
+            and not self.user_agent.startswith(negotiation.HUMANS)
+        )
 
     async def document(self, answer: Answer) -> Outgoing:
         """A document as it stands, but for indentation."""
@@ -146,9 +164,16 @@ class Exchange:
         return Outgoing(code, self.head(TEXT, more=(NOSNIFF,)), body)
 
     async def whole(
-        self, code: int, body: bytes | Pieces, content_type: str, cache_control: str = NO_CACHE, more: Iterable[tuple[str, str]] = ()
+        self,
+        code: int,
+        body: bytes | Pieces,
+        content_type: str,
+        cache_control: str = NO_CACHE,
+        more: Iterable[tuple[str, str]] = (),
     ) -> Outgoing:
-        if len(body) > negotiation.COMPRESS_OVER and negotiation.wants_gzip(self.incoming.headers.get(b"accept-encoding")):
+        if len(body) > negotiation.COMPRESS_OVER and negotiation.wants_gzip(
+            self.incoming.headers.get(b"accept-encoding")
+        ):
             body = await rendering.compress(body)
             more = (*more, ("Content-Encoding", "gzip"), ("Vary", "Accept-Encoding"))
         return Outgoing(code, self.head(content_type, cache_control, more), body)

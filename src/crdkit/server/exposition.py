@@ -78,7 +78,9 @@ def _requests(series: Mapping[Key, Durations]) -> Metric:
 
 def _durations(series: Mapping[Key, Durations]) -> Metric:
     family = HistogramMetricFamily(
-        "apiserver_request_duration_seconds", "Seconds until a request was answered; watches are not among them.", labels=LABELS
+        "apiserver_request_duration_seconds",
+        "Seconds until a request was answered; watches are not among them.",
+        labels=LABELS,
     )
     together: dict[tuple[str, ...], list[Durations]] = {}
     for key, counted in series.items():
@@ -90,7 +92,9 @@ def _durations(series: Mapping[Key, Durations]) -> Metric:
 
 
 def _deprecated(registry: Registry, series: Mapping[Key, Durations]) -> Metric:
-    family = GaugeMetricFamily("apiserver_requested_deprecated_apis", "Deprecated versions that somebody asked for.", labels=DEPRECATED)
+    family = GaugeMetricFamily(
+        "apiserver_requested_deprecated_apis", "Deprecated versions that somebody asked for.", labels=DEPRECATED
+    )
     asked = {(key.group, key.version, key.resource, key.subresource) for key in series if key.resource}
     for group, version, resource, subresource in sorted(asked):
         definition = registry.definitions.get(f"{resource}.{group}")

@@ -24,7 +24,9 @@ LARGEST: Final = 100 * 1024 * 1024
 class LineWriter(Generic[T]):
     """Writes what it is given, by ``encode`` in complete lines. What does not fit is counted and dropped."""
 
-    def __init__(self, write: Callable[[bytes], object], encode: Callable[[T], bytes], *, most: int = MOST_WAITING) -> None:
+    def __init__(
+        self, write: Callable[[bytes], object], encode: Callable[[T], bytes], *, most: int = MOST_WAITING
+    ) -> None:
         self._write, self._encode = write, encode
         self._waiting: queue.Queue[T | None] = queue.Queue(most)
         self._thread = threading.Thread(target=self._run, name="crdkit log", daemon=True)

@@ -21,7 +21,19 @@ MOST_SERIES: Final = 10_000
 SWEEP_EVERY: Final = 500
 """After so many new series, those of resources that are not served any more are dropped."""
 PATHS: Final = frozenset(
-    {"/", "/api", "/api/v1", "/apis", "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version"}
+    {
+        "/",
+        "/api",
+        "/api/v1",
+        "/apis",
+        "/healthz",
+        "/livez",
+        "/metrics",
+        "/openapi/v2",
+        "/openapi/v3",
+        "/readyz",
+        "/version",
+    }
 )
 """The documents that are counted by their names."""
 METHODS: Final = frozenset({"get", "head", "post", "put", "patch", "delete", "options"})

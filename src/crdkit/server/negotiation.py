@@ -181,7 +181,9 @@ def not_acceptable(types: Sequence[str]) -> Refusal:
 
 def not_produced(types: Sequence[str]) -> Refusal:
     """The 406 of documents and built-in resources, whose types are compared before anything else."""
-    return Refusal(failure(406, "NotAcceptable", f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}", {}))
+    return Refusal(
+        failure(406, "NotAcceptable", f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}", {})
+    )
 
 
 def accepts_any(accept: str, types: Sequence[str]) -> bool:

@@ -20,7 +20,14 @@ from crdkit.access import certificates
 from crdkit.access.user import User
 from crdkit.registry.pieces import Pieces
 from crdkit.server import descriptors, knownheads, target
-from crdkit.server.connections import BODY_SECONDS, HEAD_SECONDS, IDLE_SECONDS, LINGER_SECONDS, STALLED_SECONDS, Connections
+from crdkit.server.connections import (
+    BODY_SECONDS,
+    HEAD_SECONDS,
+    IDLE_SECONDS,
+    LINGER_SECONDS,
+    STALLED_SECONDS,
+    Connections,
+)
 from crdkit.server.knownheads import KnownHead
 from crdkit.server.message import BODY_LIMIT, TEXT, Headers, Incoming, Outgoing
 from crdkit.server.sending import GONE, PIECE, Sending, status_line
@@ -83,7 +90,9 @@ class HttpProtocol(asyncio.BufferedProtocol):
         self._sending = Sending(self._transport, self._connections)
         self._socket = transport.get_extra_info("socket")
         if certificate := transport.get_extra_info("peercert"):
-            self._certified = certificates.user_of(certificate, transport.get_extra_info("ssl_object").getpeercert(True))
+            self._certified = certificates.user_of(
+                certificate, transport.get_extra_info("ssl_object").getpeercert(True)
+            )
         if peer := transport.get_extra_info("peername"):
             self._address = peer[0]
         self._connections.add(self)
@@ -147,7 +156,11 @@ class HttpProtocol(asyncio.BufferedProtocol):
     def _remember(self, data: bytes) -> None:
         """Know the head again, if the data is one request and no more (more would be longer), and leaves the connection open."""
         end, body = data.find(b"\r\n"), data.find(b"\r\n\r\n") + 4
-        if len(data) - body == self._read_size and knownheads.begins_usually(data, end) and not self._headers.expects_leave:
+        if (
+            len(data) - body == self._read_size
+            and knownheads.begins_usually(data, end)
+            and not self._headers.expects_leave
+        ):
             self._known = KnownHead.of(data[end:body], self._read_size, self._headers)
 
     def eof_received(self) -> bool:
@@ -178,7 +191,9 @@ class HttpProtocol(asyncio.BufferedProtocol):
         self._target += url
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        if not self._reading:  # what follows a body in chunks is no part of the head, and who is between may not have looked at it
+        if (
+            not self._reading
+        ):  # what follows a body in chunks is no part of the head, and who is between may not have looked at it
             self._fields.append((name.lower(), value))
 
     def on_headers_complete(self) -> None:
@@ -223,7 +238,9 @@ class HttpProtocol(asyncio.BufferedProtocol):
         except target.MalformedTarget:
             self._enqueue(None, keep_alive=False)
             return
-        incoming = Incoming(method.decode("ascii", "replace"), path, query, headers, body, self._certified, self._address)
+        incoming = Incoming(
+            method.decode("ascii", "replace"), path, query, headers, body, self._certified, self._address
+        )
         self._enqueue(incoming, keep_alive=keep_alive)
 
     def _enqueue(self, incoming: Incoming | None, *, keep_alive: bool) -> None:
@@ -279,7 +296,9 @@ class HttpProtocol(asyncio.BufferedProtocol):
     def _go_on_with(self, answering: Coroutine[Any, Any, Outgoing], incoming: Incoming, *, keep_alive: bool) -> None:
         """Have a task wait for the answer, and send it."""
         self.deadline = math.inf
-        self._task = self._loop.create_task(self._respond(answering, keep_alive=keep_alive, head_only=incoming.method == "HEAD"))
+        self._task = self._loop.create_task(
+            self._respond(answering, keep_alive=keep_alive, head_only=incoming.method == "HEAD")
+        )
 
     async def _respond(self, answering: Coroutine[Any, Any, Outgoing], *, keep_alive: bool, head_only: bool) -> None:
         try:

@@ -68,7 +68,10 @@ class RootDocuments:
             if kind.group:
                 paths |= {f"/apis/{kind.group}", f"/apis/{kind.group}/{kind.version}"}
         for definition in self._registry.definitions.served():
-            paths |= {f"/apis/{definition.group}", *(f"/apis/{definition.group}/{v.name}" for v in definition.versions if v.served)}
+            paths |= {
+                f"/apis/{definition.group}",
+                *(f"/apis/{definition.group}/{v.name}" for v in definition.versions if v.served),
+            }
         return sorted(paths)
 
 

@@ -33,13 +33,17 @@ def nothing_there() -> Refusal:
 
 def method_not_allowed() -> Refusal:
     """What built-in groups answer for a method that a path of theirs does not take."""
-    return Refusal(failure(405, "MethodNotAllowed", "the server does not allow this method on the requested resource", {}))
+    return Refusal(
+        failure(405, "MethodNotAllowed", "the server does not allow this method on the requested resource", {})
+    )
 
 
 def _not_supported(info: RequestInfo) -> Refusal:
     about = GroupResource(info.group, info.resource)
     details = {"group": info.group, "kind": info.resource}
-    return Refusal(failure(405, "MethodNotAllowed", f'{info.verb} is not supported on resources of kind "{about}"', details))
+    return Refusal(
+        failure(405, "MethodNotAllowed", f'{info.verb} is not supported on resources of kind "{about}"', details)
+    )
 
 
 def need_name(info: RequestInfo) -> None:

@@ -130,7 +130,9 @@ class Server:
         listening = _listen(settings.host, settings.port)
         self._address = self._locate(listening, token)
         self._logs = _logs(settings)
-        context, _ = await asyncio.gather(self._tls_context(), self._open())  # which wait for the disk, or take long to make a certificate
+        context, _ = await asyncio.gather(
+            self._tls_context(), self._open()
+        )  # which wait for the disk, or take long to make a certificate
         await self._serve(listening, most, context)
         self._publish()
         if settings.warmed:
@@ -170,7 +172,12 @@ class Server:
         self._caller = HttpCaller(settings.services)
         conversion = Strategies(self._caller, settings.conversion_batch_size)
         self.registry = Registry(
-            self._cache, settings.kube, controllers=settings.controllers, gate=self._gate, conversion=conversion, apis=settings.apis
+            self._cache,
+            settings.kube,
+            controllers=settings.controllers,
+            gate=self._gate,
+            conversion=conversion,
+            apis=settings.apis,
         )
         await self.registry.start()
         self._controllers: Controller | None = (
@@ -204,7 +211,9 @@ class Server:
             LaterDocuments("/metrics", lambda: self._exposition(metrics)),
         )
         observers = (metrics, *self._logs.values())
-        return Application(registry, self._authenticator, self._gate.authorizer, documents=documents, observers=observers)
+        return Application(
+            registry, self._authenticator, self._gate.authorizer, documents=documents, observers=observers
+        )
 
     def _exposition(self, metrics: Metrics) -> Documents:
         from crdkit.server.exposition import Exposition  # noqa: PLC0415 (its library is not needed before somebody asks for it)
@@ -238,7 +247,9 @@ class Server:
 
     def _publish(self) -> None:
         authority = self._identity.authority.read_bytes() if self._settings.encrypted else None
-        kubeconfig.write(self._address.kubeconfig, url=self._address.url, token=self._address.token, authority=authority)
+        kubeconfig.write(
+            self._address.kubeconfig, url=self._address.url, token=self._address.token, authority=authority
+        )
 
 
 def _logs(settings: Settings) -> dict[str, AccessLog | AuditLog]:
@@ -281,7 +292,9 @@ def _admin_token(path: Path) -> str:
 def _listen(host: str, port: int) -> socket.socket:
     """A socket bound to the first address that the host has."""
     name = host.encode() if host.isascii() else host  # of a text, the codec for foreign alphabets is loaded
-    family, kind, protocol, _, address = socket.getaddrinfo(name or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE)[0]
+    family, kind, protocol, _, address = socket.getaddrinfo(
+        name or None, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+    )[0]
     listening = socket.socket(family, kind, protocol)
     try:
         listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

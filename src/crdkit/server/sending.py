@@ -17,7 +17,9 @@ PIECE: Final = 100 * 1024
 """Bytes of a body that are written at once."""
 BURST: Final = 8
 """Pieces that are written before it is asked whether the client reads."""
-STATUS_LINES: Final = {status.value: f"HTTP/1.1 {status.value} {status.phrase}\r\n".encode() for status in http.HTTPStatus}
+STATUS_LINES: Final = {
+    status.value: f"HTTP/1.1 {status.value} {status.phrase}\r\n".encode() for status in http.HTTPStatus
+}
 
 
 def status_line(code: int) -> bytes:

@@ -47,7 +47,9 @@ class Course:
         self.tell(exchange, outgoing, began)
         return outgoing
 
-    def go_on(self, exchange: Exchange, work: Coroutine[Any, Any, Outgoing], waited_for: object, began: float) -> Outcome | Underway:
+    def go_on(
+        self, exchange: Exchange, work: Coroutine[Any, Any, Outgoing], waited_for: object, began: float
+    ) -> Outcome | Underway:
         """What is to become of a request that was begun where no task runs, and waits."""
         if isinstance(waited_for, asyncio.Future):
             return Underway(self, exchange, work, waited_for, began)
@@ -60,7 +62,12 @@ class Underway:
     __slots__ = ("_began", "_course", "_exchange", "_told", "_waited_for", "_work")
 
     def __init__(
-        self, course: Course, exchange: Exchange, work: Coroutine[Any, Any, Outgoing], waited_for: asyncio.Future[Any], began: float
+        self,
+        course: Course,
+        exchange: Exchange,
+        work: Coroutine[Any, Any, Outgoing],
+        waited_for: asyncio.Future[Any],
+        began: float,
     ) -> None:
         let_go(waited_for)
         self._course = course

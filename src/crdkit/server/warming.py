@@ -30,12 +30,18 @@ _SCHEMA: Final[JsonObject] = {
                 "parts": {
                     "type": "array",
                     "maxItems": 9,
-                    "items": {"type": "object", "required": ["name"], "properties": {"name": {"type": "string", "maxLength": 9}}},
+                    "items": {
+                        "type": "object",
+                        "required": ["name"],
+                        "properties": {"name": {"type": "string", "maxLength": 9}},
+                    },
                     "x-kubernetes-list-type": "map",
                     "x-kubernetes-list-map-keys": ["name"],
                 },
             },
-            "x-kubernetes-validations": [{"rule": "self.size > 0 || self.parts.exists(part, part.name == 'a')", "message": "too small"}],
+            "x-kubernetes-validations": [
+                {"rule": "self.size > 0 || self.parts.exists(part, part.name == 'a')", "message": "too small"}
+            ],
         },
         "status": {"type": "object", "properties": {"size": {"type": "integer"}}},
     },

@@ -50,9 +50,15 @@ class Ways:
             self._ways.clear()
         return None if headers.impersonates else self._ways.get((info.sort, headers.accept, headers.content_type))
 
-    def keep(self, info: RequestInfo, headers: Headers, resource: CustomResource, content_type: str, media: Media) -> None:
+    def keep(
+        self, info: RequestInfo, headers: Headers, resource: CustomResource, content_type: str, media: Media
+    ) -> None:
         """Know again what a request has come to, just now, if it is one of those that come again and again."""
-        if not info.sort or len(headers.accept) + len(headers.content_type) > LONGEST_KNOWN or self._registry.cache.shared:
+        if (
+            not info.sort
+            or len(headers.accept) + len(headers.content_type) > LONGEST_KNOWN
+            or self._registry.cache.shared
+        ):
             return
         run = self._registry.way(resource, info.subresource, info.verb)
         if run is None and (info.verb != "get" or info.subresource):

@@ -136,7 +136,9 @@ def _by_rank(wanted: dict[str, Entry]) -> tuple[list[str], list[str]]:
     return [key for key in wanted if key.startswith(first)], [key for key in wanted if not key.startswith(first)]
 
 
-async def _set(driver: Driver, key: str, wanted: Entry | None, standing: Entry | None, together: asyncio.Semaphore) -> None:
+async def _set(
+    driver: Driver, key: str, wanted: Entry | None, standing: Entry | None, together: asyncio.Semaphore
+) -> None:
     """Have a key hold what is wanted, whatever others make of it meanwhile."""
     async with together:
         while (wanted.value if wanted else None) != (standing.value if standing else None):
@@ -185,7 +187,10 @@ def _flush(path: Path) -> None:
 
 @contextlib.contextmanager
 def _opened(path: Path) -> Iterator[sqlite3.Connection]:
-    with connections.translated(path), contextlib.closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro", uri=True)) as connection:
+    with (
+        connections.translated(path),
+        contextlib.closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro", uri=True)) as connection,
+    ):
         yield connection
 
 
@@ -215,7 +220,12 @@ def _format(connection: sqlite3.Connection) -> int:
     """The format of a backup; 0 if it is none, be it no database or another program's."""
     try:
         found: int = connection.execute("PRAGMA user_version").fetchone()[0]
-        ours = connection.execute("SELECT count(*) FROM sqlite_master WHERE name IN ('entries', 'compaction')").fetchone()[0] == 2
+        ours = (
+            connection.execute("SELECT count(*) FROM sqlite_master WHERE name IN ('entries', 'compaction')").fetchone()[
+                0
+            ]
+            == 2
+        )
     except sqlite3.DatabaseError as error:
         if error.sqlite_errorcode == sqlite3.SQLITE_NOTADB:
             return 0

@@ -63,7 +63,9 @@ class Cache:
     ``cache.watch(prefix, after=page.revision)`` miss nothing.
     """
 
-    def __init__(self, driver: OwnDriver | SharedDriver, *, history_count: int = history.COUNT, history_size: int = history.SIZE) -> None:
+    def __init__(
+        self, driver: OwnDriver | SharedDriver, *, history_count: int = history.COUNT, history_size: int = history.SIZE
+    ) -> None:
         self._driver = driver
         self._shared: SharedDriver | None
         self._own: OwnDriver | None
@@ -140,7 +142,9 @@ class Cache:
     def list(self, prefix: str, *, after: str = "", limit: int = 0) -> Page:
         """List the keys that begin with ``prefix`` and come after the key ``after``; at most ``limit`` of them, if it is not 0."""
         stretches, remaining = self._sorted.stretches(prefix, after, limit)
-        return Page([entry for stretch in stretches for entry in stretch.entries], self._revision, remaining > 0, remaining)
+        return Page(
+            [entry for stretch in stretches for entry in stretch.entries], self._revision, remaining > 0, remaining
+        )
 
     def stretches(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[Stretch[Entry]], int]:
         """The same as stretches of what is sorted here, good until the next await, and how many entries the limit left out."""
@@ -178,7 +182,9 @@ class Cache:
             await self._soon(revision)
         return revision
 
-    async def put_in_turn(self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def put_in_turn(
+        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+    ) -> Revision:
         """Write one after the other, as `OwnDriver.put_in_turn` does, and see all of it here; not for a `shared` store."""
         assert self._own is not None
         kept = [bytes(memoryview(value)) for value in values]
@@ -220,7 +226,9 @@ class Cache:
             async with asyncio.timeout(VISIBLE_SECONDS):
                 await self.reached(revision)
         except TimeoutError as error:
-            raise Unavailable(f"the store's changes up to revision {revision} have not come: it stands at {self._revision}") from error
+            raise Unavailable(
+                f"the store's changes up to revision {revision} have not come: it stands at {self._revision}"
+            ) from error
 
     async def reached(self, revision: Revision) -> None:
         """Wait until the state read here is at least that of ``revision``. Raises what has stopped the cache, if it has."""
@@ -272,7 +280,9 @@ class Cache:
                     await self._take(driver)
                 except (Compacted, FutureRevision) as error:
                     logger.warning(
-                        "the store's changes since revision %d cannot be told, its state is read anew: %s", self._revision, error
+                        "the store's changes since revision %d cannot be told, its state is read anew: %s",
+                        self._revision,
+                        error,
                     )
                     await self._reload(driver)
                 except StorageClosed:
@@ -311,7 +321,11 @@ class Cache:
         self._watchers.end()
         found = {entry.key: entry for entry in page.entries}
         changes = [Change(key, None, page.revision) for key in self._entries if key not in found]
-        changes += [Change(entry.key, entry.value, entry.revision) for entry in page.entries if entry != self._entries.get(entry.key)]
+        changes += [
+            Change(entry.key, entry.value, entry.revision)
+            for entry in page.entries
+            if entry != self._entries.get(entry.key)
+        ]
         for change in sorted(changes, key=_revision_of):
             self._apply(change)
         self._history = History(page.revision, count=count, size=size)

@@ -22,7 +22,9 @@ class DirectoryLock:
         except BlockingIOError as error:
             holder = os.pread(self._descriptor, 20, 0).decode(errors="replace").strip() or "unknown"
             os.close(self._descriptor)
-            raise DirectoryInUse(f"the data directory {directory} is in use by another process (pid {holder})") from error
+            raise DirectoryInUse(
+                f"the data directory {directory} is in use by another process (pid {holder})"
+            ) from error
         os.ftruncate(self._descriptor, 0)
         os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
 

@@ -43,7 +43,11 @@ class MemoryDriver:
     """A `Driver` that keeps every version since the last compaction."""
 
     def __init__(
-        self, *, retention: Retention = DEFAULT_RETENTION, size: int = LOG_SIZE, clock: Callable[[], float] = time.monotonic
+        self,
+        *,
+        retention: Retention = DEFAULT_RETENTION,
+        size: int = LOG_SIZE,
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._compacted = GENESIS
         self._room, self._part = size, size // SHARE
@@ -68,7 +72,9 @@ class MemoryDriver:
     async def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
         return self._commit(key, value, expected, guards)
 
-    async def put_in_turn(self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def put_in_turn(
+        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+    ) -> Revision:
         first = newest = self._commit(key, values[0], expected, guards)
         for value in values[1:]:
             newest = self._commit(key, value, newest, ())

@@ -30,7 +30,9 @@ DEFAULT_RETENTION: Final = Retention()
 class Horizon:
     """Remembers which revision was the newest when, and so tells up to where history may be forgotten."""
 
-    def __init__(self, retention: Retention = DEFAULT_RETENTION, *, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(
+        self, retention: Retention = DEFAULT_RETENTION, *, clock: Callable[[], float] = time.monotonic
+    ) -> None:
         self._retention = retention
         self._clock = clock
         self._marks: deque[tuple[float, Revision]] = deque()

@@ -48,7 +48,11 @@ def _read_file(path: Path) -> Iterator[Mapping[str, Any]]:
 def _documents(path: Path) -> list[Any]:
     content = path.read_bytes()
     try:
-        return [json.decode(content)] if path.suffix == ".json" else [yaml.decode(part)[0] for part in _separator.split(content)]
+        return (
+            [json.decode(content)]
+            if path.suffix == ".json"
+            else [yaml.decode(part)[0] for part in _separator.split(content)]
+        )
     except (json.JsonError, yaml.YamlError) as error:
         msg = f"{path}: {error}"
         raise ValueError(msg) from error

@@ -15,7 +15,12 @@ if TYPE_CHECKING:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_kube_version", "the Kubernetes version that the server of the fixtures behaves as")
-    parser.addini("crdkit_definitions", "files or folders that are applied before each test that uses `crdkit`", type="paths", default=[])
+    parser.addini(
+        "crdkit_definitions",
+        "files or folders that are applied before each test that uses `crdkit`",
+        type="paths",
+        default=[],
+    )
 
 
 @pytest.hookimpl(trylast=True)

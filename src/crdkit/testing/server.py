@@ -122,7 +122,9 @@ class Server:
     def __enter__(self) -> Self:
         return self.start()
 
-    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None) -> None:
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
         self.stop()
 
     def reset(self) -> None:
@@ -181,7 +183,9 @@ class Server:
     async def _ask(self, method: str, path: str, body: Any, content_type: str) -> Response:
         decoded, query = target.split(path.encode())
         content = body if isinstance(body, bytes) else b"" if body is None else json.encode(body)
-        headers = Headers([(b"authorization", f"Bearer {self.token}".encode()), (b"content-type", content_type.encode())])
+        headers = Headers(
+            [(b"authorization", f"Bearer {self.token}".encode()), (b"content-type", content_type.encode())]
+        )
         return await self._answer(method, decoded, query, headers, content)
 
     async def _answer(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
@@ -210,7 +214,9 @@ class Server:
     async def _replace(self, path: str, obj: Mapping[str, Any]) -> Response:
         current = (await self._ask("GET", path, None, "")).body
         metadata = {**obj["metadata"], "resourceVersion": current["metadata"]["resourceVersion"]}
-        return await self._ask("PUT", f"{path}?fieldManager={MANAGER}", {**obj, "metadata": metadata}, "application/json")
+        return await self._ask(
+            "PUT", f"{path}?fieldManager={MANAGER}", {**obj, "metadata": metadata}, "application/json"
+        )
 
     async def _established(self, path: str) -> None:
         """Wait until a definition's objects are served, or it is known that they will not be."""

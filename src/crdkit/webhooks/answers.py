@@ -35,7 +35,9 @@ async def ask(caller: Caller, address: Address, body: bytes, *, seconds: float) 
         message = await offload_if(takes_long(answer.body), _status_message, answer.body)
         raise CallFailed(_generic(answer) if message is None else message)
     if not answer.body:
-        raise CallFailed(f"0-length response with status code: {answer.status} and content type: {answer.content_type or JSON}")
+        raise CallFailed(
+            f"0-length response with status code: {answer.status} and content type: {answer.content_type or JSON}"
+        )
     return answer.body
 
 

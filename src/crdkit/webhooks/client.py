@@ -178,7 +178,11 @@ class _Call:
             try:
                 answer, fields = await self._exchange(pool)
             except Broken as error:
-                raise CallFailed(_CUT_OFF) if error.answered and str(error) == "EOF" else post_failed(self.url, str(error)) from error
+                raise (
+                    CallFailed(_CUT_OFF)
+                    if error.answered and str(error) == "EOF"
+                    else post_failed(self.url, str(error))
+                ) from error
             except OSError as error:
                 raise post_failed(self.url, await self.in_time(words_of(error, *self.place[:4]))) from error
             wait = _wait(answer, fields) if left else None

@@ -167,7 +167,12 @@ class _Reading:
     @property
     def ends_with_connection(self) -> bool:
         """Whether the answer does not tell its length, so that it ends where the connection does."""
-        return bool(self._status) and not self.done and b"content-length" not in self.fields and b"transfer-encoding" not in self.fields
+        return (
+            bool(self._status)
+            and not self.done
+            and b"content-length" not in self.fields
+            and b"transfer-encoding" not in self.fields
+        )
 
     def answer(self) -> Answer:
         content_type = self.fields.get(b"content-type", b"").decode("latin-1")

@@ -107,4 +107,6 @@ def _api_version(document: Document, wanted: str) -> str:
 
 def _words_of(api_version: str) -> str:
     group, _, version = api_version.rpartition("/")
-    return f"the internal version of group {golang.quote(group)}" if version == _INTERNAL else f'version "{api_version}"'
+    return (
+        f"the internal version of group {golang.quote(group)}" if version == _INTERNAL else f'version "{api_version}"'
+    )

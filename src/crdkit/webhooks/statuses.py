@@ -19,7 +19,12 @@ STATUSES: Final = StructTable(
             "details": "*v1.StatusDetails?",
             "code": "int32?",
         },
-        "v1.ListMeta": {"selfLink": "string?", "resourceVersion": "string?", "continue": "string?", "remainingItemCount": "*int64?"},
+        "v1.ListMeta": {
+            "selfLink": "string?",
+            "resourceVersion": "string?",
+            "continue": "string?",
+            "remainingItemCount": "*int64?",
+        },
         "v1.StatusDetails": {
             "name": "string?",
             "group": "string?",

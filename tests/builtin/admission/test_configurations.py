@@ -54,14 +54,28 @@ def test_what_is_left_open_is_filled_in() -> None:
         ({"name": ""}, ["webhooks[0].name: Required value"]),
         (
             {"name": "two.parts"},
-            ['webhooks[0].name: Invalid value: "two.parts": should be a domain with at least three segments separated by dots'],
+            [
+                'webhooks[0].name: Invalid value: "two.parts": should be a domain with at least three segments separated by dots'
+            ],
         ),
-        ({"sideEffects": "Some"}, ['webhooks[0].sideEffects: Unsupported value: "Some": supported values: "None", "NoneOnDryRun"']),
+        (
+            {"sideEffects": "Some"},
+            ['webhooks[0].sideEffects: Unsupported value: "Some": supported values: "None", "NoneOnDryRun"'],
+        ),
         ({"sideEffects": None}, ["webhooks[0].sideEffects: Required value: must specify one of None, NoneOnDryRun"]),
-        ({"failurePolicy": "Maybe"}, ['webhooks[0].failurePolicy: Unsupported value: "Maybe": supported values: "Fail", "Ignore"']),
-        ({"timeoutSeconds": 31}, ["webhooks[0].timeoutSeconds: Invalid value: 31: the timeout value must be between 1 and 30 seconds"]),
+        (
+            {"failurePolicy": "Maybe"},
+            ['webhooks[0].failurePolicy: Unsupported value: "Maybe": supported values: "Fail", "Ignore"'],
+        ),
+        (
+            {"timeoutSeconds": 31},
+            ["webhooks[0].timeoutSeconds: Invalid value: 31: the timeout value must be between 1 and 30 seconds"],
+        ),
         ({"clientConfig": {}}, ["webhooks[0].clientConfig: Required value: exactly one of url or service is required"]),
-        ({"admissionReviewVersions": []}, ["webhooks[0].admissionReviewVersions: Required value: must specify one of v1, v1beta1"]),
+        (
+            {"admissionReviewVersions": []},
+            ["webhooks[0].admissionReviewVersions: Required value: must specify one of v1, v1beta1"],
+        ),
         (
             {"admissionReviewVersions": ["v2"]},
             ['webhooks[0].admissionReviewVersions: Invalid value: ["v2"]: must include at least one of v1, v1beta1'],
@@ -69,7 +83,9 @@ def test_what_is_left_open_is_filled_in() -> None:
         ({"rules": [{**RULE, "operations": []}]}, ["webhooks[0].rules[0].operations: Required value"]),
         (
             {"rules": [{**RULE, "resources": ["pods/*", "pods/status"]}]},
-            ["webhooks[0].rules[0].resources[1]: Invalid value: \"pods/status\": if 'pods/*' is present, must not specify pods/status"],
+            [
+                "webhooks[0].rules[0].resources[1]: Invalid value: \"pods/status\": if 'pods/*' is present, must not specify pods/status"
+            ],
         ),
         (
             {"matchConditions": [{"name": "a", "expression": "true"}, {"name": "a", "expression": ""}]},
@@ -84,10 +100,14 @@ def test_webhooks(fields: dict[str, Any], texts: list[str]) -> None:
     assert webhook_faults(**fields) == texts
 
 
-@pytest.mark.parametrize(("kube", "shown"), [(V1_36, '["*","CREATE"]'), (V1_33, '[]admissionregistration.OperationType{"*", "CREATE"}')])
+@pytest.mark.parametrize(
+    ("kube", "shown"), [(V1_36, '["*","CREATE"]'), (V1_33, '[]admissionregistration.OperationType{"*", "CREATE"}')]
+)
 def test_wildcards_stand_alone(kube: KubeVersion, shown: str) -> None:
     told = webhook_faults(kube, rules=[{**RULE, "operations": ["*", "CREATE"]}])
-    assert told == [f"webhooks[0].rules[0].operations: Invalid value: {shown}: if '*' is present, must not specify other operations"]
+    assert told == [
+        f"webhooks[0].rules[0].operations: Invalid value: {shown}: if '*' is present, must not specify other operations"
+    ]
 
 
 def test_what_was_let_in_once_may_stay() -> None:
@@ -174,7 +194,10 @@ def mutating_faults(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
     [
         ({"patchType": "JSONPatch"}, ["jsonPatch: Required value: must be specified when patchType is JSONPatch"]),
         ({"patchType": ""}, ["patchType: Required value"]),
-        ({"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": " "}}, ["applyConfiguration.expression: Required value"]),
+        (
+            {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": " "}},
+            ["applyConfiguration.expression: Required value"],
+        ),
         (
             {"patchType": "ApplyConfiguration", "jsonPatch": {"expression": "[]"}},
             [
@@ -206,19 +229,27 @@ def test_a_policy_without_variables_does_not_know_them() -> None:
 
 def test_an_annotation_is_told_as_it_was_given() -> None:
     (text,) = policy_faults(auditAnnotations=[{"key": "k", "valueExpression": " 1 "}])
-    assert text == 'spec.auditAnnotations[0].valueExpression: Invalid value: " 1 ": must evaluate to one of [string null_type] but got int'
+    assert (
+        text
+        == 'spec.auditAnnotations[0].valueExpression: Invalid value: " 1 ": must evaluate to one of [string null_type] but got int'
+    )
 
 
 def test_conditions_are_checked_again_when_there_are_no_parameters_any_more() -> None:
     conditions = [{"name": "a", "expression": "params.a == 1"}]
-    kind, spec = "ValidatingAdmissionPolicy", {"matchConstraints": {"resourceRules": [RULE]}, "validations": [{"expression": "true"}]}
+    kind, spec = (
+        "ValidatingAdmissionPolicy",
+        {"matchConstraints": {"resourceRules": [RULE]}, "validations": [{"expression": "true"}]},
+    )
     old = {"spec": {**spec, "matchConditions": conditions, "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}}}
     assert faults(VALIDATING_POLICY, kind, old) == []
     (text,) = change_faults(VALIDATING_POLICY, kind, old, {"spec": {**spec, "matchConditions": conditions}})
     assert "undeclared reference to 'params'" in text
 
 
-@pytest.mark.parametrize("behaviour", [VALIDATING, MUTATING, VALIDATING_POLICY, MUTATING_POLICY, VALIDATING_BINDING, MUTATING_BINDING])
+@pytest.mark.parametrize(
+    "behaviour", [VALIDATING, MUTATING, VALIDATING_POLICY, MUTATING_POLICY, VALIDATING_BINDING, MUTATING_BINDING]
+)
 def test_reserved_names_are_warned_of(behaviour: Behaviour) -> None:
     reserved, free = {"metadata": {"name": "a.static.k8s.io"}}, {"metadata": {"name": "static.k8s.io"}}
     why = "are reserved for static manifest-based configurations and cannot be managed via the API"

@@ -16,7 +16,10 @@ from tests.cel.language import compiled, cost, evaluated, failure
         ("string(ip('2001:DB8:0::1'))", "2001:db8::1"),
         ("ip('::1') == ip('0::1')", True),
         ("cidr('10.0.0.0/8').containsIP('10.1.2.3') && cidr('10.0.0.0/8').containsIP(ip('10.1.2.3'))", True),
-        ("cidr('10.0.0.0/8').containsCIDR('10.1.0.0/16') && !cidr('10.1.0.0/16').containsCIDR(cidr('10.0.0.0/8'))", True),
+        (
+            "cidr('10.0.0.0/8').containsCIDR('10.1.0.0/16') && !cidr('10.1.0.0/16').containsCIDR(cidr('10.0.0.0/8'))",
+            True,
+        ),
         ("string(cidr('10.1.2.3/8').masked())", "10.0.0.0/8"),
         ("string(cidr('10.1.2.3/8').ip())", "10.1.2.3"),
         ("cidr('10.1.2.3/8').prefixLength()", 8),

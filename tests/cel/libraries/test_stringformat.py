@@ -18,7 +18,10 @@ def test_values() -> None:
         ("'%'.format([])", "unexpected end of string"),
         ("'%s'.format(['a', 'b'])", "too many arguments supplied to string.format (expected 1, got 2)"),
         ("'%q'.format([1])", 'could not parse formatting clause: unrecognized formatting clause "q"'),
-        ("'%d'.format([1.5])", "error during formatting: decimal clause can only be used on integers, was given double"),
+        (
+            "'%d'.format([1.5])",
+            "error during formatting: decimal clause can only be used on integers, was given double",
+        ),
         (
             "'%s'.format([[optional.of(1)]])",
             (
@@ -40,7 +43,10 @@ def test_what_is_no_literal_fails_when_it_is_evaluated() -> None:
     assert failure("'%d'.format([dyn('x')])")[0] == (
         "error during formatting: decimal clause can only be used on integers, was given string"
     )
-    assert failure("('%' + 'z').format(['a'])")[0] == 'could not parse formatting clause: unrecognized formatting clause "z"'
+    assert (
+        failure("('%' + 'z').format(['a'])")[0]
+        == 'could not parse formatting clause: unrecognized formatting clause "z"'
+    )
 
 
 def test_the_cost_is_that_of_the_text() -> None:

@@ -30,7 +30,9 @@ class Household:
     def __init__(self, api: Api, collector: GarbageCollector) -> None:
         self.api, self.collector = api, collector
 
-    async def make(self, name: str, *owners: dict[str, Any], of: Any = None, namespace: str = "default", **metadata: Any) -> dict[str, Any]:
+    async def make(
+        self, name: str, *owners: dict[str, Any], of: Any = None, namespace: str = "default", **metadata: Any
+    ) -> dict[str, Any]:
         """Create an object; gives a reference to it."""
         if owners:
             metadata["ownerReferences"] = list(owners)
@@ -250,15 +252,21 @@ async def test_a_dependent_with_the_finalizer_leaves_its_own_behind(house: House
 
 
 async def test_an_owner_in_another_namespace_is_absent_and_told_of(house: Household) -> None:
-    await house.api.ask("create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES)
+    await house.api.ask(
+        "create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES
+    )
     a = await house.make("a")
     await house.make("b", a, namespace="n")
     assert await house.left(namespace="n") == []
     (event,) = (await house.api.ask("list", of=EVENTS, namespace="n")).body["items"]
-    assert event["message"] == (f'ownerRef [{GROUP}/v1/Kiln, namespace: n, name: a, uid: {a["uid"]}] does not exist in namespace "n"')
+    assert event["message"] == (
+        f'ownerRef [{GROUP}/v1/Kiln, namespace: n, name: a, uid: {a["uid"]}] does not exist in namespace "n"'
+    )
     assert (event["reason"], event["type"], event["count"]) == ("OwnerRefInvalidNamespace", "Warning", 1)
     assert (event["involvedObject"]["name"], event["involvedObject"]["namespace"]) == ("b", "n")
-    assert event["source"] == {"component": event["reportingComponent"]} == {"component": "garbage-collector-controller"}
+    assert (
+        event["source"] == {"component": event["reportingComponent"]} == {"component": "garbage-collector-controller"}
+    )
 
 
 async def test_an_object_in_no_namespace_is_not_collected_with_one_in_a_namespace(house: Household) -> None:
@@ -269,7 +277,10 @@ async def test_an_object_in_no_namespace_is_not_collected_with_one_in_a_namespac
     await house.api.ask("patch", "n", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, of=NAMESPACES)
     await house.settled()
     (event,) = (await house.api.ask("list", of=EVENTS, namespace="default")).body["items"]
-    assert event["message"] == f'ownerRef [{GROUP}/v1/Kiln, namespace: , name: a, uid: {a["uid"]}] does not exist in namespace ""'
+    assert (
+        event["message"]
+        == f'ownerRef [{GROUP}/v1/Kiln, namespace: , name: a, uid: {a["uid"]}] does not exist in namespace ""'
+    )
     await house.delete("a")
     await house.settled()
     assert (await house.api.ask("get", "n", of=NAMESPACES)).body["metadata"]["ownerReferences"] == [a]
@@ -277,7 +288,12 @@ async def test_an_object_in_no_namespace_is_not_collected_with_one_in_a_namespac
 
 async def test_an_owner_in_no_namespace_counts_everywhere(house: Household) -> None:
     found = (await house.api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS)).body["metadata"]
-    owner = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "name": found["name"], "uid": found["uid"]}
+    owner = {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "name": found["name"],
+        "uid": found["uid"],
+    }
     await house.make("a", owner, of=CONFIG_MAPS, namespace="default")
     assert await house.left(of=CONFIG_MAPS, namespace="default") == ["a"]
     await house.api.ask("delete", found["name"], of=DEFINITIONS)
@@ -327,7 +343,9 @@ async def test_what_was_left_undone_is_done_at_the_start(house: Household, regis
     await house.collector.start()
     left = await house.left()
     await house.collector.stop()
-    assert [name for name in left if name != "c"] == ["stray"]  # c goes or stays: both its owners leave at the same time
+    assert [name for name in left if name != "c"] == [
+        "stray"
+    ]  # c goes or stays: both its owners leave at the same time
 
 
 async def test_a_refused_deletion_is_tried_again(house: Household, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -353,12 +371,20 @@ async def test_nothing_runs_and_nothing_is_kept_while_nobody_owns_anybody(house:
         await house.delete(f"a{number}")
     await house.settled()
     collector = house.collector
-    assert (len(collector._index), len(collector._awaiting), collector._reported, collector._work._workers) == (0, 0, {}, set())
+    assert (len(collector._index), len(collector._awaiting), collector._reported, collector._work._workers) == (
+        0,
+        0,
+        {},
+        set(),
+    )
 
 
 async def test_events_are_not_looked_at(house: Household) -> None:
     about = {"kind": "Kiln", "namespace": "default", "name": "x"}
-    metadata = {"name": "told", "ownerReferences": [{"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "name": "ghost", "uid": GHOST}]}
+    metadata = {
+        "name": "told",
+        "ownerReferences": [{"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "name": "ghost", "uid": GHOST}],
+    }
     body = {"apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": about}
     assert (await house.api.ask("create", body=body, of=EVENTS, namespace="default")).code == 201
     assert await house.left(of=EVENTS, namespace="default") == ["told"]

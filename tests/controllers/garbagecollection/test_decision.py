@@ -6,7 +6,17 @@ from typing import Any
 
 import pytest
 
-from crdkit.controllers.garbagecollection.decision import KEEP, Decision, Delete, Dependents, Finish, Owner, Release, Standing, decide
+from crdkit.controllers.garbagecollection.decision import (
+    KEEP,
+    Decision,
+    Delete,
+    Dependents,
+    Finish,
+    Owner,
+    Release,
+    Standing,
+    decide,
+)
 
 A, B, C = "a", "b", "c"
 LIVING, WAITING, ABSENT, IMPOSSIBLE = Standing.LIVING, Standing.WAITING, Standing.ABSENT, Standing.IMPOSSIBLE

@@ -17,7 +17,9 @@ def index() -> Index:
     return Index()
 
 
-def metadata(uid: str, *owners: str, blocking: bool = True, waiting: bool = False, orphaning: bool = False) -> dict[str, Any]:
+def metadata(
+    uid: str, *owners: str, blocking: bool = True, waiting: bool = False, orphaning: bool = False
+) -> dict[str, Any]:
     made: dict[str, Any] = {"uid": uid}
     if owners:
         made["ownerReferences"] = [{"uid": owner, "blockOwnerDeletion": blocking} for owner in owners]
@@ -107,7 +109,9 @@ def test_nothing_is_left_of_a_random_walk(index: Index) -> None:
             there[uid] = metadata(uid, *owners, blocking=chance.random() < 0.5, waiting=chance.random() < 0.3)
             index.put(f"/{uid}", there[uid])
         for owner in "ABCDEFGH":
-            found = {key: one for key, one in there.items() if owner in [it["uid"] for it in one.get("ownerReferences", ())]}
+            found = {
+                key: one for key, one in there.items() if owner in [it["uid"] for it in one.get("ownerReferences", ())]
+            }
             blocking = any(one["ownerReferences"][0]["blockOwnerDeletion"] for one in found.values())
             waiting = any("deletionTimestamp" in one for one in found.values())
             assert index.about(owner) == Dependents(some=bool(found), blocking=blocking, waiting=waiting)

@@ -97,21 +97,44 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "column-path": (
         definition(version(additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": ".spec.gone"}])),
-        [("spec.versions[0].additionalPrinterColumns[0].jsonPath", "the column A: .spec.gone leads to no field of the schema")],
-        definition(version(additionalPrinterColumns=[{"name": "A", "type": "date", "jsonPath": ".metadata.creationTimestamp"}])),
+        [
+            (
+                "spec.versions[0].additionalPrinterColumns[0].jsonPath",
+                "the column A: .spec.gone leads to no field of the schema",
+            )
+        ],
+        definition(
+            version(additionalPrinterColumns=[{"name": "A", "type": "date", "jsonPath": ".metadata.creationTimestamp"}])
+        ),
     ),
     "column-type": (
         definition(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.schedule"}])),
-        [("spec.versions[0].additionalPrinterColumns[0].type", "the column A is of type integer, its field of type string")],
+        [
+            (
+                "spec.versions[0].additionalPrinterColumns[0].type",
+                "the column A is of type integer, its field of type string",
+            )
+        ],
         definition(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.replicas"}])),
     ),
     "scale-path": (
-        definition(version(subresources={"scale": {"specReplicasPath": ".spec.schedule", "statusReplicasPath": ".status.gone"}})),
+        definition(
+            version(
+                subresources={"scale": {"specReplicasPath": ".spec.schedule", "statusReplicasPath": ".status.gone"}}
+            )
+        ),
         [
-            ("spec.versions[0].subresources.scale.specReplicasPath", ".spec.schedule leads to a field of type string, not integer"),
+            (
+                "spec.versions[0].subresources.scale.specReplicasPath",
+                ".spec.schedule leads to a field of type string, not integer",
+            ),
             ("spec.versions[0].subresources.scale.statusReplicasPath", ".status.gone leads to no field of the schema"),
         ],
-        definition(version(subresources={"scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.ready"}})),
+        definition(
+            version(
+                subresources={"scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.ready"}}
+            )
+        ),
     ),
     "deprecated-without-replacement": (
         definition(version(deprecated=True)),
@@ -171,11 +194,20 @@ def test_a_short_name_of_another_definition_is_told() -> None:
 
 @pytest.mark.parametrize(
     "path",
-    [".status.conditions[?(@.type=='Ready')].status", ".spec['schedule']", "$.spec.schedule", ".metadata.labels.a", ".spec.any.thing"],
+    [
+        ".status.conditions[?(@.type=='Ready')].status",
+        ".spec['schedule']",
+        "$.spec.schedule",
+        ".metadata.labels.a",
+        ".spec.any.thing",
+    ],
 )
 def test_paths_of_columns_that_lead_somewhere(path: str) -> None:
     kept = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    conditions = {"type": "array", "items": {"type": "object", "properties": {"type": {"type": "string"}, "status": {"type": "string"}}}}
+    conditions = {
+        "type": "array",
+        "items": {"type": "object", "properties": {"type": {"type": "string"}, "status": {"type": "string"}}},
+    }
     root = {
         "type": "object",
         "properties": {
@@ -185,7 +217,10 @@ def test_paths_of_columns_that_lead_somewhere(path: str) -> None:
     }
     assert (
         found(
-            "column-path", definition(version(openapi=root, additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": path}]))
+            "column-path",
+            definition(
+                version(openapi=root, additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": path}])
+            ),
         )
         == []
     )

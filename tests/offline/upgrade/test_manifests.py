@@ -152,7 +152,9 @@ def test_definitions_in_a_list_are_rewritten() -> None:
 
 def test_what_all_versions_share_is_given_to_each() -> None:
     versions = [{"name": "v1", "served": True, "storage": True}, {"name": "v2", "served": True, "storage": False}]
-    spec, told, questions = upgraded(**{**schema({"type": "object"}), "version": "v1"}, versions=versions, subresources={"status": {}})
+    spec, told, questions = upgraded(
+        **{**schema({"type": "object"}), "version": "v1"}, versions=versions, subresources={"status": {}}
+    )
     assert "version" not in spec
     assert "subresources" not in spec
     shared = {"schema": {"openAPIV3Schema": {"type": "object"}}, "subresources": {"status": {}}}
@@ -169,9 +171,16 @@ def test_columns_of_versions_get_their_new_field() -> None:
 
 def test_the_webhook_moves_and_its_default_is_written_out() -> None:
     client = {"service": {"name": "hook", "namespace": "default"}}
-    spec, told, questions = upgraded(**schema({"type": "object"}), conversion={"strategy": "Webhook", "webhookClientConfig": client})
-    assert spec["conversion"] == {"strategy": "Webhook", "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]}}
-    assert told == ["conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"]
+    spec, told, questions = upgraded(
+        **schema({"type": "object"}), conversion={"strategy": "Webhook", "webhookClientConfig": client}
+    )
+    assert spec["conversion"] == {
+        "strategy": "Webhook",
+        "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]},
+    }
+    assert told == [
+        "conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"
+    ]
     assert questions == []
     given = {"strategy": "Webhook", "webhookClientConfig": client, "conversionReviewVersions": ["v1"]}
     spec, told, _ = upgraded(**schema({"type": "object"}), conversion=given)
@@ -184,7 +193,10 @@ def test_unknown_fields_that_were_kept_still_are() -> None:
         "type": "object",
         "properties": {
             "metadata": {"type": "object"},
-            "spec": {"type": "object", "properties": {"map": {"type": "object", "additionalProperties": {"type": "string"}}}},
+            "spec": {
+                "type": "object",
+                "properties": {"map": {"type": "object", "additionalProperties": {"type": "string"}}},
+            },
         },
     }
     spec, told, questions = upgraded(**schema(root), preserveUnknownFields=None)
@@ -209,11 +221,16 @@ def test_unknown_fields_may_be_dropped_from_now_on() -> None:
 
 
 def test_types_that_what_is_below_implies_are_set() -> None:
-    root = {"properties": {"spec": {"properties": {"list": {"items": {"type": "string"}}, "any": {"description": "x"}}}}}
+    root = {
+        "properties": {"spec": {"properties": {"list": {"items": {"type": "string"}}, "any": {"description": "x"}}}}
+    }
     spec, told, questions = upgraded(**schema(root))
     inner = {"list": {"type": "array", "items": {"type": "string"}}}
     any_value = {"description": "x", "x-kubernetes-preserve-unknown-fields": True}
-    assert schema_of(spec) == {"type": "object", "properties": {"spec": {"type": "object", "properties": {**inner, "any": any_value}}}}
+    assert schema_of(spec) == {
+        "type": "object",
+        "properties": {"spec": {"type": "object", "properties": {**inner, "any": any_value}}},
+    }
     assert told == [
         "v1 asks for types, and without one others passed too: type is set, as what is below implies, at the root, .spec, .spec.list"
     ]
@@ -262,12 +279,18 @@ def test_a_text_that_cannot_be_rewritten_is_told() -> None:
 @pytest.mark.parametrize(
     ("text", "malformed"),
     [
-        (b"{{ if .Values.crds }}\nkind: A\n", {1: "json parse error: invalid character '{' looking for beginning of object key string"}),
+        (
+            b"{{ if .Values.crds }}\nkind: A\n",
+            {1: "json parse error: invalid character '{' looking for beginning of object key string"},
+        ),
         (
             b"a: 1\n---\na: [1\nb: 2\n---\nb: {\n",
             {3: "yaml: did not find expected ',' or ']'", 6: "yaml: did not find expected node content"},
         ),
-        (b"a: 1\n---\napiVersion: apiextensions.k8s.io/v1beta1\nkind: [\n", {4: "yaml: did not find expected node content"}),
+        (
+            b"a: 1\n---\napiVersion: apiextensions.k8s.io/v1beta1\nkind: [\n",
+            {4: "yaml: did not find expected node content"},
+        ),
         (b'{"apiVersion": "apiextensions.k8s.io/v1beta1",', {1: "json parse error: unexpected end of JSON input"}),
         (b'{"a": 1}{"b": 2}', {}),
         (b"- no object\n", {}),

@@ -21,7 +21,9 @@ def merged(patch: str, *, typed: bool = False) -> str:
 def operated(*operations: str, typed: bool = False) -> str:
     text = "[" + ",".join(operations) + "]"
     found = json.loads(text)
-    return patchedtext.of_operations(text.encode(), found, copied(VIEW), jsonpatch.patched(copied(VIEW), found), typed=typed)
+    return patchedtext.of_operations(
+        text.encode(), found, copied(VIEW), jsonpatch.patched(copied(VIEW), found), typed=typed
+    )
 
 
 @pytest.mark.parametrize(
@@ -38,11 +40,17 @@ def operated(*operations: str, typed: bool = False) -> str:
 )
 def test_a_merge_keeps_how_numbers_and_texts_were_spelled(value: str, text: str) -> None:
     patched = merged(f'{{"x": {value}}}')
-    assert patched == r'{"kind":"Thing","spec":{"group":"g","names":{"kind":"\u003ca\u003e","plural":"b"}},"x":' + text + "}"
+    assert (
+        patched
+        == r'{"kind":"Thing","spec":{"group":"g","names":{"kind":"\u003ca\u003e","plural":"b"}},"x":' + text + "}"
+    )
 
 
 def test_a_struct_that_nothing_touched_keeps_the_order_of_its_fields() -> None:
-    assert merged('{"x":1}', typed=True) == r'{"kind":"Thing","spec":{"names":{"plural":"b","kind":"\u003ca\u003e"},"group":"g"},"x":1}'
+    assert (
+        merged('{"x":1}', typed=True)
+        == r'{"kind":"Thing","spec":{"names":{"plural":"b","kind":"\u003ca\u003e"},"group":"g"},"x":1}'
+    )
     text = r'{"kind":"Thing","spec":{"group":1,"names":{"plural":"b","kind":"\u003ca\u003e"}}}'
     assert merged('{"spec":{"group":1}}', typed=True) == text
     assert operated('{"op":"replace","path":"/spec/group","value":1}', typed=True) == text

@@ -14,7 +14,10 @@ DOCUMENT = b'{"spec":{"bag":{"x":"1"},"list":[{"n":1}],"a/b":{}}}'
     ("patch", "told"),
     [
         (b'[{"op":"add","path":"/spec/bag","value":{"a":"1","a":"2"}}]', ['duplicate field "spec.bag.a"']),
-        (b'[{"op":"replace","path":"/spec/bag/x","value":{"b":[{"c":1,"c":2}]}}]', ['duplicate field "spec.bag.x.b[0].c"']),
+        (
+            b'[{"op":"replace","path":"/spec/bag/x","value":{"b":[{"c":1,"c":2}]}}]',
+            ['duplicate field "spec.bag.x.b[0].c"'],
+        ),
         (b'[{"op":"add","path":"/spec/list/-","value":{"a":1,"a":1}}]', ['duplicate field "spec.list[1].a"']),
         (b'[{"op":"replace","path":"/spec/list/-1","value":{"a":1,"a":1}}]', ['duplicate field "spec.list[0].a"']),
         (b'[{"op":"add","path":"/spec/a~1b","value":{"t~":1,"t~":2}}]', ['duplicate field "spec.a/b.t~"']),

@@ -23,7 +23,11 @@ KEYS = {"items": "name", "plain": ""}
             {"items": [{"name": "x", "w": 2}, {"name": "y"}]},
             {"items": [{"name": "x", "v": 1, "w": 2}, {"name": "y"}]},
         ),
-        ({"items": [{"name": "x"}, {"name": "y"}]}, {"items": [{"name": "x", "$patch": "delete"}]}, {"items": [{"name": "y"}]}),
+        (
+            {"items": [{"name": "x"}, {"name": "y"}]},
+            {"items": [{"name": "x", "$patch": "delete"}]},
+            {"items": [{"name": "y"}]},
+        ),
         ({"items": [{"name": "x"}]}, {"items": [{"$patch": "replace"}, {"name": "z"}]}, {"items": [{"name": "z"}]}),
         ({"plain": ["a"]}, {"plain": ["a", "b"]}, {"plain": ["a", "b"]}),
         ({"plain": ["a", "b"]}, {"$deleteFromPrimitiveList/plain": ["a"]}, {"plain": ["b"]}),
@@ -55,7 +59,10 @@ def test_the_object_stays_as_it_was() -> None:
         ({"$setElementOrder/items": "x"}, "expected a []interface {}, but received a string"),
         ({"$setElementOrder/a": ["x"]}, "expected a []interface {}, but received a map[string]interface {}"),
         ({"$setElementOrder/items": ["x"], "items": "x"}, "expected a []interface {}, but received a string"),
-        ({"$setElementOrder/items": [5], "items": [{"name": "x"}]}, "expected a map[string]interface {}, but received a int64"),
+        (
+            {"$setElementOrder/items": [5], "items": [{"name": "x"}]},
+            "expected a map[string]interface {}, but received a int64",
+        ),
         (
             {"$setElementOrder/items": [{"name": "y"}], "items": [{"name": "x"}]},
             "The order in patch list:\n[map[name:x]]\n doesn't match $setElementOrder list:\n[map[name:y]]\n",

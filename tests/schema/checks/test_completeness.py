@@ -7,7 +7,9 @@ def test_what_a_junctor_of_the_root_names_stands_outside_too() -> None:
     schema = {
         "type": "object",
         "properties": {"o": {"type": "object", "properties": {"a": {"type": "string"}}}},
-        "anyOf": [{"properties": {"o": {"properties": {"a": {"minLength": 1}, "ghost": {"properties": {"deep": {}}}}}}}],
+        "anyOf": [
+            {"properties": {"o": {"properties": {"a": {"minLength": 1}, "ghost": {"properties": {"deep": {}}}}}}}
+        ],
         "not": {"items": {"minLength": 1}},
     }
     assert told(schema) == [
@@ -18,7 +20,9 @@ def test_what_a_junctor_of_the_root_names_stands_outside_too() -> None:
 
 def test_junctors_within_those_of_the_root_count() -> None:
     schema = {"type": "object", "allOf": [{"oneOf": [{}, {"properties": {"x": {"minimum": 1}}}]}]}
-    assert told(schema) == ["S.properties[x]: Required value: because it is defined in S.allOf[0].oneOf[1].properties[x]"]
+    assert told(schema) == [
+        "S.properties[x]: Required value: because it is defined in S.allOf[0].oneOf[1].properties[x]"
+    ]
 
 
 def test_values_of_a_map_are_no_counterpart() -> None:
@@ -27,8 +31,13 @@ def test_values_of_a_map_are_no_counterpart() -> None:
         "properties": {"m": {"type": "object", "additionalProperties": {"type": "string"}}},
         "not": {"properties": {"m": {"required": ["x"], "properties": {"x": {}}}}},
     }
-    assert told(schema) == ["S.properties[m].properties[x]: Required value: because it is defined in S.not.properties[m].properties[x]"]
+    assert told(schema) == [
+        "S.properties[m].properties[x]: Required value: because it is defined in S.not.properties[m].properties[x]"
+    ]
 
 
 def test_no_one_looks_at_the_junctors_of_other_nodes() -> None:
-    assert told(field({"type": "object", "anyOf": [{"properties": {"ghost": {"minimum": 1}}, "items": {"minLength": 1}}]})) == []
+    assert (
+        told(field({"type": "object", "anyOf": [{"properties": {"ghost": {"minimum": 1}}, "items": {"minLength": 1}}]}))
+        == []
+    )

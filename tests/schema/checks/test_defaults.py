@@ -10,14 +10,24 @@ from tests.schema.checks.told import field, spec, told
 
 FIELD: Final = "S.properties[spec].properties[v]"
 V: Final = f"{FIELD}.default"
-EMBEDDED: Final[JsonObject] = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
+EMBEDDED: Final[JsonObject] = {
+    "type": "object",
+    "x-kubernetes-embedded-resource": True,
+    "x-kubernetes-preserve-unknown-fields": True,
+}
 
 
 @pytest.mark.parametrize(
     ("node", "errors"),
     [
-        ({"type": "string", "default": 1}, [f'{V}: Invalid value: "integer":  in body must be of type string: "integer"']),
-        ({"type": "integer", "minimum": 3, "default": 1}, [f"{V}: Invalid value: 1:  in body should be greater than or equal to 3"]),
+        (
+            {"type": "string", "default": 1},
+            [f'{V}: Invalid value: "integer":  in body must be of type string: "integer"'],
+        ),
+        (
+            {"type": "integer", "minimum": 3, "default": 1},
+            [f"{V}: Invalid value: 1:  in body should be greater than or equal to 3"],
+        ),
         ({"type": "integer", "default": 1.0}, []),
         (
             {"type": "integer", "default": 1.5},
@@ -43,7 +53,10 @@ EMBEDDED: Final[JsonObject] = {"type": "object", "x-kubernetes-embedded-resource
             {"x-kubernetes-int-or-string": True, "format": "int64", "default": 5},
             [f'{V}: Invalid value: "integer":  in body must be of type : "integer"'],
         ),
-        ({"type": "string", "default": 1.0}, [f'{V}: Invalid value: "number":  in body must be of type string: "number"']),
+        (
+            {"type": "string", "default": 1.0},
+            [f'{V}: Invalid value: "number":  in body must be of type string: "number"'],
+        ),
         (
             {"type": "array", "items": {"type": "string"}, "maxItems": -1, "default": ["a"]},
             [f"{V}: Too many: 1: has too many items"],

@@ -33,7 +33,9 @@ def test_a_branch_shapes_nothing(junctor: str, keyword: str, value: Json, wanted
     assert told(schema) == [f"{at}.{keyword}: Forbidden: must be {wanted} to be structural"]
 
 
-@pytest.mark.parametrize("branch", [{"additionalProperties": False}, {"nullable": False}, {"title": ""}, {"example": 1}, {"minimum": 1}])
+@pytest.mark.parametrize(
+    "branch", [{"additionalProperties": False}, {"nullable": False}, {"title": ""}, {"example": 1}, {"minimum": 1}]
+)
 def test_a_branch_may_validate_and_have_empty_keywords(branch: JsonObject) -> None:
     assert told(field({"type": "object", "anyOf": [branch]})) == []
 
@@ -49,7 +51,17 @@ def test_int_or_string_may_be_spelled_out(node: JsonObject) -> None:
 
 
 def test_a_branch_of_int_or_string_may_spell_out_that_it_has_no_additional_properties() -> None:
-    assert told(field({"x-kubernetes-int-or-string": True, "anyOf": [PATTERN[0] | {"additionalProperties": False}, PATTERN[1]]})) == []
+    assert (
+        told(
+            field(
+                {
+                    "x-kubernetes-int-or-string": True,
+                    "anyOf": [PATTERN[0] | {"additionalProperties": False}, PATTERN[1]],
+                }
+            )
+        )
+        == []
+    )
 
 
 @pytest.mark.parametrize("empty", [{"required": []}, {"properties": {}}])
@@ -72,7 +84,9 @@ def test_the_spelling_of_int_or_string_is_exact() -> None:
 
 
 def test_old_servers_overlook_an_example_in_the_spelling() -> None:
-    schema = field({"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer", "example": 1}, {"type": "string"}]})
+    schema = field(
+        {"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer", "example": 1}, {"type": "string"}]}
+    )
     assert told(schema, kube=V1_33) == []
     assert told(schema) == [
         f"{V}.anyOf[0].type: Forbidden: must be empty to be structural",

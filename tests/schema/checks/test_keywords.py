@@ -30,7 +30,11 @@ def test_some_of_them_pass_when_empty(keyword: str, value: Json) -> None:
 
 
 def test_what_stands_below_them_is_checked_too() -> None:
-    node = {"type": "object", "definitions": {"d": {"type": "text"}}, "dependencies": {"a": ["b"], "c": {"uniqueItems": True}}}
+    node = {
+        "type": "object",
+        "definitions": {"d": {"type": "text"}},
+        "dependencies": {"a": ["b"], "c": {"uniqueItems": True}},
+    }
     assert told(field(node)) == [
         f"{V}.definitions: Forbidden: definitions is not supported",
         (
@@ -53,7 +57,9 @@ def test_a_list_of_items() -> None:
 @pytest.mark.parametrize("values", [False, {"type": "string"}])
 def test_a_map_has_no_properties(values: Json) -> None:
     node = {"type": "object", "properties": {"a": {"type": "string"}}, "additionalProperties": values}
-    assert told(field(node)) == [f"{V}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive"]
+    assert told(field(node)) == [
+        f"{V}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive"
+    ]
     assert told(field({**node, "additionalProperties": True})) == []
     assert told(field({**node, "properties": {}})) == []
 
@@ -71,6 +77,10 @@ def test_what_no_structural_schema_may_have_hides_what_is_not_structural() -> No
 
 
 def test_the_schema_keyword_is_told_only_when_nothing_else_is() -> None:
-    assert told(field({"type": "string", "$schema": "x"})) == ["S: Invalid value: \"\": OpenAPIV3Schema 'schema' is not supported"]
-    assert told({"type": "object", "nullable": True, "$schema": "x"}) == ["S.nullable: Forbidden: nullable cannot be true at the root"]
+    assert told(field({"type": "string", "$schema": "x"})) == [
+        "S: Invalid value: \"\": OpenAPIV3Schema 'schema' is not supported"
+    ]
+    assert told({"type": "object", "nullable": True, "$schema": "x"}) == [
+        "S.nullable: Forbidden: nullable cannot be true at the root"
+    ]
     assert told(field({"type": "string", "$schema": "x", "id": "y"})) == [f"{V}.id: Forbidden: id is not supported"]

@@ -14,7 +14,9 @@ def set_of(items: JsonObject) -> JsonObject:
 
 
 def map_of(items: JsonObject, *keys: str) -> JsonObject:
-    return field({"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": list(keys), "items": items})
+    return field(
+        {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": list(keys), "items": items}
+    )
 
 
 def test_the_types_of_lists_and_maps() -> None:
@@ -37,7 +39,11 @@ def test_a_map_needs_a_single_schema(items: bool | list[JsonObject], several: st
 
 
 def test_no_type_at_all() -> None:
-    node = {"x-kubernetes-preserve-unknown-fields": True, "x-kubernetes-list-type": "atomic", "x-kubernetes-map-type": "atomic"}
+    node = {
+        "x-kubernetes-preserve-unknown-fields": True,
+        "x-kubernetes-list-type": "atomic",
+        "x-kubernetes-map-type": "atomic",
+    }
     assert told(field(node)) == [
         f"{V}.type: Required value: must be array if x-kubernetes-list-type is specified",
         f"{V}.type: Required value: must be object if x-kubernetes-map-type is specified",
@@ -60,8 +66,12 @@ def test_what_a_set_may_have(items: JsonObject) -> None:
 def test_items_of_a_set_are_atomic() -> None:
     schema = set_of({"type": "object"})
     at = f"{V}.items.x-kubernetes-map-type"
-    assert told(schema) == [f"{at}: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set"]
-    assert told(schema, kube=V1_33) == [f'{at}: Invalid value: "null": must be atomic as item of a list with x-kubernetes-list-type=set']
+    assert told(schema) == [
+        f"{at}: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set"
+    ]
+    assert told(schema, kube=V1_33) == [
+        f'{at}: Invalid value: "null": must be atomic as item of a list with x-kubernetes-list-type=set'
+    ]
     assert told(set_of({"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"})) == [
         f'{V}.items.x-kubernetes-list-type: Invalid value: "set": must be atomic as item of a list with x-kubernetes-list-type=set'
     ]
@@ -77,7 +87,9 @@ def test_keys_need_a_map() -> None:
     node: JsonObject = {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-map-keys": ["k"]}
     detail = "must be map if x-kubernetes-list-map-keys is non-empty"
     assert told(field(node)) == [f"{V}.x-kubernetes-list-type: Required value: {detail}"]
-    assert told(field({**node, "x-kubernetes-list-type": "set"})) == [f'{V}.x-kubernetes-list-type: Invalid value: "set": {detail}']
+    assert told(field({**node, "x-kubernetes-list-type": "set"})) == [
+        f'{V}.x-kubernetes-list-type: Invalid value: "set": {detail}'
+    ]
 
 
 def test_a_map_needs_keys_and_objects() -> None:
@@ -99,7 +111,11 @@ def test_keys_are_scalar_fields_that_always_have_a_value() -> None:
     items = {
         "type": "object",
         "required": ["o"],
-        "properties": {"k": {"type": "string", "nullable": True}, "o": {"type": "object"}, "d": {"type": "integer", "default": 1}},
+        "properties": {
+            "k": {"type": "string", "nullable": True},
+            "o": {"type": "object"},
+            "d": {"type": "integer", "default": 1},
+        },
     }
     keys = f'{V}.x-kubernetes-list-map-keys: Invalid value: ["k","o","d","d","gone"]'
     assert told(map_of(items, "k", "o", "d", "d", "gone")) == [

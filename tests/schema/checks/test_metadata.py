@@ -6,9 +6,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33
 from tests.schema.checks.told import field, told
 
-ONLY_NAMES = (
-    "S.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified"
-)
+ONLY_NAMES = "S.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified"
 
 
 def with_metadata(metadata: JsonObject) -> JsonObject:
@@ -26,7 +24,10 @@ def test_an_empty_list_is_set_too(keyword: str) -> None:
         {"type": "object"},
         {"type": "object", "properties": {"name": {"type": "string", "pattern": "^a"}}},
         {"type": "object", "properties": {}},
-        {"type": "object", "properties": {"name": {"type": "string"}, "generateName": {"type": "string", "maxLength": 9}}},
+        {
+            "type": "object",
+            "properties": {"name": {"type": "string"}, "generateName": {"type": "string", "maxLength": 9}},
+        },
     ],
 )
 def test_names_may_be_restricted(metadata: JsonObject) -> None:
@@ -35,7 +36,12 @@ def test_names_may_be_restricted(metadata: JsonObject) -> None:
 
 @pytest.mark.parametrize(
     "addition",
-    [{"properties": {"labels": {"type": "object"}}}, {"description": "d"}, {"required": ["name"]}, {"x-kubernetes-map-type": "atomic"}],
+    [
+        {"properties": {"labels": {"type": "object"}}},
+        {"description": "d"},
+        {"required": ["name"]},
+        {"x-kubernetes-map-type": "atomic"},
+    ],
 )
 def test_nothing_else_of_metadata_may_be_restricted(addition: JsonObject) -> None:
     assert told(with_metadata({"type": "object", **addition})) == [ONLY_NAMES]
@@ -57,7 +63,10 @@ def test_types_of_the_fields_of_every_object() -> None:
 
 
 def test_a_plain_field_may_have_fields_of_these_names() -> None:
-    assert told(field({"type": "object", "properties": {"kind": {"type": "integer"}, "metadata": {"type": "string"}}})) == []
+    assert (
+        told(field({"type": "object", "properties": {"kind": {"type": "integer"}, "metadata": {"type": "string"}}}))
+        == []
+    )
 
 
 def test_no_defaults_in_metadata_at_the_root() -> None:
@@ -83,7 +92,11 @@ def test_no_defaults_in_maps_within_metadata_and_no_embedded_resources() -> None
                 "type": "object",
                 "properties": {
                     "labels": {"type": "object", "additionalProperties": {"type": "string", "default": "x"}},
-                    "o": {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True},
+                    "o": {
+                        "type": "object",
+                        "x-kubernetes-embedded-resource": True,
+                        "x-kubernetes-preserve-unknown-fields": True,
+                    },
                 },
             },
         },

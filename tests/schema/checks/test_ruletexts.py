@@ -54,7 +54,8 @@ def test_a_field_path_leads_somewhere() -> None:
     assert (
         told(
             ruled(
-                {"rule": "true", "fieldPath": "['a.b'].c"}, properties={"a.b": {"type": "object", "properties": {"c": {"type": "string"}}}}
+                {"rule": "true", "fieldPath": "['a.b'].c"},
+                properties={"a.b": {"type": "object", "properties": {"c": {"type": "string"}}}},
             )
         )
         == []
@@ -124,7 +125,9 @@ def test_an_error_below_a_node_hides_its_rules_and_one_beside_it_does_not() -> N
     ]
 
 
-@pytest.mark.parametrize("flaw", [{"type": "array"}, {"type": "integer", "default": "x"}, {"type": "string", "id": "x"}])
+@pytest.mark.parametrize(
+    "flaw", [{"type": "array"}, {"type": "integer", "default": "x"}, {"type": "string", "id": "x"}]
+)
 def test_a_schema_with_flaws_in_structure_or_defaults_has_no_rule_compiled(flaw: JsonObject) -> None:
     recorder = Recorder()
     told({"type": "object", "properties": {"a": {"type": "string", **RULE}, "b": flaw}}, rules=recorder)

@@ -33,12 +33,20 @@ def test_old_servers_tell_it_in_go_syntax() -> None:
     assert error.startswith(
         'S: Invalid value: apiextensions.JSONSchemaProps{ID:"", Schema:"", Ref:(*string)(nil), Description:"", Type:"object", '
     )
-    assert ", MaxProperties:(*int64)(nil), MinProperties:(*int64)(0xc000000000), Required:[]string(nil), Items:" in error
+    assert (
+        ", MaxProperties:(*int64)(nil), MinProperties:(*int64)(0xc000000000), Required:[]string(nil), Items:" in error
+    )
 
 
 @pytest.mark.parametrize(
     ("keyword", "value"),
-    [("description", "d"), ("required", ["spec"]), ("x-kubernetes-validations", [{"rule": "true"}]), ("nullable", False), ("maxItems", 0)],
+    [
+        ("description", "d"),
+        ("required", ["spec"]),
+        ("x-kubernetes-validations", [{"rule": "true"}]),
+        ("nullable", False),
+        ("maxItems", 0),
+    ],
 )
 def test_what_the_root_may_have(keyword: str, value: Json) -> None:
     assert told({"type": "object", keyword: value}, status=True) == []

@@ -26,16 +26,32 @@ def test_a_plain_schema_passes() -> None:
             field({"type": "object", "additionalProperties": {}}),
             f"{V}.additionalProperties.type: Required value: must not be empty for specified object fields",
         ),
-        (field({"type": "array", "items": {}}), f"{V}.items.type: Required value: must not be empty for specified array items"),
+        (
+            field({"type": "array", "items": {}}),
+            f"{V}.items.type: Required value: must not be empty for specified array items",
+        ),
         (field({"type": "array"}), f"{V}.items: Required value: must be specified"),
-        ({"type": "object", "additionalProperties": False}, "S.additionalProperties: Forbidden: must not be used at the root"),
+        (
+            {"type": "object", "additionalProperties": False},
+            "S.additionalProperties: Forbidden: must not be used at the root",
+        ),
         ({"type": "object", "nullable": True}, "S.nullable: Forbidden: nullable cannot be true at the root"),
         (
             spec({"type": "string", "items": {}}),
             "S.properties[spec].items.type: Required value: must not be empty for specified array items",
         ),
     ],
-    ids=["root", "root of another type", "field", "map value", "item", "no items", "map at the root", "nullable root", "stray items"],
+    ids=[
+        "root",
+        "root of another type",
+        "field",
+        "map value",
+        "item",
+        "no items",
+        "map at the root",
+        "nullable root",
+        "stray items",
+    ],
 )
 def test_each_node_has_its_type(schema: JsonObject, error: str) -> None:
     assert told(schema) == [error]
@@ -64,7 +80,9 @@ def test_an_embedded_resource_is_an_object_with_fields() -> None:
     assert told(field({"x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True})) == [
         f"{V}.type: Required value: must be object if x-kubernetes-embedded-resource is true",
     ]
-    assert told(field({"type": "object", "x-kubernetes-embedded-resource": True, "additionalProperties": {"type": "string"}})) == [
+    assert told(
+        field({"type": "object", "x-kubernetes-embedded-resource": True, "additionalProperties": {"type": "string"}})
+    ) == [
         f"{V}.additionalProperties: Forbidden: must not be used if x-kubernetes-embedded-resource is set",
         (
             f"{V}.properties: Required value: must not be empty if x-kubernetes-embedded-resource is true"

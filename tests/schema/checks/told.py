@@ -8,7 +8,9 @@ from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.schema.checks import RuleChecks, check_schema
 
 
-def told(schema: JsonObject, *, kube: KubeVersion = V1_36, status: bool = False, rules: RuleChecks | None = None) -> list[str]:
+def told(
+    schema: JsonObject, *, kube: KubeVersion = V1_36, status: bool = False, rules: RuleChecks | None = None
+) -> list[str]:
     """The errors of a schema at ``S``, sorted."""
     errors = check_schema(schema, ROOT / "S", kube=kube, status_subresource=status, rules=rules)
     return sorted(error.text(kube) for error in errors)

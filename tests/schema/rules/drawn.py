@@ -70,7 +70,9 @@ FIELDS: dict[str, st.SearchStrategy[Json]] = {
     "m": MAPS,
 }
 INNER = st.fixed_dictionaries({}, optional=FIELDS)
-SPECS = st.builds(lambda own, below: {**below, **own}, INNER, st.fixed_dictionaries({}, optional={"o": INNER, "p": INNER}))
+SPECS = st.builds(
+    lambda own, below: {**below, **own}, INNER, st.fixed_dictionaries({}, optional={"o": INNER, "p": INNER})
+)
 OBJECTS = st.fixed_dictionaries({}, optional={"spec": SPECS, "status": INNER})
 
 
@@ -113,7 +115,9 @@ def _inner(draw: st.DrawFn, /, **below: st.SearchStrategy[Json]) -> Json:
 
 OF_ROOTS: tuple[Json, ...] = (
     {"rule": "!has(self.status) || !has(self.status.n) || self.status.n != 4", "fieldPath": ".status.n"},
-    {"rule": "!has(self.spec) || !has(self.spec.a) || !has(self.status) || !has(self.status.a) || self.status.a == self.spec.a"},
+    {
+        "rule": "!has(self.spec) || !has(self.spec.a) || !has(self.status) || !has(self.status.a) || self.status.a == self.spec.a"
+    },
     {"rule": "!has(oldSelf.spec) || has(self.spec)"},
 )
 

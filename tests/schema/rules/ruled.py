@@ -26,7 +26,9 @@ def rooted(**fields: Schema) -> Schema:
     return {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
 
 
-def told(schema: Schema, *, kube: KubeVersion = V1_36, known: KnownRules = NOTHING_KNOWN, judge_costs: bool = True) -> list[str]:
+def told(
+    schema: Schema, *, kube: KubeVersion = V1_36, known: KnownRules = NOTHING_KNOWN, judge_costs: bool = True
+) -> list[str]:
     """What is wrong with a schema, whose path is written S."""
     rules = DefinitionRules(kube, known, judge_costs=judge_costs)
     found = check_schema(schema, ROOT / "S", kube=kube, status_subresource=False, rules=rules)

@@ -142,11 +142,16 @@ def test_what_a_rule_looks_at(rule: str, seen: str | None) -> None:
 
 def test_the_type_and_the_metadata_of_an_object_count_as_changed() -> None:
     rules = rules_of(ruled({"type": "object", "properties": PLACES}, "self.metadata.name != 'x'", "self.kind == 'X'"))
-    assert [looking.fields_seen(rule.compiled.expression) for rule in rules._plan.rules if rule.compiled.expression] == [None, None]
+    assert [
+        looking.fields_seen(rule.compiled.expression) for rule in rules._plan.rules if rule.compiled.expression
+    ] == [None, None]
 
 
 SCHEMA = rooted(
-    v=ruled(TEXT, "self == 'y'"), w=ruled(TEXT, "self != oldSelf || self != 'z'"), x=TEXT, m=ruled(PLACES["m"], "self.size() < 2")
+    v=ruled(TEXT, "self == 'y'"),
+    w=ruled(TEXT, "self != oldSelf || self != 'z'"),
+    x=TEXT,
+    m=ruled(PLACES["m"], "self.size() < 2"),
 )
 
 

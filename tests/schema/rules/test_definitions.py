@@ -13,9 +13,7 @@ TEXT = {"type": "string", "maxLength": 9}
 
 def struct(rule: str, message_expression: str = "") -> str:
     """A rule as 1.36 tells it."""
-    return (
-        f'{{"Rule":"{rule}","Message":"","MessageExpression":"{message_expression}","Reason":null,"FieldPath":"","OptionalOldSelf":null}}'
-    )
+    return f'{{"Rule":"{rule}","Message":"","MessageExpression":"{message_expression}","Reason":null,"FieldPath":"","OptionalOldSelf":null}}'
 
 
 def test_a_rule_that_does_not_compile_is_told_with_the_place_of_the_fault() -> None:
@@ -99,12 +97,21 @@ def test_rules_below_values_of_unknown_type_compile_unless_some_stand_above() ->
 
 
 def test_hidden_values_are_no_fields_of_the_rules_around() -> None:
-    (error,) = told(rooted(v=ruled({"type": "object", "properties": {"h": {"x-kubernetes-preserve-unknown-fields": True}}}, "has(self.h)")))
+    (error,) = told(
+        rooted(
+            v=ruled(
+                {"type": "object", "properties": {"h": {"x-kubernetes-preserve-unknown-fields": True}}}, "has(self.h)"
+            )
+        )
+    )
     assert "undefined field 'h'" in error
 
 
 def test_rules_see_little_of_metadata() -> None:
-    assert told(ruled(rooted(v=TEXT), "self.metadata.name != '' && self.kind != '' && !has(self.metadata.generateName)")) == []
+    assert (
+        told(ruled(rooted(v=TEXT), "self.metadata.name != '' && self.kind != '' && !has(self.metadata.generateName)"))
+        == []
+    )
     (error,) = told(ruled(rooted(v=TEXT), "has(self.metadata.labels)"))
     assert "undefined field 'labels'" in error
 
@@ -112,7 +119,10 @@ def test_rules_see_little_of_metadata() -> None:
 def test_errors_of_children_come_first() -> None:
     schema = rooted(v=ruled(TEXT, "self"))
     schema["properties"]["spec"] = ruled(schema["properties"]["spec"], "self")
-    assert [error.partition(": ")[0] for error in told(schema)] == [f"{RULE}.rule", "S.properties[spec].x-kubernetes-validations[0].rule"]
+    assert [error.partition(": ")[0] for error in told(schema)] == [
+        f"{RULE}.rule",
+        "S.properties[spec].x-kubernetes-validations[0].rule",
+    ]
 
 
 class TestOldSelf:
@@ -143,7 +153,9 @@ class TestOldSelf:
 
 class TestCosts:
     def test_a_rule_may_be_too_dear_for_itself(self) -> None:
-        assert told(rooted(v={"type": "array", "maxItems": 40, "items": ruled({"type": "string"}, "self.contains('xyz')")})) == [
+        assert told(
+            rooted(v={"type": "array", "maxItems": 40, "items": ruled({"type": "string"}, "self.contains('xyz')")})
+        ) == [
             (
                 f"{V}.items.x-kubernetes-validations[0].rule: Forbidden: estimated rule cost exceeds budget by factor of 1.258296x"
                 " (try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)"

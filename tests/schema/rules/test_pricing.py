@@ -39,7 +39,9 @@ def test_limits_of_what_a_rule_looks_at_count_too() -> None:
     def schema(limit: int | None = None) -> Schema:
         text = TEXT | ({"maxLength": limit} if limit else {})
         items = {"type": "object", "properties": {"a": text}}
-        return rooted(v=ruled({"type": "array", "maxItems": 100, "items": items}, "self.all(x, self.exists(y, x.a == y.a))"))
+        return rooted(
+            v=ruled({"type": "array", "maxItems": 100, "items": items}, "self.all(x, self.exists(y, x.a == y.a))")
+        )
 
     (price,) = prices(schema())
     bounds, enough = remedies(price)[0]
@@ -57,7 +59,8 @@ def test_where_no_single_limit_does_all_missing_ones_are_tried_together() -> Non
     (rule,) = prices(
         rooted(
             v=ruled(
-                {"type": "array", "items": {"type": "array", "items": TEXT}}, "self.all(x, x.all(y, self.exists(z, z.exists(q, q == y))))"
+                {"type": "array", "items": {"type": "array", "items": TEXT}},
+                "self.all(x, x.all(y, self.exists(z, z.exists(q, q == y))))",
             )
         )
     )

@@ -55,7 +55,9 @@ def test_they_agree_on_the_vectors(path: Path, kube: KubeVersion) -> None:
 
 
 def test_a_schema_that_is_used_often_still_tells_what_is_wrong() -> None:
-    schema = rooted(v=ruled(TEXT, "self == 'y'"), w={"type": "array", "items": ruled(TEXT, "self != 'x' || self == oldSelf")})
+    schema = rooted(
+        v=ruled(TEXT, "self == 'y'"), w={"type": "array", "items": ruled(TEXT, "self != 'x' || self == oldSelf")}
+    )
     rules = rules_of(schema)
     for _ in range(30):
         assert rules.check({"spec": {"v": "y", "w": ["a"]}}).errors == []

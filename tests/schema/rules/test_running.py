@@ -15,8 +15,12 @@ NUMBER = {"type": "integer"}
 
 class TestWording:
     def test_a_scalar_is_told_by_its_value_an_object_not_at_all(self) -> None:
-        assert failures(rooted(v=ruled(TEXT, "self == 'y'")), {"v": "x"}) == ["spec.v: Invalid value: \"x\": failed rule: self == 'y'"]
-        assert failures(rooted(v=ruled({"type": "object"}, "false")), {"v": {}}) == ["spec.v: Invalid value: failed rule: false"]
+        assert failures(rooted(v=ruled(TEXT, "self == 'y'")), {"v": "x"}) == [
+            "spec.v: Invalid value: \"x\": failed rule: self == 'y'"
+        ]
+        assert failures(rooted(v=ruled({"type": "object"}, "false")), {"v": {}}) == [
+            "spec.v: Invalid value: failed rule: false"
+        ]
 
     def test_1_33_tells_the_type(self) -> None:
         assert failures(rooted(v=ruled(NUMBER, "self > 1")), {"v": 1}, kube=V1_33) == [
@@ -47,7 +51,9 @@ class TestWording:
 
     def test_what_an_evaluation_comes_to_grief_with(self) -> None:
         node = ruled(
-            {"type": "object", "properties": {"a": TEXT, "p": {"x-kubernetes-int-or-string": True}}}, "self.a == 'x'", "self.p > 'a'"
+            {"type": "object", "properties": {"a": TEXT, "p": {"x-kubernetes-int-or-string": True}}},
+            "self.a == 'x'",
+            "self.p > 'a'",
         )
         assert failures(rooted(v=node), {"v": {"p": 1}}) == [
             "spec.v: Invalid value: \"object\": no such key: a evaluating rule: self.a == 'x'",
@@ -66,7 +72,9 @@ class TestWording:
 class TestOrder:
     def test_a_node_comes_before_what_is_in_it(self) -> None:
         items = ruled({"type": "string"}, "self != 'x'")
-        schema = rooted(v=ruled({"type": "array", "items": items}, "false", "self.size() > 9"), w=ruled(NUMBER, "self > 1"))
+        schema = rooted(
+            v=ruled({"type": "array", "items": items}, "false", "self.size() > 9"), w=ruled(NUMBER, "self > 1")
+        )
         assert failures(schema, {"v": ["x", "y", "x"], "w": 1}) == [
             "spec.v: Invalid value: failed rule: false",
             "spec.v: Invalid value: failed rule: self.size() > 9",
@@ -79,14 +87,19 @@ class TestOrder:
         assert failures(rooted(v=ruled({**TEXT, "nullable": True}, "false")), {"v": None}) == []
 
     def test_the_values_of_maps_are_named_by_their_keys(self) -> None:
-        assert failures(rooted(v={"type": "object", "additionalProperties": ruled(TEXT, "self != 'x'")}), {"v": {"k": "x"}}) == [
-            "spec.v[k]: Invalid value: \"x\": failed rule: self != 'x'"
-        ]
+        assert failures(
+            rooted(v={"type": "object", "additionalProperties": ruled(TEXT, "self != 'x'")}), {"v": {"k": "x"}}
+        ) == ["spec.v[k]: Invalid value: \"x\": failed rule: self != 'x'"]
 
 
 def map_list(*rules: str | Schema) -> Schema:
     items = {"type": "object", "required": ["k"], "properties": {"k": TEXT, "n": NUMBER}}
-    return {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"], "items": ruled(items, *rules)}
+    return {
+        "type": "array",
+        "x-kubernetes-list-type": "map",
+        "x-kubernetes-list-map-keys": ["k"],
+        "items": ruled(items, *rules),
+    }
 
 
 class TestTransitions:
@@ -100,7 +113,9 @@ class TestTransitions:
     def test_an_older_value_of_another_type_is_there_but_cannot_be_taken(self, rule: str) -> None:
         schema = rooted(v=ruled({"type": "string"}, {"rule": rule, "optionalOldSelf": True}))
         detail = "unsupported conversion to ref.Val: (*errors.errorString)invalid data, expected string, got int64"
-        assert failures(schema, {"v": "a"}, {"v": 1}) == [f'spec.v: Invalid value: "string": {detail} evaluating rule: {rule}']
+        assert failures(schema, {"v": "a"}, {"v": 1}) == [
+            f'spec.v: Invalid value: "string": {detail} evaluating rule: {rule}'
+        ]
         there = rooted(v=ruled({"type": "string"}, {"rule": "oldSelf.hasValue()", "optionalOldSelf": True}))
         assert failures(there, {"v": "a"}, {"v": 1}) == []
 
@@ -111,7 +126,9 @@ class TestTransitions:
         assert failures(schema, {"v": ["a"]}, {"v": [1, "a"]}) == []
 
     def test_an_optional_older_value_is_asked_for(self) -> None:
-        schema = rooted(v=ruled(NUMBER, {"rule": "oldSelf.hasValue() && self >= oldSelf.value()", "optionalOldSelf": True}))
+        schema = rooted(
+            v=ruled(NUMBER, {"rule": "oldSelf.hasValue() && self >= oldSelf.value()", "optionalOldSelf": True})
+        )
         assert len(failures(schema, {"v": 1})) == 1
         assert failures(schema, {"v": 1}, {"v": 1}) == []
 
@@ -130,8 +147,14 @@ class TestRatcheting:
 
     def test_a_failure_that_has_not_changed_becomes_a_warning(self) -> None:
         schema = rooted(v=ruled(NUMBER, {"rule": "self < 5", "message": "five at most"}), w=NUMBER)
-        assert self.told(schema, {"v": 10, "w": 2}, {"v": 10, "w": 1}) == ([], ["spec.v: Invalid value: 10: five at most"])
-        assert self.told(schema, {"v": 11, "w": 2}, {"v": 10, "w": 1}) == (["spec.v: Invalid value: 11: five at most"], [])
+        assert self.told(schema, {"v": 10, "w": 2}, {"v": 10, "w": 1}) == (
+            [],
+            ["spec.v: Invalid value: 10: five at most"],
+        )
+        assert self.told(schema, {"v": 11, "w": 2}, {"v": 10, "w": 1}) == (
+            ["spec.v: Invalid value: 11: five at most"],
+            [],
+        )
 
     def test_rules_that_look_back_are_never_held_back(self) -> None:
         schema = rooted(v=ruled(NUMBER, "self > oldSelf"))

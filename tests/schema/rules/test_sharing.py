@@ -49,7 +49,9 @@ def test_what_stored_rules_may_call_is_not_known_to_new_ones() -> None:
 def test_paths_of_fields_are_a_rules_own() -> None:
     node = Structural(type="object", properties={"size": Structural(type="integer")})
     plain = compiled({"rule": "self.size > 2"}, schema())
-    told = compile_rule({"rule": "self.size > 2", "fieldPath": ".size"}, node, types_of(schema()), StoredEnvironments(V1_36))
+    told = compile_rule(
+        {"rule": "self.size > 2", "fieldPath": ".size"}, node, types_of(schema()), StoredEnvironments(V1_36)
+    )
     assert (plain.field_path, told.field_path) == ("", "size")
     assert told.program is plain.program
 

@@ -57,7 +57,9 @@ def test_no_other_rule_is_run_again() -> None:
         "type": "array",
         "items": ruled(TEXT, "self != 'x'", {"rule": "self.size() < 2", "messageExpression": "self + ' is too long'"}),
     }
-    schema = rooted(v=ruled(TEXT, "self == 'y'"), w=items, m={"type": "object", "additionalProperties": ruled(TEXT, "self != 'x'")})
+    schema = rooted(
+        v=ruled(TEXT, "self == 'y'"), w=items, m={"type": "object", "additionalProperties": ruled(TEXT, "self != 'x'")}
+    )
     found = outcome_of(schema, {"w": ["a", "x", "long"], "m": {"b.c": "x"}, "v": "z"})
     assert [error.text() for error in found.errors] == [
         "spec.w[1]: Invalid value: \"x\": failed rule: self != 'x'",

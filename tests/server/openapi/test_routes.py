@@ -43,7 +43,11 @@ def test_built_in_resources_have_the_methods_of_their_verbs() -> None:
 
 
 def operations(found: Served) -> dict[str, Route]:
-    return {operation.operation_id: operation.description for route in routes(found, V1_36) for operation in route.operations}
+    return {
+        operation.operation_id: operation.description
+        for route in routes(found, V1_36)
+        for operation in route.operations
+    }
 
 
 def test_operations_are_named_after_group_version_and_kind() -> None:
@@ -55,13 +59,16 @@ def test_operations_are_named_after_group_version_and_kind() -> None:
     assert "readCoreV1NamespaceStatus" in operations(served_builtin(NAMESPACE))
 
 
-@pytest.mark.parametrize(("kind", "told"), [("Area", "create an Area"), ("News", "create News"), ("Pass", "create a Pass")])
+@pytest.mark.parametrize(
+    ("kind", "told"), [("Area", "create an Area"), ("News", "create News"), ("Pass", "create a Pass")]
+)
 def test_descriptions_have_the_article_of_the_kind(kind: str, told: str) -> None:
     assert told in operations(served(kind=kind)).values()
 
 
 @pytest.mark.parametrize(
-    ("text", "told"), [("stable.example.com", "stableExampleCom"), ("1st-group", "stGroup"), ("a_b", "a_b"), ("v1beta1", "v1beta1")]
+    ("text", "told"),
+    [("stable.example.com", "stableExampleCom"), ("1st-group", "stGroup"), ("a_b", "a_b"), ("v1beta1", "v1beta1")],
 )
 def test_identifiers_are_made_of_letters_and_digits(text: str, told: str) -> None:
     assert camel_case(text, capitalise=False).lower() == told.lower()

@@ -27,7 +27,13 @@ def published_v2(field: JsonObject, **more: Json) -> JsonObject:
 @pytest.mark.parametrize(
     "field",
     [
-        {"type": "string", "enum": ["red"], "default": "red", "example": "red", "externalDocs": {"url": "https://example.com"}},
+        {
+            "type": "string",
+            "enum": ["red"],
+            "default": "red",
+            "example": "red",
+            "externalDocs": {"url": "https://example.com"},
+        },
         {"type": "object", "additionalProperties": True},
         {"type": "object", "additionalProperties": {"type": "string"}, "x-kubernetes-map-type": "atomic"},
         {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set", "minItems": 0},
@@ -43,7 +49,15 @@ def test_v3_shows_a_field_as_it_is(field: JsonObject) -> None:
 
 
 @pytest.mark.parametrize(
-    "odd", [{"default": None}, {"uniqueItems": False}, {"description": ""}, {"required": []}, {"properties": {}}, {"example": {}}]
+    "odd",
+    [
+        {"default": None},
+        {"uniqueItems": False},
+        {"description": ""},
+        {"required": []},
+        {"properties": {}},
+        {"example": {}},
+    ],
 )
 def test_what_says_nothing_is_not_shown(odd: JsonObject) -> None:
     assert published({"type": "string", **odd}) == {"type": "string"}
@@ -65,21 +79,39 @@ def test_int_or_string_is_said_in_plain_openapi_too() -> None:
 
 
 def test_a_kind_that_calls_itself_embedded_is_described_as_such() -> None:
-    made = kite(version(schema={"type": "object", "x-kubernetes-embedded-resource": True, "properties": {"spec": {"type": "object"}}}))
+    made = kite(
+        version(
+            schema={
+                "type": "object",
+                "x-kubernetes-embedded-resource": True,
+                "properties": {"spec": {"type": "object"}},
+            }
+        )
+    )
     for shown in (schemas.kind_v3(made.versions[0]), schemas.kind_v2(made.versions[0])):
-        assert shown["properties"]["kind"]["description"].startswith("kind is a string value representing the type of this object.")
+        assert shown["properties"]["kind"]["description"].startswith(
+            "kind is a string value representing the type of this object."
+        )
         assert shown["required"] == ["kind", "apiVersion"]
 
 
 def test_embedded_resources_have_what_objects_have() -> None:
-    field = {"type": "object", "x-kubernetes-embedded-resource": True, "required": ["spec"], "properties": {"spec": {"type": "object"}}}
+    field = {
+        "type": "object",
+        "x-kubernetes-embedded-resource": True,
+        "required": ["spec"],
+        "properties": {"spec": {"type": "object"}},
+    }
     shown = published(field)
     assert list(shown["properties"]) == ["spec", "apiVersion", "kind", "metadata"]
     assert shown["required"] == ["spec", "kind", "apiVersion"]
 
 
 def test_what_a_schema_says_of_metadata_is_lost() -> None:
-    own = {"type": "object", "properties": {"metadata": {"type": "object", "description": "mine"}, "kind": {"type": "string"}}}
+    own = {
+        "type": "object",
+        "properties": {"metadata": {"type": "object", "description": "mine"}, "kind": {"type": "string"}},
+    }
     properties = schemas.kind_v3(kite(version(schema=own)).versions[0])["properties"]
     assert properties["metadata"]["allOf"] == [{"$ref": f"{PREFIX}{META}ObjectMeta"}]
     assert properties["kind"]["description"].startswith("Kind is a string value")
@@ -99,7 +131,10 @@ def test_selectable_fields_are_told() -> None:
         ({"type": "object", **KEEPS, "properties": {"a": {"type": "string"}}}, KEEPS),
         ({"type": "array", **KEEPS, "items": {"type": "string"}}, KEEPS),
         ({"x-kubernetes-int-or-string": True}, {"x-kubernetes-int-or-string": True}),
-        ({"type": "object", "x-kubernetes-embedded-resource": True, **KEEPS}, {"x-kubernetes-embedded-resource": True, **KEEPS}),
+        (
+            {"type": "object", "x-kubernetes-embedded-resource": True, **KEEPS},
+            {"x-kubernetes-embedded-resource": True, **KEEPS},
+        ),
     ],
 )
 def test_v2_loses_what_it_cannot_say(field: JsonObject, left: JsonObject) -> None:

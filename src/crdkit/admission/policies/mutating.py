@@ -55,7 +55,11 @@ class _Faults:
     def add(self, policy: MutatingPolicy, binding: Binding | None, why: str, reason: str = "") -> None:
         if policy.ignores_failures:
             return
-        who = f"policy {quote(policy.name)}" if binding is None else f"policy '{policy.name}' with binding '{binding.name}'"
+        who = (
+            f"policy {quote(policy.name)}"
+            if binding is None
+            else f"policy '{policy.name}' with binding '{binding.name}'"
+        )
         self.told.append((f"{who} denied request: {why}", reason))
 
 
@@ -143,18 +147,24 @@ class MutatingPolicies:
         self._authorizer = authorizer
         self._source = source
 
-    async def run(self, policies: Sequence[InForce], attributes: Attributes, round_: Round, again: Reinvocation) -> None:
+    async def run(
+        self, policies: Sequence[InForce], attributes: Attributes, round_: Round, again: Reinvocation
+    ) -> None:
         """Let them change the request's object. Raises a `Refusal`."""
         if not policies:
             return
         pass_ = _Pass(_Objects(attributes), round_, again, self._authorizer)
-        invocations = [found for policy, bindings in policies for found in await self._invocations(policy, bindings, pass_)]
+        invocations = [
+            found for policy, bindings in policies for found in await self._invocations(policy, bindings, pass_)
+        ]
         if invocations:
             again.begin(round_, attributes.obj)
             namespace = self._namespaces.shown(attributes)
             for invocation in invocations:
                 await pass_.follow(invocation, namespace)
-            if pass_.objects.is_rewritten:  # a real server does not look whether it became another: so a policy also follows itself
+            if (
+                pass_.objects.is_rewritten
+            ):  # a real server does not look whether it became another: so a policy also follows itself
                 pass_.note_change()
             try:
                 await pass_.objects.finish()
@@ -164,7 +174,9 @@ class MutatingPolicies:
         if pass_.faults.told:
             raise _refusal(attributes, pass_.faults)
 
-    async def _invocations(self, policy: MutatingPolicy, bindings: Sequence[Binding], pass_: _Pass) -> list[_Invocation]:
+    async def _invocations(
+        self, policy: MutatingPolicy, bindings: Sequence[Binding], pass_: _Pass
+    ) -> list[_Invocation]:
         attributes, faults = pass_.objects.attributes, pass_.faults
         try:
             variant = matching.policy_variant(policy.spec["matchConstraints"], attributes, self._namespaces)
@@ -184,7 +196,9 @@ class MutatingPolicies:
                 faults.add(policy, binding, f"failed to configure binding: {error}")
         return found
 
-    async def _bound(self, invocation: _Invocation, resource: ParamResource | None, objects: _Objects) -> list[_Invocation]:
+    async def _bound(
+        self, invocation: _Invocation, resource: ParamResource | None, objects: _Objects
+    ) -> list[_Invocation]:
         """The invocation once for each parameter; none if the binding is not about the request."""
         attributes, spec = objects.attributes, invocation.binding.spec
         constraints = spec.get("matchResources")

@@ -83,7 +83,9 @@ class Natives:
         if isinstance(value, LISTS):
             elements = [self._element(element) for element in value]
             kind = "[]string" if isinstance(value, Texts) else "[]ref.Val"
-            return Foreign(golang.to_text(elements), golang.go_syntax(elements).replace("[]interface {}", kind, 1), kind)
+            return Foreign(
+                golang.to_text(elements), golang.go_syntax(elements).replace("[]interface {}", kind, 1), kind
+            )
         entries = {str(key): self._element(find(value, key)) for key in value}
         syntax = golang.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
         return Foreign(golang.to_text(entries), syntax, "map[ref.Val]ref.Val")
@@ -168,7 +170,11 @@ def _moment(value: Timestamp) -> Foreign:
     hour, minute, second = map(int, clock.partition(".")[0].split(":"))
     place = "time.UTC" if zone == "Z" else 'time.Location("")'
     nanos = value.nanos % 10**9
-    return Foreign(shown, f"time.Date({year}, time.{_MONTHS[month - 1]}, {day}, {hour}, {minute}, {second}, {nanos}, {place})", "time.Time")
+    return Foreign(
+        shown,
+        f"time.Date({year}, time.{_MONTHS[month - 1]}, {day}, {hour}, {minute}, {second}, {nanos}, {place})",
+        "time.Time",
+    )
 
 
 def in_protobuf(value: Json) -> Json:

@@ -39,7 +39,13 @@ class Policy:
         conditions: Sequence[JsonObject] = self.spec.get("matchConditions") or ()
         if not conditions:
             return None
-        return Conditions(conditions, self.kube, params=self.has_params, ignores_failures=self.ignores_failures, variables=self.variables)
+        return Conditions(
+            conditions,
+            self.kube,
+            params=self.has_params,
+            ignores_failures=self.ignores_failures,
+            variables=self.variables,
+        )
 
 
 @record

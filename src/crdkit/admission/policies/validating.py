@@ -67,7 +67,9 @@ class ValidatingPolicies:
         if outcome.denials:
             raise _refusal(attributes, outcome.denials[0])
 
-    async def _follow(self, policy: ValidatingPolicy, bindings: Sequence[Binding], versions: Versions, outcome: _Outcome) -> None:
+    async def _follow(
+        self, policy: ValidatingPolicy, bindings: Sequence[Binding], versions: Versions, outcome: _Outcome
+    ) -> None:
         attributes = versions.attributes
         try:
             variant = matching.policy_variant(policy.spec["matchConstraints"], attributes, self._namespaces)
@@ -93,7 +95,9 @@ class ValidatingPolicies:
         for key, values in annotations.items():
             attributes.annotations[f"{policy.name}/{key}"] = ", ".join(dict.fromkeys(values))
 
-    async def _sights(self, binding: Binding, variant: Variant, resource: ParamResource | None, versions: Versions) -> list[Sight]:
+    async def _sights(
+        self, binding: Binding, variant: Variant, resource: ParamResource | None, versions: Versions
+    ) -> list[Sight]:
         """What a policy sees by way of a binding, once for each parameter. Raises `BadConfiguration`, or a `Refusal`."""
         attributes = versions.attributes
         constraints = binding.spec.get("matchResources")
@@ -115,7 +119,9 @@ def _deny(outcome: _Outcome, policy: ValidatingPolicy, binding: str, why: str) -
         outcome.denials.append(_Denial(policy.name, binding, Objection(why)))
 
 
-def _act(policy: ValidatingPolicy, binding: Binding, opinion: Opinion, attributes: Attributes, outcome: _Outcome) -> None:
+def _act(
+    policy: ValidatingPolicy, binding: Binding, opinion: Opinion, attributes: Attributes, outcome: _Outcome
+) -> None:
     """Do what a binding wants done about objections."""
     actions = binding.spec.get("validationActions") or ()
     for objection in opinion.objections:

@@ -124,4 +124,8 @@ def _message(validation: _Validation, evaluation: Evaluation) -> str:
         text = value.strip() if isinstance(value, str) else ""
         if "\n" in text or len(text.encode(errors="surrogatepass")) > _LONGEST_MESSAGE:
             text = ""
-    return text or validation.raw.get("message", "").strip() or f"failed expression: {validation.raw['expression'].strip()}"
+    return (
+        text
+        or validation.raw.get("message", "").strip()
+        or f"failed expression: {validation.raw['expression'].strip()}"
+    )

@@ -81,7 +81,13 @@ _FIELDS: Final[Mapping[str, Mapping[str, Type]]] = {
     },
     _SPEC.name: {"finalizers": _STRINGS},
     _STATUS.name: {"conditions": list_of(_CONDITION), "phase": STRING},
-    _CONDITION.name: {"status": STRING, "type": STRING, "lastTransitionTime": TIMESTAMP, "message": STRING, "reason": STRING},
+    _CONDITION.name: {
+        "status": STRING,
+        "type": STRING,
+        "lastTransitionTime": TIMESTAMP,
+        "message": STRING,
+        "reason": STRING,
+    },
 }
 _MUTATIONS: Final[Mapping[str, Type]] = {"op": STRING, "from": STRING, "path": STRING, "value": DYN}
 _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
@@ -125,7 +131,9 @@ def compile_expression(text: str, scope: Scope, returns: Sequence[Type], kube: K
     return compile_typed(text, scope, returns, kube, stored=stored)[0]
 
 
-def compile_typed(text: str, scope: Scope, returns: Sequence[Type], kube: KubeVersion, *, stored: bool) -> tuple[Program, Type]:
+def compile_typed(
+    text: str, scope: Scope, returns: Sequence[Type], kube: KubeVersion, *, stored: bool
+) -> tuple[Program, Type]:
     """The same, and the type of the value."""
     expression = _compile(text, scope, kube, stored=stored)
     if returns and expression.type not in returns:
@@ -280,4 +288,8 @@ def _expressions(spec: JsonObject) -> Iterable[str]:
     yield from (item.get("messageExpression", "") for item in spec.get("validations") or ())
     yield from (item["valueExpression"] for item in spec.get("auditAnnotations") or ())
     for mutation in spec.get("mutations") or ():
-        yield from (part.get("expression", "") for part in (mutation.get("applyConfiguration"), mutation.get("jsonPatch")) if part)
+        yield from (
+            part.get("expression", "")
+            for part in (mutation.get("applyConfiguration"), mutation.get("jsonPatch"))
+            if part
+        )

@@ -55,17 +55,23 @@ def check_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     if not versions:
         yield errors.required(at / "apiVersions")
     yield from _check_alone(versions, at / "apiVersions", "API versions", golang.strings)
-    yield from (errors.required((at / "apiVersions").index(index)) for index, version in enumerate(versions) if not version)
+    yield from (
+        errors.required((at / "apiVersions").index(index)) for index, version in enumerate(versions) if not version
+    )
     yield from _check_resources(rule.get("resources") or [], at / "resources")
     yield from check_choice(rule.get("scope"), SCOPES, at / "scope")
 
 
 def operation_list(operations: list[str]) -> golang.Typed:
     """Operations, whose Go type has a name."""
-    return golang.Typed(operations, "[]admissionregistration.OperationType{" + ", ".join(map(golang.quote, operations)) + "}")
+    return golang.Typed(
+        operations, "[]admissionregistration.OperationType{" + ", ".join(map(golang.quote, operations)) + "}"
+    )
 
 
-def _check_alone(values: list[str], at: FieldPath, what: str, shown: Callable[[list[str]], golang.Typed]) -> Iterator[FieldError]:
+def _check_alone(
+    values: list[str], at: FieldPath, what: str, shown: Callable[[list[str]], golang.Typed]
+) -> Iterator[FieldError]:
     if len(values) > 1 and "*" in values:
         yield errors.invalid(at, shown(values), f"if '*' is present, must not specify other {what}")
 

@@ -81,7 +81,9 @@ class _Checking:
         if old is None:
             return cls(kube, Compilation(kube, variables=composed), params, mutates)
         before = old["spec"]
-        same = all((spec.get(field) or None) == (before.get(field) or None) for field in ("paramKind", "matchConditions"))
+        same = all(
+            (spec.get(field) or None) == (before.get(field) or None) for field in ("paramKind", "matchConditions")
+        )
         return cls(kube, Compilation(kube, expressions_of(before), composed), params, mutates, same)
 
 
@@ -107,7 +109,9 @@ def _check_validating(obj: JsonObject, checking: _Checking) -> Iterator[FieldErr
     for index, validation in enumerate(validations):
         yield from _check_validation(validation, (_SPEC / "validations").index(index), checking)
     if len(annotations) > _MOST_ANNOTATIONS:
-        yield errors.invalid(_SPEC / "auditAnnotations", annotations, f"must not have more than {_MOST_ANNOTATIONS} auditAnnotations")
+        yield errors.invalid(
+            _SPEC / "auditAnnotations", annotations, f"must not have more than {_MOST_ANNOTATIONS} auditAnnotations"
+        )
     known: set[str] = set()
     for index, annotation in enumerate(annotations):
         at = (_SPEC / "auditAnnotations").index(index)
@@ -167,7 +171,11 @@ def _check_variables(spec: JsonObject, checking: _Checking) -> Iterator[FieldErr
         if not name.strip():
             yield errors.required(at / "name", "name is not specified")
         elif not _IDENTIFIER.fullmatch(name) or name in _RESERVED:
-            why = "must be a valid CEL identifier" if checking.kube >= _NEW_WORDS else "name is not a valid CEL identifier"
+            why = (
+                "must be a valid CEL identifier"
+                if checking.kube >= _NEW_WORDS
+                else "name is not a valid CEL identifier"
+            )
             yield errors.invalid(at / "name", name, why)
         expression = variable["expression"]
         if not expression.strip():
@@ -288,7 +296,9 @@ def _check_binding(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     if not policy:
         yield errors.required(_SPEC / "policyName")
     else:
-        yield from (errors.invalid(_SPEC / "policyName", policy, message) for message in names.dns1123_subdomain(policy))
+        yield from (
+            errors.invalid(_SPEC / "policyName", policy, message) for message in names.dns1123_subdomain(policy)
+        )
     if (param := spec.get("paramRef")) is not None:
         yield from _check_param_ref(param, _SPEC / "paramRef", kube)
     if (constraints := spec.get("matchResources")) is not None:
@@ -319,7 +329,9 @@ def _check_actions(actions: list[str], at: FieldPath) -> Iterator[FieldError]:
         if action in actions[:index]:
             yield errors.duplicate(at.index(index), action)
     if "Deny" in actions and "Warn" in actions:
-        shown = golang.Typed(actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(golang.quote, actions)) + "}")
+        shown = golang.Typed(
+            actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(golang.quote, actions)) + "}"
+        )
         why = "must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers"
         yield errors.invalid(at, shown, f"{why} serves no purpose)")
     if not actions:
@@ -335,5 +347,7 @@ VALIDATING_POLICY: Final = configuring(
     change_is_whole=True,
 )
 VALIDATING_BINDING: Final = configuring(default=default_binding, check=check_validating_binding)
-MUTATING_POLICY: Final = configuring(default=default_policy, check=check_mutating, check_change=check_mutating_change, change_is_whole=True)
+MUTATING_POLICY: Final = configuring(
+    default=default_policy, check=check_mutating, check_change=check_mutating_change, change_is_whole=True
+)
 MUTATING_BINDING: Final = configuring(default=default_binding, check=check_mutating_binding)

@@ -121,10 +121,14 @@ def _check_webhook(webhook: JsonObject, at: FieldPath, kube: KubeVersion, lenien
         yield errors.required(at / "sideEffects", f"must specify one of {', '.join(allowed)}")
     yield from matching.check_choice(webhook["sideEffects"], allowed, at / "sideEffects")
     if not 1 <= webhook["timeoutSeconds"] <= _LONGEST:
-        yield errors.invalid(at / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds")
+        yield errors.invalid(
+            at / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
+        )
     for field in ("namespaceSelector", "objectSelector"):
         yield from label_selectors.check(webhook[field], at / field, kube, lax=lenient.odd_selectors)
-    yield from matching.check_choice(webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, at / "reinvocationPolicy")
+    yield from matching.check_choice(
+        webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, at / "reinvocationPolicy"
+    )
     yield from _check_client(webhook["clientConfig"], at / "clientConfig", kube)
     conditions = webhook.get("matchConditions") or ()
     if conditions and not lenient.same_conditions:
@@ -171,5 +175,7 @@ def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> I
         yield errors.invalid(at, golang.strings(versions), f"must include at least one of {known}")
 
 
-VALIDATING: Final = configuring(default=default_validating, check=check, check_change=check_change, change_is_whole=True)
+VALIDATING: Final = configuring(
+    default=default_validating, check=check, check_change=check_change, change_is_whole=True
+)
 MUTATING: Final = configuring(default=default_mutating, check=check, check_change=check_change, change_is_whole=True)

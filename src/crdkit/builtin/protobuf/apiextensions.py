@@ -73,7 +73,10 @@ V1: Final = MessageTable(
             "selectableFields": "9 []SelectableField",
         },
         "CustomResourceValidation": {"openAPIV3Schema": "1 *JSONSchemaProps"},
-        "CustomResourceSubresources": {"status": "1 *CustomResourceSubresourceStatus", "scale": "2 *CustomResourceSubresourceScale"},
+        "CustomResourceSubresources": {
+            "status": "1 *CustomResourceSubresourceStatus",
+            "scale": "2 *CustomResourceSubresourceScale",
+        },
         "CustomResourceSubresourceStatus": {},
         "CustomResourceSubresourceScale": {
             "specReplicasPath": "1 string",

@@ -41,7 +41,11 @@ AGGREGATED: Final = MessageTable(
     {
         "APIGroupDiscoveryList": {"metadata": "1 ListMeta", "items": "2 []APIGroupDiscovery"},
         "APIGroupDiscovery": {"metadata": "1 ObjectMeta", "versions": "2 []APIVersionDiscovery"},
-        "APIVersionDiscovery": {"version": "1 string", "resources": "2 []APIResourceDiscovery", "freshness": "3 string"},
+        "APIVersionDiscovery": {
+            "version": "1 string",
+            "resources": "2 []APIResourceDiscovery",
+            "freshness": "3 string",
+        },
         "APIResourceDiscovery": {
             "resource": "1 string",
             "responseKind": "2 *GroupVersionKind",

@@ -5,7 +5,18 @@ from __future__ import annotations
 import struct
 from typing import Final, NamedTuple
 
-from crdkit.builtin.protobuf import admission, apiextensions, autoscaling, coordination, core, discovery, events, migration, rbac, reviews
+from crdkit.builtin.protobuf import (
+    admission,
+    apiextensions,
+    autoscaling,
+    coordination,
+    core,
+    discovery,
+    events,
+    migration,
+    rbac,
+    reviews,
+)
 from crdkit.builtin.protobuf.meta import META
 from crdkit.meta.goprotobuf import MessageTable
 from crdkit.meta.protobuf import varint
@@ -30,7 +41,11 @@ _TABLES: Final = {
     "rbac.authorization.k8s.io/v1": rbac.V1,
     "storagemigration.k8s.io/v1beta1": migration.V1BETA1,
 }
-_ANYWHERE: Final = {"DeleteOptions": META, "Status": META, **dict.fromkeys(discovery.DISCOVERY.messages, discovery.DISCOVERY)}
+_ANYWHERE: Final = {
+    "DeleteOptions": META,
+    "Status": META,
+    **dict.fromkeys(discovery.DISCOVERY.messages, discovery.DISCOVERY),
+}
 """Kinds that are known in every group's version, or go without one."""
 _TYPE_META: Final = MessageTable({"TypeMeta": {"apiVersion": "1 string", "kind": "2 string"}})
 _NAMES: Final = {1: "TypeMeta", 2: "Raw", 3: "ContentEncoding", 4: "ContentType"}

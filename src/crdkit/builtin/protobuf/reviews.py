@@ -18,7 +18,11 @@ def _values(message: JsonObject) -> Json:
 
 
 _EXTRA: Final = MessageTable({"ExtraValue": {"items": "1 []string"}}, special={"ExtraValue": (_items, _values)})
-_ACCESS_REVIEW: Final = {"metadata": "1 ObjectMeta", "spec": "2 SubjectAccessReviewSpec", "status": "3 SubjectAccessReviewStatus"}
+_ACCESS_REVIEW: Final = {
+    "metadata": "1 ObjectMeta",
+    "spec": "2 SubjectAccessReviewSpec",
+    "status": "3 SubjectAccessReviewStatus",
+}
 
 AUTHENTICATION: Final = MessageTable(
     {
@@ -26,8 +30,18 @@ AUTHENTICATION: Final = MessageTable(
         "SelfSubjectReviewStatus": {"userInfo": "1 UserInfo"},
         "TokenReview": {"metadata": "1 ObjectMeta", "spec": "2 TokenReviewSpec", "status": "3 TokenReviewStatus"},
         "TokenReviewSpec": {"token": "1 string", "audiences": "2 []string"},
-        "TokenReviewStatus": {"authenticated": "1 bool", "user": "2 UserInfo", "error": "3 string", "audiences": "4 []string"},
-        "UserInfo": {"username": "1 string", "uid": "2 string", "groups": "3 []string", "extra": "4 map[string]ExtraValue"},
+        "TokenReviewStatus": {
+            "authenticated": "1 bool",
+            "user": "2 UserInfo",
+            "error": "3 string",
+            "audiences": "4 []string",
+        },
+        "UserInfo": {
+            "username": "1 string",
+            "uid": "2 string",
+            "groups": "3 []string",
+            "extra": "4 map[string]ExtraValue",
+        },
     },
     includes=(META, _EXTRA),
 )
@@ -69,14 +83,24 @@ AUTHORIZATION: Final = MessageTable(
         "FieldSelectorAttributes": {"rawSelector": "1 string", "requirements": "2 []FieldSelectorRequirement"},
         "LabelSelectorAttributes": {"rawSelector": "1 string", "requirements": "2 []LabelSelectorRequirement"},
         "NonResourceAttributes": {"path": "1 string", "verb": "2 string"},
-        "SubjectAccessReviewStatus": {"allowed": "1 bool", "reason": "2 string", "evaluationError": "3 string", "denied": "4 bool"},
+        "SubjectAccessReviewStatus": {
+            "allowed": "1 bool",
+            "reason": "2 string",
+            "evaluationError": "3 string",
+            "denied": "4 bool",
+        },
         "SubjectRulesReviewStatus": {
             "resourceRules": "1 []ResourceRule",
             "nonResourceRules": "2 []NonResourceRule",
             "incomplete": "3 bool",
             "evaluationError": "4 string",
         },
-        "ResourceRule": {"verbs": "1 []string", "apiGroups": "2 []string", "resources": "3 []string", "resourceNames": "4 []string"},
+        "ResourceRule": {
+            "verbs": "1 []string",
+            "apiGroups": "2 []string",
+            "resources": "3 []string",
+            "resourceNames": "4 []string",
+        },
         "NonResourceRule": {"verbs": "1 []string", "nonResourceURLs": "2 []string"},
     },
     includes=(META, _EXTRA),

@@ -20,15 +20,21 @@ def _by_name(name: str, description: str) -> JsonObject:
 
 
 _NAMESPACE_SELECTOR: Final = one(
-    META + "LabelSelector", "namespaceSelector limits this to namespaces with such labels; all by default.", optional=True
+    META + "LabelSelector",
+    "namespaceSelector limits this to namespaces with such labels; all by default.",
+    optional=True,
 )
 _OBJECT_SELECTOR: Final = one(
-    META + "LabelSelector", "objectSelector limits this to objects that have, or had, such labels; all by default.", optional=True
+    META + "LabelSelector",
+    "objectSelector limits this to objects that have, or had, such labels; all by default.",
+    optional=True,
 )
 _MATCH_POLICY: Final = string(
     "matchPolicy is Exact, or Equivalent (the default): then requests for the same objects in other versions count too, and are converted."
 )
-_FAILURE_POLICY: Final = string("failurePolicy is what an error means: Fail (the default) refuses the request, Ignore lets it pass.")
+_FAILURE_POLICY: Final = string(
+    "failurePolicy is what an error means: Fail (the default) refuses the request, Ignore lets it pass."
+)
 _MATCH_CONDITIONS: Final = _by_name(
     "MatchCondition", "matchConditions are expressions, all of which must be true for a request to count; 64 at most."
 )
@@ -39,9 +45,13 @@ _VARIABLES: Final = many(
     keys=("name",),
     merge_key="name",
 )
-_PARAM_KIND: Final = one(V1 + "ParamKind", "paramKind is the kind of the objects that hold parameters, if there are some.", optional=True)
+_PARAM_KIND: Final = one(
+    V1 + "ParamKind", "paramKind is the kind of the objects that hold parameters, if there are some.", optional=True
+)
 _PARAM_REF: Final = one(V1 + "ParamRef", "paramRef is where the parameters are.", optional=True)
-_MATCH_RESOURCES: Final = one(V1 + "MatchResources", "matchResources narrows the policy's constraints down.", optional=True)
+_MATCH_RESOURCES: Final = one(
+    V1 + "MatchResources", "matchResources narrows the policy's constraints down.", optional=True
+)
 
 
 def _webhook(own: dict[str, JsonObject], noun: str) -> JsonObject:
@@ -59,7 +69,9 @@ def _webhook(own: dict[str, JsonObject], noun: str) -> JsonObject:
         "objectSelector": _OBJECT_SELECTOR,
         "rules": many(ref(V1 + "RuleWithOperations"), "rules are the requests it is asked about.", list_type="atomic"),
         "sideEffects": string("sideEffects is None, or NoneOnDryRun: it leaves no traces, or none of dry runs."),
-        "timeoutSeconds": integer("timeoutSeconds is how long it may take, 1 to 30, by default 10; after that, failurePolicy counts."),
+        "timeoutSeconds": integer(
+            "timeoutSeconds is how long it may take, 1 to 30, by default 10; after that, failurePolicy counts."
+        ),
     }
     return struct(
         f"{noun} is a webhook and what it is asked about.",
@@ -73,7 +85,9 @@ def _rule(description: str, own: dict[str, JsonObject], *, atomic: bool = False)
         "apiGroups": _texts('apiGroups are the groups; "*" is all.'),
         "apiVersions": _texts('apiVersions are the versions; "*" is all.'),
         "operations": _texts("operations are CREATE, UPDATE, DELETE and CONNECT; * is all."),
-        "resources": _texts('resources are resources and subresources: `a`, `a/status`, `a/*`, `*/scale`, "*" (no subresources), "*/*".'),
+        "resources": _texts(
+            'resources are resources and subresources: `a`, `a/status`, `a/*`, `*/scale`, "*" (no subresources), "*/*".'
+        ),
         "scope": string('scope is Cluster, Namespaced or "*" (the default).'),
     }
     return struct(description, {**own, **common}, atomic=atomic)
@@ -101,12 +115,15 @@ TYPES: Final = {
         required=("fieldRef", "warning"),
     ),
     V1 + "JSONPatch": struct(
-        "JSONPatch is a change in the form of a JSON patch.", {"expression": string("expression gives a list of patch operations.")}
+        "JSONPatch is a change in the form of a JSON patch.",
+        {"expression": string("expression gives a list of patch operations.")},
     ),
     V1 + "MatchCondition": struct(
         "MatchCondition is an expression that must be true for a request to count.",
         {
-            "expression": string("expression is CEL over object, oldObject, request, authorizer (and params in policies).", default=""),
+            "expression": string(
+                "expression is CEL over object, oldObject, request, authorizer (and params in policies).", default=""
+            ),
             "name": string("name tells the conditions apart.", default=""),
         },
         required=("name", "expression"),
@@ -122,7 +139,9 @@ TYPES: Final = {
             "matchPolicy": _MATCH_POLICY,
             "namespaceSelector": _NAMESPACE_SELECTOR,
             "objectSelector": _OBJECT_SELECTOR,
-            "resourceRules": many(ref(V1 + "NamedRuleWithOperations"), "resourceRules are those it is about.", list_type="atomic"),
+            "resourceRules": many(
+                ref(V1 + "NamedRuleWithOperations"), "resourceRules are those it is about.", list_type="atomic"
+            ),
         },
         atomic=True,
     ),
@@ -135,7 +154,9 @@ TYPES: Final = {
         {"spec": one(V1 + "MutatingAdmissionPolicyBindingSpec", "spec is which policy, where and with what.")},
     ),
     V1 + "MutatingAdmissionPolicyBindingList": list_of(
-        V1 + "MutatingAdmissionPolicyBinding", "MutatingAdmissionPolicyBindingList is a list of bindings.", "items are the bindings."
+        V1 + "MutatingAdmissionPolicyBinding",
+        "MutatingAdmissionPolicyBindingList is a list of bindings.",
+        "items are the bindings.",
     ),
     V1 + "MutatingAdmissionPolicyBindingSpec": struct(
         "MutatingAdmissionPolicyBindingSpec is which policy works, where and with what.",
@@ -149,11 +170,21 @@ TYPES: Final = {
         {
             "failurePolicy": _FAILURE_POLICY,
             "matchConditions": _MATCH_CONDITIONS,
-            "matchConstraints": one(V1 + "MatchResources", "matchConstraints are the requests it is about.", optional=True),
-            "mutations": many(ref(V1 + "Mutation"), "mutations are the changes, one after the other.", list_type="atomic"),
+            "matchConstraints": one(
+                V1 + "MatchResources", "matchConstraints are the requests it is about.", optional=True
+            ),
+            "mutations": many(
+                ref(V1 + "Mutation"), "mutations are the changes, one after the other.", list_type="atomic"
+            ),
             "paramKind": _PARAM_KIND,
-            "reinvocationPolicy": string("reinvocationPolicy is Never, or IfNeeded: again if others changed the object after it."),
-            "variables": many(ref(V1 + "Variable"), "variables are expressions with names, used as variables.NAME.", list_type="atomic"),
+            "reinvocationPolicy": string(
+                "reinvocationPolicy is Never, or IfNeeded: again if others changed the object after it."
+            ),
+            "variables": many(
+                ref(V1 + "Variable"),
+                "variables are expressions with names, used as variables.NAME.",
+                list_type="atomic",
+            ),
         },
     ),
     V1 + "MutatingWebhook": _webhook(
@@ -176,7 +207,9 @@ TYPES: Final = {
     V1 + "Mutation": struct(
         "Mutation is one change.",
         {
-            "applyConfiguration": one(V1 + "ApplyConfiguration", "applyConfiguration is the change, if that is its type.", optional=True),
+            "applyConfiguration": one(
+                V1 + "ApplyConfiguration", "applyConfiguration is the change, if that is its type.", optional=True
+            ),
             "jsonPatch": one(V1 + "JSONPatch", "jsonPatch is the change, if that is its type.", optional=True),
             "patchType": string("patchType is ApplyConfiguration or JSONPatch.", default=""),
         },
@@ -196,8 +229,12 @@ TYPES: Final = {
         "ParamRef is where a policy finds its parameters.",
         {
             "name": string("name is the object; not beside selector."),
-            "namespace": string("namespace is where the object is; by default that of the request, for namespaced kinds."),
-            "parameterNotFoundAction": string("parameterNotFoundAction is Allow or Deny: what happens without parameters."),
+            "namespace": string(
+                "namespace is where the object is; by default that of the request, for namespaced kinds."
+            ),
+            "parameterNotFoundAction": string(
+                "parameterNotFoundAction is Allow or Deny: what happens without parameters."
+            ),
             "selector": one(META + "LabelSelector", "selector chooses objects, all of which count.", optional=True),
         },
         atomic=True,
@@ -215,7 +252,11 @@ TYPES: Final = {
     ),
     V1 + "TypeChecking": struct(
         "TypeChecking is what the type checker found in a policy.",
-        {"expressionWarnings": many(ref(V1 + "ExpressionWarning"), "expressionWarnings are what it found.", list_type="atomic")},
+        {
+            "expressionWarnings": many(
+                ref(V1 + "ExpressionWarning"), "expressionWarnings are what it found.", list_type="atomic"
+            )
+        },
     ),
     V1 + "ValidatingAdmissionPolicy": kind(
         "ValidatingAdmissionPolicy accepts or refuses requests, by expressions.",
@@ -229,7 +270,9 @@ TYPES: Final = {
         {"spec": one(V1 + "ValidatingAdmissionPolicyBindingSpec", "spec is which policy, where and with what.")},
     ),
     V1 + "ValidatingAdmissionPolicyBindingList": list_of(
-        V1 + "ValidatingAdmissionPolicyBinding", "ValidatingAdmissionPolicyBindingList is a list of bindings.", "items are the bindings."
+        V1 + "ValidatingAdmissionPolicyBinding",
+        "ValidatingAdmissionPolicyBindingList is a list of bindings.",
+        "items are the bindings.",
     ),
     V1 + "ValidatingAdmissionPolicyBindingSpec": struct(
         "ValidatingAdmissionPolicyBindingSpec is which policy works, where and with what.",
@@ -245,7 +288,9 @@ TYPES: Final = {
         },
     ),
     V1 + "ValidatingAdmissionPolicyList": list_of(
-        V1 + "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyList is a list of policies.", "items are the policies."
+        V1 + "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyList is a list of policies.",
+        "items are the policies.",
     ),
     V1 + "ValidatingAdmissionPolicySpec": struct(
         "ValidatingAdmissionPolicySpec is a policy that accepts or refuses.",
@@ -255,7 +300,9 @@ TYPES: Final = {
             ),
             "failurePolicy": _FAILURE_POLICY,
             "matchConditions": _MATCH_CONDITIONS,
-            "matchConstraints": one(V1 + "MatchResources", "matchConstraints are the requests it is about.", optional=True),
+            "matchConstraints": one(
+                V1 + "MatchResources", "matchConstraints are the requests it is about.", optional=True
+            ),
             "paramKind": _PARAM_KIND,
             "validations": many(ref(V1 + "Validation"), "validations are the rules.", list_type="atomic"),
             "variables": _VARIABLES,
@@ -264,7 +311,9 @@ TYPES: Final = {
     V1 + "ValidatingAdmissionPolicyStatus": struct(
         "ValidatingAdmissionPolicyStatus is what the server says of a policy.",
         {
-            "conditions": many(ref(META + "Condition"), "conditions are what is said of its state.", list_type="map", keys=("type",)),
+            "conditions": many(
+                ref(META + "Condition"), "conditions are what is said of its state.", list_type="map", keys=("type",)
+            ),
             "observedGeneration": integer("observedGeneration is the metadata.generation that was looked at.", bits=64),
             "typeChecking": one(V1 + "TypeChecking", "typeChecking is what the type checker found.", optional=True),
         },
@@ -297,7 +346,9 @@ TYPES: Final = {
     V1 + "Variable": struct(
         "Variable is an expression with a name.",
         {
-            "expression": string("expression gives the value. It sees what validations see, and earlier variables.", default=""),
+            "expression": string(
+                "expression gives the value. It sees what validations see, and earlier variables.", default=""
+            ),
             "name": string("name is a CEL identifier: `foo` is used as variables.foo.", default=""),
         },
         required=("name", "expression"),
@@ -307,10 +358,15 @@ TYPES: Final = {
         "WebhookClientConfig says where a webhook is: at a URL, or behind a service.",
         {
             "caBundle": string(
-                "caBundle is the PEM text of the authorities that the webhook's certificate is checked against.", form="byte"
+                "caBundle is the PEM text of the authorities that the webhook's certificate is checked against.",
+                form="byte",
             ),
-            "service": one(V1 + "ServiceReference", "service is the service that answers, if url is not given.", optional=True),
-            "url": string("url is the address, `https://host:port/path`, if service is not given. It has no user, query or fragment."),
+            "service": one(
+                V1 + "ServiceReference", "service is the service that answers, if url is not given.", optional=True
+            ),
+            "url": string(
+                "url is the address, `https://host:port/path`, if service is not given. It has no user, query or fragment."
+            ),
         },
     ),
 }

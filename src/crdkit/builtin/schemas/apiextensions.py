@@ -31,13 +31,19 @@ TYPES: Final = {
         "CustomResourceColumnDefinition is one column of the tables that clients such as kubectl show.",
         {
             "description": string("description tells people what the column shows."),
-            "format": string("format refines the type, as OpenAPI's formats do; `name` marks the column that holds the object's name."),
-            "jsonPath": string("jsonPath is a simple JSON path, taken from each object's root, to the value of the cell.", default=""),
+            "format": string(
+                "format refines the type, as OpenAPI's formats do; `name` marks the column that holds the object's name."
+            ),
+            "jsonPath": string(
+                "jsonPath is a simple JSON path, taken from each object's root, to the value of the cell.", default=""
+            ),
             "name": string("name is the heading of the column.", default=""),
             "priority": integer(
                 "priority says how important the column is: 0 is always shown, a greater number only where there is room (`kubectl get -o wide`)."
             ),
-            "type": string("type is the OpenAPI type of the cells: integer, number, string, boolean or date.", default=""),
+            "type": string(
+                "type is the OpenAPI type of the cells: integer, number, string, boolean or date.", default=""
+            ),
         },
         required=("name", "type", "jsonPath"),
     ),
@@ -49,7 +55,11 @@ TYPES: Final = {
                 " webhook.clientConfig then has to name.",
                 default="",
             ),
-            "webhook": one(V1 + "WebhookConversion", "webhook says how to call the webhook, if that is the strategy.", optional=True),
+            "webhook": one(
+                V1 + "WebhookConversion",
+                "webhook says how to call the webhook, if that is the strategy.",
+                optional=True,
+            ),
         },
         required=("strategy",),
     ),
@@ -64,7 +74,9 @@ TYPES: Final = {
     V1 + "CustomResourceDefinitionCondition": struct(
         "CustomResourceDefinitionCondition is one thing the API server says of a definition's state.",
         {
-            "lastTransitionTime": one(META + "Time", "lastTransitionTime is when the status last changed.", optional=True),
+            "lastTransitionTime": one(
+                META + "Time", "lastTransitionTime is when the status last changed.", optional=True
+            ),
             "message": string("message tells people more about the last change."),
             "observedGeneration": integer(
                 "observedGeneration is the metadata.generation the condition was set for; if that has grown, the condition is out of date.",
@@ -73,13 +85,16 @@ TYPES: Final = {
             "reason": string("reason is one word, in CamelCase, for why the status changed."),
             "status": string("status is True, False or Unknown.", default=""),
             "type": string(
-                "type is what the condition is about, such as Established, NamesAccepted, NonStructuralSchema or Terminating.", default=""
+                "type is what the condition is about, such as Established, NamesAccepted, NonStructuralSchema or Terminating.",
+                default="",
             ),
         },
         required=("type", "status"),
     ),
     V1 + "CustomResourceDefinitionList": list_of(
-        V1 + "CustomResourceDefinition", "CustomResourceDefinitionList is a list of definitions.", "items are the definitions."
+        V1 + "CustomResourceDefinition",
+        "CustomResourceDefinitionList is a list of definitions.",
+        "items are the definitions.",
     ),
     V1 + "CustomResourceDefinitionNames": struct(
         "CustomResourceDefinitionNames indicates the names to serve this CustomResourceDefinition",
@@ -95,7 +110,9 @@ TYPES: Final = {
                 " value as the `kind` attribute in API calls.",
                 default="",
             ),
-            "listKind": string('listKind is the serialized kind of the list for this resource. Defaults to "`kind`List".'),
+            "listKind": string(
+                'listKind is the serialized kind of the list for this resource. Defaults to "`kind`List".'
+            ),
             "plural": string(
                 "plural is the plural name of the resource to serve. The custom resources are served under"
                 " `/apis/<group>/<version>/.../<plural>`. Must match the name of the CustomResourceDefinition (in the form"
@@ -108,7 +125,9 @@ TYPES: Final = {
                 " like `kubectl get <shortname>`. It must be all lowercase.",
                 list_type="atomic",
             ),
-            "singular": string("singular is the singular name of the resource. It must be all lowercase. Defaults to lowercased `kind`."),
+            "singular": string(
+                "singular is the singular name of the resource. It must be all lowercase. Defaults to lowercased `kind`."
+            ),
         },
         required=("plural", "kind"),
     ),
@@ -125,7 +144,10 @@ TYPES: Final = {
                 " ends in it.",
                 default="",
             ),
-            "names": one(V1 + "CustomResourceDefinitionNames", "names specify the resource and kind names for the custom resource."),
+            "names": one(
+                V1 + "CustomResourceDefinitionNames",
+                "names specify the resource and kind names for the custom resource.",
+            ),
             "preserveUnknownFields": boolean(
                 "preserveUnknownFields is a relic of v1beta1: fields that the schema does not name were kept. New definitions say"
                 " x-kubernetes-preserve-unknown-fields in their schemas instead."
@@ -184,7 +206,10 @@ TYPES: Final = {
             "deprecationWarning": string(
                 "deprecationWarning is the text of that warning, if the usual one does not do; only with deprecated."
             ),
-            "name": string("name is the version in paths and apiVersions, such as v1 or v2beta1: `/apis/<group>/<name>/...`", default=""),
+            "name": string(
+                "name is the version in paths and apiVersions, such as v1 or v2beta1: `/apis/<group>/<name>/...`",
+                default="",
+            ),
             "schema": one(
                 V1 + "CustomResourceValidation",
                 "schema is what objects of this version look like: it prunes, fills defaults and validates them.",
@@ -196,7 +221,9 @@ TYPES: Final = {
                 list_type="atomic",
             ),
             "served": boolean("served says whether the version is offered at all.", default=False),
-            "storage": boolean("storage marks the version that objects are stored in. Exactly one version has it.", default=False),
+            "storage": boolean(
+                "storage marks the version that objects are stored in. Exactly one version has it.", default=False
+            ),
             "subresources": one(
                 V1 + "CustomResourceSubresources",
                 "subresources are the parts that have paths of their own: status and scale.",
@@ -212,7 +239,8 @@ TYPES: Final = {
                 "labelSelectorPath is the path, below .status or .spec, to the label selector in text form, which autoscalers need."
             ),
             "specReplicasPath": string(
-                "specReplicasPath is the path, below .spec, to the number of replicas wanted. It is dots and names, no lists.", default=""
+                "specReplicasPath is the path, below .spec, to the number of replicas wanted. It is dots and names, no lists.",
+                default="",
             ),
             "statusReplicasPath": string(
                 "statusReplicasPath is the path, below .status, to the number of replicas there are; a missing value reads as 0.",
@@ -228,7 +256,11 @@ TYPES: Final = {
     V1 + "CustomResourceSubresources": struct(
         "CustomResourceSubresources are the parts of an object that have paths of their own.",
         {
-            "scale": one(V1 + "CustomResourceSubresourceScale", "scale offers /scale, in the form of autoscaling/v1 Scale.", optional=True),
+            "scale": one(
+                V1 + "CustomResourceSubresourceScale",
+                "scale offers /scale, in the form of autoscaling/v1 Scale.",
+                optional=True,
+            ),
             "status": one(
                 V1 + "CustomResourceSubresourceStatus",
                 "status offers /status and keeps .status apart from the rest of the object.",
@@ -328,7 +360,9 @@ TYPES: Final = {
         },
     ),
     V1 + "JSONSchemaPropsOrArray": anything("JSONSchemaPropsOrArray is a schema, or a list of schemas."),
-    V1 + "JSONSchemaPropsOrBool": anything("JSONSchemaPropsOrBool is a schema, or a boolean; true where nothing is said."),
+    V1 + "JSONSchemaPropsOrBool": anything(
+        "JSONSchemaPropsOrBool is a schema, or a boolean; true where nothing is said."
+    ),
     V1 + "JSONSchemaPropsOrStringArray": anything("JSONSchemaPropsOrStringArray is a schema, or a list of texts."),
     V1 + "SelectableField": struct(
         "SelectableField is a field that field selectors may name.",
@@ -357,14 +391,18 @@ TYPES: Final = {
                 "fieldPath is the field that an error is reported for, relative to the rule's place: `.spec.replicas`, `['x-y']`. It must exist in"
                 " the schema."
             ),
-            "message": string("message is what an error says. It is required if the rule has line breaks, and may have none itself."),
+            "message": string(
+                "message is what an error says. It is required if the rule has line breaks, and may have none itself."
+            ),
             "messageExpression": string(
                 "messageExpression is an expression that gives the message, and wins over message unless it fails. It sees what the rule sees."
             ),
             "optionalOldSelf": boolean(
                 "optionalOldSelf makes a rule that uses oldSelf be evaluated for new values as well: oldSelf is then an optional value."
             ),
-            "reason": string("reason is the machine-readable kind of the error, FieldValueInvalid by default.", enum=REASONS),
+            "reason": string(
+                "reason is the machine-readable kind of the error, FieldValueInvalid by default.", enum=REASONS
+            ),
             "rule": string(
                 "rule is a CEL expression that must be true. `self` is the value at the rule's place in the schema, `oldSelf` what it was before an"
                 " update: a rule that speaks of it is skipped where there was nothing. Fields are selected by name, `has(self.field)` asks"
@@ -378,10 +416,15 @@ TYPES: Final = {
         "WebhookClientConfig says where a webhook is: at a URL, or behind a service.",
         {
             "caBundle": string(
-                "caBundle is the PEM text of the authorities that the webhook's certificate is checked against.", form="byte"
+                "caBundle is the PEM text of the authorities that the webhook's certificate is checked against.",
+                form="byte",
             ),
-            "service": one(V1 + "ServiceReference", "service is the service that answers, if url is not given.", optional=True),
-            "url": string("url is the address, `https://host:port/path`, if service is not given. It has no user, query or fragment."),
+            "service": one(
+                V1 + "ServiceReference", "service is the service that answers, if url is not given.", optional=True
+            ),
+            "url": string(
+                "url is the address, `https://host:port/path`, if service is not given. It has no user, query or fragment."
+            ),
         },
     ),
     V1 + "WebhookConversion": struct(

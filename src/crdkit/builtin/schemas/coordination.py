@@ -19,9 +19,13 @@ TYPES: Final = {
         {
             "acquireTime": one(META + "MicroTime", "acquireTime is when the holder got it.", optional=True),
             "holderIdentity": string("holderIdentity is who holds it."),
-            "leaseDurationSeconds": integer("leaseDurationSeconds is how long others wait after renewTime before they take it."),
+            "leaseDurationSeconds": integer(
+                "leaseDurationSeconds is how long others wait after renewTime before they take it."
+            ),
             "leaseTransitions": integer("leaseTransitions is how often the holder has changed."),
-            "preferredHolder": string("preferredHolder asks the holder to make way for that one; only with a strategy."),
+            "preferredHolder": string(
+                "preferredHolder asks the holder to make way for that one; only with a strategy."
+            ),
             "renewTime": one(META + "MicroTime", "renewTime is when the holder last renewed it.", optional=True),
             "strategy": string("strategy is how a leader is chosen where clients leave that to the cluster."),
         },

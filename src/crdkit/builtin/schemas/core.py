@@ -4,7 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.schemas.notation import META, boolean, integer, kind, list_of, many, mapping, one, ref, string, struct
+from crdkit.builtin.schemas.notation import (
+    META,
+    boolean,
+    integer,
+    kind,
+    list_of,
+    many,
+    mapping,
+    one,
+    ref,
+    string,
+    struct,
+)
 
 V1: Final = "io.k8s.api.core.v1."
 
@@ -13,13 +25,16 @@ TYPES: Final = {
         "ConfigMap holds settings for others to read.",
         {
             "binaryData": mapping(
-                string(form="byte"), "binaryData is data that need not be text, in base64. A key may be here or in data, not in both."
+                string(form="byte"),
+                "binaryData is data that need not be text, in base64. A key may be here or in data, not in both.",
             ),
             "data": mapping(string(), "data is the settings. Keys are made of letters, digits, `-`, `_` and `.`."),
             "immutable": boolean("immutable, once true, forbids every change of the data, and of itself."),
         },
     ),
-    V1 + "ConfigMapList": list_of(V1 + "ConfigMap", "ConfigMapList is a list of config maps.", "items are the config maps."),
+    V1 + "ConfigMapList": list_of(
+        V1 + "ConfigMap", "ConfigMapList is a list of config maps.", "items are the config maps."
+    ),
     V1 + "Event": kind(
         "Event tells of something that happened to an object. Events are kept for a while only.",
         {
@@ -36,7 +51,11 @@ TYPES: Final = {
                 "reportingComponent is the controller that reports, such as `example.com/controller`.", default=""
             ),
             "reportingInstance": string("reportingInstance is which of its processes reports.", default=""),
-            "series": one(V1 + "EventSeries", "series is about further events like this one; there are none without it.", optional=True),
+            "series": one(
+                V1 + "EventSeries",
+                "series is about further events like this one; there are none without it.",
+                optional=True,
+            ),
             "source": one(V1 + "EventSource", "source is the component that reports."),
             "type": string("type is Normal or Warning, or one of those to come."),
         },
@@ -72,7 +91,9 @@ TYPES: Final = {
     V1 + "NamespaceCondition": struct(
         "NamespaceCondition tells how far the deletion of a namespace has come.",
         {
-            "lastTransitionTime": one(META + "Time", "lastTransitionTime is when the status last changed.", optional=True),
+            "lastTransitionTime": one(
+                META + "Time", "lastTransitionTime is when the status last changed.", optional=True
+            ),
             "message": string("message tells people more about the last change."),
             "reason": string("reason is one word, in CamelCase, for why the status changed."),
             "status": string("status is True, False or Unknown.", default=""),
@@ -80,7 +101,9 @@ TYPES: Final = {
         },
         required=("type", "status"),
     ),
-    V1 + "NamespaceList": list_of(V1 + "Namespace", "NamespaceList is a list of namespaces.", "items are the namespaces."),
+    V1 + "NamespaceList": list_of(
+        V1 + "Namespace", "NamespaceList is a list of namespaces.", "items are the namespaces."
+    ),
     V1 + "NamespaceSpec": struct(
         "NamespaceSpec is how a namespace is to behave.",
         {
@@ -120,12 +143,17 @@ TYPES: Final = {
     V1 + "Secret": kind(
         "Secret holds data that not everybody should see, such as passwords and keys.",
         {
-            "data": mapping(string(form="byte"), "data is the data, in base64. Keys are made of letters, digits, `-`, `_` and `.`."),
+            "data": mapping(
+                string(form="byte"), "data is the data, in base64. Keys are made of letters, digits, `-`, `_` and `.`."
+            ),
             "immutable": boolean("immutable, once true, forbids every change of the data, and of itself."),
             "stringData": mapping(
-                string(), "stringData is data as plain text, for writing: it is put into data, wins over what is there, and is never shown."
+                string(),
+                "stringData is data as plain text, for writing: it is put into data, wins over what is there, and is never shown.",
             ),
-            "type": string("type says what the data is for, and with that which keys there must be; Opaque by default."),
+            "type": string(
+                "type says what the data is for, and with that which keys there must be; Opaque by default."
+            ),
         },
     ),
     V1 + "SecretList": list_of(V1 + "Secret", "SecretList is a list of secrets.", "items are the secrets."),

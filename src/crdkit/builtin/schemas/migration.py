@@ -17,7 +17,9 @@ TYPES: Final = {
         },
     ),
     V1BETA1 + "StorageVersionMigrationList": list_of(
-        V1BETA1 + "StorageVersionMigration", "StorageVersionMigrationList is a list of migrations.", "items are the migrations."
+        V1BETA1 + "StorageVersionMigration",
+        "StorageVersionMigrationList is a list of migrations.",
+        "items are the migrations.",
     ),
     V1BETA1 + "StorageVersionMigrationSpec": struct(
         "StorageVersionMigrationSpec is what to migrate.",

@@ -20,12 +20,8 @@ KIND: Final = (
     " submits requests to. Cannot be updated. In CamelCase. More info:"
     " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds"
 )
-OBJECT_METADATA: Final = (
-    "Standard object's metadata. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
-)
-LIST_METADATA: Final = (
-    "Standard list metadata. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds"
-)
+OBJECT_METADATA: Final = "Standard object's metadata. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
+LIST_METADATA: Final = "Standard list metadata. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds"
 
 
 def _described(schema: JsonObject, description: str, default: Json) -> JsonObject:
@@ -36,7 +32,9 @@ def _described(schema: JsonObject, description: str, default: Json) -> JsonObjec
     return schema
 
 
-def string(description: str = "", *, form: str = "", default: str | None = None, enum: Sequence[str] = ()) -> JsonObject:
+def string(
+    description: str = "", *, form: str = "", default: str | None = None, enum: Sequence[str] = ()
+) -> JsonObject:
     """A text. Fields that are always written have the default ``""``."""
     schema: JsonObject = {"type": "string"}
     if form:

@@ -40,22 +40,36 @@ TYPES: Final = {
         required=("roleRef",),
     ),
     V1 + "ClusterRoleBindingList": list_of(
-        V1 + "ClusterRoleBinding", "ClusterRoleBindingList is a list of cluster role bindings.", "items are the bindings."
+        V1 + "ClusterRoleBinding",
+        "ClusterRoleBindingList is a list of cluster role bindings.",
+        "items are the bindings.",
     ),
-    V1 + "ClusterRoleList": list_of(V1 + "ClusterRole", "ClusterRoleList is a list of cluster roles.", "items are the roles."),
+    V1 + "ClusterRoleList": list_of(
+        V1 + "ClusterRole", "ClusterRoleList is a list of cluster roles.", "items are the roles."
+    ),
     V1 + "PolicyRule": struct(
         "PolicyRule allows verbs on resources, or on paths.",
         {
-            "apiGroups": many(TEXTS, 'apiGroups are the groups of the resources: "" is the core group, "*" is any.', list_type="atomic"),
+            "apiGroups": many(
+                TEXTS,
+                'apiGroups are the groups of the resources: "" is the core group, "*" is any.',
+                list_type="atomic",
+            ),
             "nonResourceURLs": many(
                 TEXTS,
                 "nonResourceURLs are paths, a `*` at the end for any rest. Only cluster roles have them, and not beside resources.",
                 list_type="atomic",
             ),
-            "resourceNames": many(TEXTS, "resourceNames narrow the rule down to objects of these names.", list_type="atomic"),
-            "resources": many(TEXTS, 'resources are resources and subresources (`crontabs/status`); "*" is any.', list_type="atomic"),
+            "resourceNames": many(
+                TEXTS, "resourceNames narrow the rule down to objects of these names.", list_type="atomic"
+            ),
+            "resources": many(
+                TEXTS, 'resources are resources and subresources (`crontabs/status`); "*" is any.', list_type="atomic"
+            ),
             "verbs": many(
-                TEXTS, 'verbs are what is allowed: get, list, watch, create, update, patch, delete …; "*" is any.', list_type="atomic"
+                TEXTS,
+                'verbs are what is allowed: get, list, watch, create, update, patch, delete …; "*" is any.',
+                list_type="atomic",
             ),
         },
         required=("verbs",),
@@ -72,7 +86,9 @@ TYPES: Final = {
         },
         required=("roleRef",),
     ),
-    V1 + "RoleBindingList": list_of(V1 + "RoleBinding", "RoleBindingList is a list of role bindings.", "items are the bindings."),
+    V1 + "RoleBindingList": list_of(
+        V1 + "RoleBinding", "RoleBindingList is a list of role bindings.", "items are the bindings."
+    ),
     V1 + "RoleList": list_of(V1 + "Role", "RoleList is a list of roles.", "items are the roles."),
     V1 + "RoleRef": struct(
         "RoleRef names the role that is granted.",

@@ -44,7 +44,8 @@ TYPES: Final = {
         {"status": one(AUTHENTICATION + "SelfSubjectReviewStatus", STATUS)},
     ),
     AUTHENTICATION + "SelfSubjectReviewStatus": struct(
-        "SelfSubjectReviewStatus is who asked.", {"userInfo": one(AUTHENTICATION + "UserInfo", "userInfo is the user who asked.")}
+        "SelfSubjectReviewStatus is who asked.",
+        {"userInfo": one(AUTHENTICATION + "UserInfo", "userInfo is the user who asked.")},
     ),
     AUTHENTICATION + "TokenReview": kind(
         "TokenReview tells whose token one is.",
@@ -106,14 +107,20 @@ TYPES: Final = {
         "ResourceAttributes is a request for a resource.",
         {
             "fieldSelector": one(
-                AUTHORIZATION + "FieldSelectorAttributes", "fieldSelector narrows a list, a watch or a delete down.", optional=True
+                AUTHORIZATION + "FieldSelectorAttributes",
+                "fieldSelector narrows a list, a watch or a delete down.",
+                optional=True,
             ),
             "group": string('group is the group of the resource; "*" is all.'),
             "labelSelector": one(
-                AUTHORIZATION + "LabelSelectorAttributes", "labelSelector narrows a list, a watch or a delete down.", optional=True
+                AUTHORIZATION + "LabelSelectorAttributes",
+                "labelSelector narrows a list, a watch or a delete down.",
+                optional=True,
             ),
             "name": string("name is the name of one object; all of them without it."),
-            "namespace": string("namespace is the namespace; none for cluster-scoped resources, all of them for namespaced ones."),
+            "namespace": string(
+                "namespace is the namespace; none for cluster-scoped resources, all of them for namespaced ones."
+            ),
             "resource": string('resource is the resource; "*" is all.'),
             "subresource": string("subresource is the part of the object that is meant, such as status."),
             "verb": string('verb is get, list, watch, create, update, patch, delete …; "*" is all.'),
@@ -171,7 +178,9 @@ TYPES: Final = {
         {
             "allowed": boolean("allowed says whether it is allowed.", default=False),
             "denied": boolean("denied says that it is forbidden, whoever else might allow it."),
-            "evaluationError": string("evaluationError is what went wrong while deciding; the answer may hold all the same."),
+            "evaluationError": string(
+                "evaluationError is what went wrong while deciding; the answer may hold all the same."
+            ),
             "reason": string("reason is why it is allowed or not."),
         },
         required=("allowed",),
@@ -182,10 +191,14 @@ TYPES: Final = {
             "evaluationError": string("evaluationError is what went wrong while rules were gathered."),
             "incomplete": boolean("incomplete says that more may be allowed than is told.", default=False),
             "nonResourceRules": many(
-                ref(AUTHORIZATION + "NonResourceRule"), "nonResourceRules are what is allowed on paths.", list_type="atomic"
+                ref(AUTHORIZATION + "NonResourceRule"),
+                "nonResourceRules are what is allowed on paths.",
+                list_type="atomic",
             ),
             "resourceRules": many(
-                ref(AUTHORIZATION + "ResourceRule"), "resourceRules are what is allowed on resources.", list_type="atomic"
+                ref(AUTHORIZATION + "ResourceRule"),
+                "resourceRules are what is allowed on resources.",
+                list_type="atomic",
             ),
         },
         required=("resourceRules", "nonResourceRules", "incomplete"),

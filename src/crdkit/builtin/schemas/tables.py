@@ -113,7 +113,9 @@ def _group_kinds(kube: KubeVersion) -> dict[str, list[JsonObject]]:
     groups = _OPTION_GROUPS_1_33 if kube <= V1_33 else _OPTION_GROUPS
     found = {
         META + "DeleteOptions": [
-            _group_kind(group, version, "DeleteOptions") for group, versions in groups.items() for version in versions.split()
+            _group_kind(group, version, "DeleteOptions")
+            for group, versions in groups.items()
+            for version in versions.split()
         ],
         META + "Status": [_group_kind("", "v1", "Status")],
         autoscaling.V1 + "Scale": [_group_kind("autoscaling", "v1", "Scale")],

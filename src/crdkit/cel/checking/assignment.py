@@ -7,10 +7,14 @@ from typing import Final
 
 from crdkit.cel.types import DYN, Kind, Type, list_of, map_of, opaque, type_of_type
 
-_NULLABLE: Final = frozenset({Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.ANY, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER})
+_NULLABLE: Final = frozenset(
+    {Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.ANY, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER}
+)
 _COMPOUND: Final = frozenset({Kind.OPAQUE, Kind.LIST, Kind.MAP})
 _WILD: Final = frozenset({Kind.DYN, Kind.ANY, Kind.ERROR})
-_PLAIN: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.STRING, Kind.BYTES, Kind.TIMESTAMP, Kind.DURATION})
+_PLAIN: Final = frozenset(
+    {Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.STRING, Kind.BYTES, Kind.TIMESTAMP, Kind.DURATION}
+)
 """Values of one of these are of no other."""
 
 
@@ -101,7 +105,11 @@ class Substitutions:
         if one.kind is Kind.TYPE:
             return other.kind is Kind.TYPE
         if one.kind in _COMPOUND:
-            return one.kind is other.kind and one.name == other.name and self._assignable_all(one.parameters, other.parameters)
+            return (
+                one.kind is other.kind
+                and one.name == other.name
+                and self._assignable_all(one.parameters, other.parameters)
+            )
         return one == other
 
     def _substitutes(self, type_: Type, parameter: Type) -> tuple[bool, bool]:

@@ -91,13 +91,19 @@ class _Writer:
             generator.embeds = True
             result = self._embedded(condition, generator.bindings)
         if generator.embeds:
-            self._used[generator.bindings] = self._variables.bind_optional if condition.is_optional else self._variables.bind
+            self._used[generator.bindings] = (
+                self._variables.bind_optional if condition.is_optional else self._variables.bind
+            )
         source.line(f"if {result} is not True: {self._noting}(broken, {result}, {source.constant(condition.name)})")
 
     def _name_variables(self, generator: Generator, condition: Condition) -> None:
         for ident in free_names(condition.checked.root):
             name = {self._variables.new: "new", self._variables.old: "old"}.get(ident.name)
-            if name is not None and ident.name not in generator.globals and not (condition.is_optional and name == "old"):
+            if (
+                name is not None
+                and ident.name not in generator.globals
+                and not (condition.is_optional and name == "old")
+            ):
                 generator.globals[ident.name] = ensure(self._source, Atom(name, generator.type(ident), raw=True))
 
     def _embedded(self, condition: Condition, bindings: str) -> str:

@@ -63,7 +63,9 @@ class Generator:
     bindings = "bindings"
     """The name of what has the values of variables."""
 
-    def __init__(self, checked: Checked, functions: Mapping[str, Function], layout: Layout, source: Source | None = None) -> None:
+    def __init__(
+        self, checked: Checked, functions: Mapping[str, Function], layout: Layout, source: Source | None = None
+    ) -> None:
         self.source = source or Source()
         self._checked = checked
         self._functions = functions
@@ -134,7 +136,11 @@ class Generator:
 
     def _embedded(self, node: Node) -> Atom:
         type_ = self.type(node)
-        if isinstance(node, Literal | Ident) or type_ not in SCALARS or any(self._locals.get(i.name) for i in free_names(node)):
+        if (
+            isinstance(node, Literal | Ident)
+            or type_ not in SCALARS
+            or any(self._locals.get(i.name) for i in free_names(node))
+        ):
             raise Unfit
         self.embeds = True
         evaluate = closures(Checked(node, self._checked.types, self._checked.overloads), self._functions)
@@ -336,7 +342,9 @@ class Generator:
         code, used = self._code(node, function, overload, atoms)
         return Atom(source.let(f"{code}({', '.join(atom.name for atom in used)})"), type_)
 
-    def _code(self, node: Call, function: Function, overload: Overload, atoms: Sequence[Atom]) -> tuple[str, Sequence[Atom]]:
+    def _code(
+        self, node: Call, function: Function, overload: Overload, atoms: Sequence[Atom]
+    ) -> tuple[str, Sequence[Atom]]:
         """What is called, and with which of the arguments."""
         if function.prepared is not None:
             position, prepare = function.prepared

@@ -134,15 +134,39 @@ def _member(library: Library, name: str, id: str, code: Code, *types: Type, cost
 
 
 _member(LIBRARY, "path", "authorizer_path", _path, AUTHORIZER, STRING, PATH_CHECK)
-_member(LIBRARY, "group", "authorizer_group", lambda asked, group: GroupCheck(asked.decider, group), AUTHORIZER, STRING, GROUP_CHECK)
-_member(LIBRARY, "serviceAccount", "authorizer_serviceaccount", _service_account, AUTHORIZER, STRING, STRING, AUTHORIZER)
+_member(
+    LIBRARY,
+    "group",
+    "authorizer_group",
+    lambda asked, group: GroupCheck(asked.decider, group),
+    AUTHORIZER,
+    STRING,
+    GROUP_CHECK,
+)
+_member(
+    LIBRARY, "serviceAccount", "authorizer_serviceaccount", _service_account, AUTHORIZER, STRING, STRING, AUTHORIZER
+)
 _member(LIBRARY, "resource", "groupcheck_resource", _resource, GROUP_CHECK, STRING, RESOURCE_CHECK)
 _PART: Final = (RESOURCE_CHECK, STRING, RESOURCE_CHECK)
-_member(LIBRARY, "subresource", "resourcecheck_subresource", lambda check, value: replace(check, subresource=value), *_PART)
+_member(
+    LIBRARY, "subresource", "resourcecheck_subresource", lambda check, value: replace(check, subresource=value), *_PART
+)
 _member(LIBRARY, "namespace", "resourcecheck_namespace", lambda check, value: replace(check, namespace=value), *_PART)
 _member(LIBRARY, "name", "resourcecheck_name", lambda check, value: replace(check, name=value), *_PART)
-_member(SELECTORS, "fieldSelector", "authorizer_fieldselector", lambda check, value: replace(check, field_selector=value), *_PART)
-_member(SELECTORS, "labelSelector", "authorizer_labelselector", lambda check, value: replace(check, label_selector=value), *_PART)
+_member(
+    SELECTORS,
+    "fieldSelector",
+    "authorizer_fieldselector",
+    lambda check, value: replace(check, field_selector=value),
+    *_PART,
+)
+_member(
+    SELECTORS,
+    "labelSelector",
+    "authorizer_labelselector",
+    lambda check, value: replace(check, label_selector=value),
+    *_PART,
+)
 
 
 def _check_path(check: PathCheck, verb: str) -> Value:

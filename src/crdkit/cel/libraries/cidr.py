@@ -69,7 +69,9 @@ def to_string(network: Network) -> str:
     return str(network)
 
 
-@LIBRARY.member("containsIP", (CIDR, STRING), BOOL, id="cidr_contains_ip_string", cost=_comparing(_comparison, parsed=True))
+@LIBRARY.member(
+    "containsIP", (CIDR, STRING), BOOL, id="cidr_contains_ip_string", cost=_comparing(_comparison, parsed=True)
+)
 def contains_text(network: Network, text: str) -> bool:
     """Whether an address is in the network. (For what is none, the real server says no more than that.)"""
     try:
@@ -78,18 +80,26 @@ def contains_text(network: Network, text: str) -> bool:
         raise no_such_overload() from error
 
 
-LIBRARY.member("containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_comparing(_comparison, parsed=False))(Network.contains)
+LIBRARY.member("containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_comparing(_comparison, parsed=False))(
+    Network.contains
+)
 
 
-@LIBRARY.member("containsCIDR", (CIDR, STRING), BOOL, id="cidr_contains_cidr_string", cost=_comparing(_masked_comparison, parsed=True))
+@LIBRARY.member(
+    "containsCIDR",
+    (CIDR, STRING),
+    BOOL,
+    id="cidr_contains_cidr_string",
+    cost=_comparing(_masked_comparison, parsed=True),
+)
 def contains_network_text(network: Network, text: str) -> bool:
     """Whether all of another network is in it."""
     return network.contains_network(cidr(text))
 
 
-LIBRARY.member("containsCIDR", (CIDR, CIDR), BOOL, id="cidr_contains_cidr", cost=_comparing(_masked_comparison, parsed=False))(
-    Network.contains_network
-)
+LIBRARY.member(
+    "containsCIDR", (CIDR, CIDR), BOOL, id="cidr_contains_cidr", cost=_comparing(_masked_comparison, parsed=False)
+)(Network.contains_network)
 
 
 @LIBRARY.member("ip", (CIDR,), IP, id="cidr_ip")

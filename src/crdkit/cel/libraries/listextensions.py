@@ -46,7 +46,12 @@ def _slice_size(site: Site) -> Interval:
 
 
 @LIBRARY.member(
-    "slice", (_T, INT, INT), _T, id="list_slice", cost=Cost(lambda site: _making(1, _slice_size(site)), _result_size), size=_slice_size
+    "slice",
+    (_T, INT, INT),
+    _T,
+    id="list_slice",
+    cost=Cost(lambda site: _making(1, _slice_size(site)), _result_size),
+    size=_slice_size,
 )
 def slice_list(values: Value, start: int, end: int) -> list[Value]:
     """The elements from an index up to another: ``[1, 2, 3].slice(0, 2) == [1, 2]``."""
@@ -87,7 +92,14 @@ _FLATTENING: Final = Cost(_flattened, _flattening)
 @LIBRARY.operator(
     "flatten",
     Overload("list_flatten", (list_of(_T),), _T, member=True, cost=_FLATTENING, size=lambda site: site[0].size),
-    Overload("list_flatten_int", (list_of(DYN), INT), list_of(DYN), member=True, cost=_FLATTENING, size=lambda site: site[0].size),
+    Overload(
+        "list_flatten_int",
+        (list_of(DYN), INT),
+        list_of(DYN),
+        member=True,
+        cost=_FLATTENING,
+        size=lambda site: site[0].size,
+    ),
 )
 def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
     """The elements of lists within the list, down to a depth: ``[[1], [2]].flatten() == [1, 2]``."""
@@ -127,7 +139,12 @@ def make_range(size: int) -> list[int]:
 
 
 @LIBRARY.member(
-    "reverse", (_T,), _T, id="list_reverse", cost=Cost(lambda site: _making(1, site[0].size), _result_size), size=lambda site: site[0].size
+    "reverse",
+    (_T,),
+    _T,
+    id="list_reverse",
+    cost=Cost(lambda site: _making(1, site[0].size), _result_size),
+    size=lambda site: site[0].size,
 )
 def reverse(values: Value) -> list[Value]:
     """The last element first: ``[1, 2].reverse() == [2, 1]``."""
@@ -202,7 +219,9 @@ def _overload(name: str, arguments: tuple[Type, ...], position: int, element: Ty
     return Overload(name, arguments, arguments[0], member=True, cost=cost, size=_squared(position))
 
 
-@LIBRARY.operator("sort", *(_overload(f"list_{name}_sort", (list_of(type_),), 0, type_) for name, type_ in COMPARABLE_TYPES.items()))
+@LIBRARY.operator(
+    "sort", *(_overload(f"list_{name}_sort", (list_of(type_),), 0, type_) for name, type_ in COMPARABLE_TYPES.items())
+)
 def sort(values: Value) -> Value:
     """In order: ``[2, 1].sort() == [1, 2]``. Elements must be of one kind that has an order."""
     _check_list("sort", values)
@@ -211,7 +230,10 @@ def sort(values: Value) -> Value:
 
 @LIBRARY.operator(
     "@sortByAssociatedKeys",
-    *(_overload(f"list_{name}_sortByAssociatedKeys", (_T, list_of(type_)), 1, type_) for name, type_ in COMPARABLE_TYPES.items()),
+    *(
+        _overload(f"list_{name}_sortByAssociatedKeys", (_T, list_of(type_)), 1, type_)
+        for name, type_ in COMPARABLE_TYPES.items()
+    ),
 )
 def sort_by_keys(values: Value, keys: Value) -> Value:
     """What ``sortBy`` becomes."""

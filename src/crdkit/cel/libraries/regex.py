@@ -40,7 +40,9 @@ def find_all(text: str, pattern: str) -> list[str]:
     return Texts(_compiled(pattern).find_all(text))
 
 
-@LIBRARY.member("findAll", (STRING, STRING, INT), list_of(STRING), id="string_find_all_string_int", cost=_SEARCH, size=_found)
+@LIBRARY.member(
+    "findAll", (STRING, STRING, INT), list_of(STRING), id="string_find_all_string_int", cost=_SEARCH, size=_found
+)
 def find_all_limited(text: str, pattern: str, limit: int) -> list[str]:
     """As many of them as are wanted; all if the limit is negative."""
     return Texts(_compiled(pattern).find_all(text, limit))

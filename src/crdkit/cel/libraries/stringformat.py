@@ -19,7 +19,9 @@ LIBRARY.named("format").stops = True
 _INTEGERS: Final = frozenset({Kind.INT, Kind.UINT})
 _FLOATS: Final = frozenset({Kind.DOUBLE, Kind.STRING})
 _ACCEPTED: Final = {
-    "s": _INTEGERS | _FLOATS | {Kind.LIST, Kind.MAP, Kind.BOOL, Kind.TIMESTAMP, Kind.BYTES, Kind.DURATION, Kind.TYPE, Kind.NULL},
+    "s": _INTEGERS
+    | _FLOATS
+    | {Kind.LIST, Kind.MAP, Kind.BOOL, Kind.TIMESTAMP, Kind.BYTES, Kind.DURATION, Kind.TYPE, Kind.NULL},
     "d": _INTEGERS,
     "f": _FLOATS,
     "e": _FLOATS,

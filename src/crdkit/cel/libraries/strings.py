@@ -110,7 +110,9 @@ def substring_from(text: str, start: int) -> str:
     return text[start:]
 
 
-@LIBRARY.member("substring", (STRING, INT, INT), STRING, id="string_substring_int_int", cost=traversal(0), size=same_size(0))
+@LIBRARY.member(
+    "substring", (STRING, INT, INT), STRING, id="string_substring_int_int", cost=traversal(0), size=same_size(0)
+)
 def substring(text: str, start: int, end: int) -> str:
     """From an index up to another: ``'tacocat'.substring(0, 4) == 'taco'``."""
     if start > end:
@@ -147,14 +149,26 @@ def _parts(size: int, part: int) -> int:
 _REBUILDING: Final[Cost] = traversal(0, 0.2)
 
 
-@LIBRARY.member("replace", (STRING, STRING, STRING), STRING, id="string_replace_string_string", cost=_REBUILDING, size=_replaced_size)
+@LIBRARY.member(
+    "replace",
+    (STRING, STRING, STRING),
+    STRING,
+    id="string_replace_string_string",
+    cost=_REBUILDING,
+    size=_replaced_size,
+)
 def replace(text: str, old: str, new: str) -> str:
     """Each part by another: ``'hello'.replace('l', 'w') == 'hewwo'``."""
     return text.replace(old, new)
 
 
 @LIBRARY.member(
-    "replace", (STRING, STRING, STRING, INT), STRING, id="string_replace_string_string_int", cost=_REBUILDING, size=_replaced_size
+    "replace",
+    (STRING, STRING, STRING, INT),
+    STRING,
+    id="string_replace_string_string_int",
+    cost=_REBUILDING,
+    size=_replaced_size,
 )
 def replace_limited(text: str, old: str, new: str, limit: int) -> str:
     """The first parts only, as many as are wanted; all if the limit is negative."""
@@ -172,7 +186,9 @@ def split(text: str, separator: str) -> list[str]:
     return Texts(text.split(separator) if separator else text)
 
 
-@LIBRARY.member("split", (STRING, STRING, INT), _STRINGS, id="string_split_string_int", cost=_REBUILDING, size=_split_size)
+@LIBRARY.member(
+    "split", (STRING, STRING, INT), _STRINGS, id="string_split_string_int", cost=_REBUILDING, size=_split_size
+)
 def split_limited(text: str, separator: str, limit: int) -> list[str]:
     """Not more parts than are wanted, the last of them unsplit; all if the limit is negative."""
     if not limit:

@@ -73,7 +73,10 @@ def run_time_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
 
 def _by_type(function: Function, otherwise: Cost) -> Cost:
     def actual(arguments: Sequence[Value], result: Value) -> int:
-        if isinstance(arguments[0], Opaque) and (own := function.type_costs.get(arguments[0].cel_type.name)) is not None:
+        if (
+            isinstance(arguments[0], Opaque)
+            and (own := function.type_costs.get(arguments[0].cel_type.name)) is not None
+        ):
             return own.actual(arguments, result)
         return otherwise.actual(arguments, result)
 

@@ -50,18 +50,33 @@ def moment(nanos: int, offset: int) -> Timestamp:
     raise EvaluationError(msg)
 
 
-_CONCATENATION: Final[Cost] = by_sizes(lambda one, other: tenths(added(one, other)), by_name=False, inline="TENTHS[{0} + {1}]")
+_CONCATENATION: Final[Cost] = by_sizes(
+    lambda one, other: tenths(added(one, other)), by_name=False, inline="TENTHS[{0} + {1}]"
+)
 
 
 @LIBRARY.operator(
     "_+_",
-    Overload("add_bytes", (BYTES, BYTES), BYTES, member=False, cost=_CONCATENATION, size=lambda site: site[0].size.plus(site[1].size)),
+    Overload(
+        "add_bytes",
+        (BYTES, BYTES),
+        BYTES,
+        member=False,
+        cost=_CONCATENATION,
+        size=lambda site: site[0].size.plus(site[1].size),
+    ),
     _overload("add_double", DOUBLE, DOUBLE, DOUBLE),
     _overload("add_duration_duration", DURATION, DURATION, DURATION),
     _overload("add_duration_timestamp", DURATION, TIMESTAMP, TIMESTAMP),
     _overload("add_timestamp_duration", TIMESTAMP, DURATION, TIMESTAMP),
     _overload("add_int64", INT, INT, INT, "{0} + {1}"),
-    Overload("add_list", (_LIST_OF_A, _LIST_OF_A), _LIST_OF_A, member=False, size=lambda site: site[0].size.plus(site[1].size)),
+    Overload(
+        "add_list",
+        (_LIST_OF_A, _LIST_OF_A),
+        _LIST_OF_A,
+        member=False,
+        size=lambda site: site[0].size.plus(site[1].size),
+    ),
     Overload(
         "add_string",
         (STRING, STRING),

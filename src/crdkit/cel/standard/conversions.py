@@ -13,7 +13,20 @@ from crdkit.cel.standard.arithmetic import MAX_INT, MIN_INT, integer, unsigned
 from crdkit.cel.standard.clock import NANOS
 from crdkit.cel.standard.durations import print_duration
 from crdkit.cel.standard.timestamps import print_timestamp
-from crdkit.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, UINT, Type, parameter, type_of_type
+from crdkit.cel.types import (
+    BOOL,
+    BYTES,
+    DOUBLE,
+    DURATION,
+    DYN,
+    INT,
+    STRING,
+    TIMESTAMP,
+    UINT,
+    Type,
+    parameter,
+    type_of_type,
+)
 from crdkit.cel.values import Duration, Timestamp, Uint, Value, type_of
 from crdkit.meta import gonumbers
 from crdkit.meta.golang import format_float
@@ -171,7 +184,9 @@ def string_of_bool(value: bool) -> str:
     return "true" if value else "false"
 
 
-@LIBRARY.function("string", (BYTES,), STRING, id="bytes_to_string", cost=traversal(0, by_name=False), size=_decoded_size)
+@LIBRARY.function(
+    "string", (BYTES,), STRING, id="bytes_to_string", cost=traversal(0, by_name=False), size=_decoded_size
+)
 def string_of_bytes(value: bytes) -> str:
     """What its UTF-8 says."""
     try:

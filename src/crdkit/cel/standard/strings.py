@@ -17,7 +17,9 @@ LIBRARY: Final = Library("strings of the base language")
 _MATCHING: Final = by_sizes(
     lambda text, pattern: tenths(text + 1) * quarters(pattern), by_name=False, inline="TENTHS[{0} + 1] * QUARTERS[{1}]"
 )
-_CONTAINING: Final = by_sizes(lambda text, part: tenths(text) * tenths(part), by_name=False, inline="TENTHS[{0}] * TENTHS[{1}]")
+_CONTAINING: Final = by_sizes(
+    lambda text, part: tenths(text) * tenths(part), by_name=False, inline="TENTHS[{0}] * TENTHS[{1}]"
+)
 _END: Final = Cost(traversal(1).estimate, traversal(0).actual, by_name=False, inline=traversal(0).inline)
 """Estimated by what is looked for, charged by what is looked at: so the real server has it."""
 

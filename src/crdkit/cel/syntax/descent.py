@@ -10,7 +10,9 @@ from crdkit.cel.syntax.builder import MAX_DEPTH, Builder, TooDeep
 from crdkit.cel.syntax.tokens import PRODUCTS, RELATIONS, SUMS, Kind, Token
 
 _NUMBERS: Final = (Kind.INT, Kind.FLOAT)
-_LITERALS: Final = frozenset({Kind.MINUS, Kind.INT, Kind.FLOAT, Kind.UINT, Kind.STRING, Kind.BYTES, Kind.TRUE, Kind.FALSE, Kind.NULL})
+_LITERALS: Final = frozenset(
+    {Kind.MINUS, Kind.INT, Kind.FLOAT, Kind.UINT, Kind.STRING, Kind.BYTES, Kind.TRUE, Kind.FALSE, Kind.NULL}
+)
 
 
 class Unfit(Exception):

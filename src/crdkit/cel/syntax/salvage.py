@@ -214,7 +214,9 @@ class Salvage:
             if (named := part.part("id")) is not None:
                 text = self._name(named)
                 colon = entries.cols[index].at
-                fields.append(FieldValue(self._builder.ids.next(), colon, text, self.visit(value), part.opt is not None))
+                fields.append(
+                    FieldValue(self._builder.ids.next(), colon, text, self.visit(value), part.opt is not None)
+                )
         return ObjectLiteral(self._builder.ids.next(), _at(tree.op), name, fields)
 
     def _constant(self, tree: Tree) -> Node:

@@ -109,10 +109,14 @@ class Strategy:
     def unwanted(self, here: Kinds) -> None:
         if not self.recovering:
             self.recovering = True
-            self.say(f"extraneous input {_shown(self.token.text)} expecting {_printed(self.expected(here))}", self.token)
+            self.say(
+                f"extraneous input {_shown(self.token.text)} expecting {_printed(self.expected(here))}", self.token
+            )
 
     def mismatch(self, here: Kinds) -> Recognition:
-        return Recognition(f"mismatched input {_shown(self.token.text)} expecting {_printed(self.expected(here))}", self.token)
+        return Recognition(
+            f"mismatched input {_shown(self.token.text)} expecting {_printed(self.expected(here))}", self.token
+        )
 
     def not_viable(self, start: Token, offending: Token) -> Recognition:
         end = offending.at if offending.kind is Kind.EOF else offending.end

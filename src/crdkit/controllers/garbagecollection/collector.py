@@ -69,7 +69,10 @@ class GarbageCollector:
         return self._scan.done() and not len(self._work)
 
     async def start(self) -> None:
-        self._unsubscribe = [self._cache.subscribe("", self._note), self._cache.subscribe(DEFINITION.prefix, self._note_definition)]
+        self._unsubscribe = [
+            self._cache.subscribe("", self._note),
+            self._cache.subscribe(DEFINITION.prefix, self._note_definition),
+        ]
         self._scan = asyncio.create_task(self._take_up(), name="garbage collector's first look")
 
     async def stop(self) -> None:
@@ -180,7 +183,9 @@ class GarbageCollector:
         reported.add(reference["uid"])
         event = misplaced.event(obj, reference, serial=time.time_ns())
         place = event["metadata"]["namespace"]
-        request = Request("create", EVENT.group, EVENT.version, EVENT.plural, namespace=place, body=json.encode(event), user=USER)
+        request = Request(
+            "create", EVENT.group, EVENT.version, EVENT.plural, namespace=place, body=json.encode(event), user=USER
+        )
         request.content_type, request.user_agent = "application/json", _AGENT
         try:
             await self._registry.handle(request)
@@ -208,7 +213,9 @@ class GarbageCollector:
         revision = None if decision.unblock else str(entry.revision)
         options = DeleteOptions(metadata.get("uid"), revision, propagation=decision.propagation)
         options.told = {"preconditions": {"uid": options.uid}, "propagationPolicy": options.propagation or "Background"}
-        request = Request("delete", resource.group, resource.version, resource.plural, namespace=namespace, name=name, user=USER)
+        request = Request(
+            "delete", resource.group, resource.version, resource.plural, namespace=namespace, name=name, user=USER
+        )
         await delete_entry(self._registry.store, resource, entry.key, options, request=request)
 
     async def _release(self, key: str, uids: frozenset[str]) -> None:
@@ -235,7 +242,9 @@ class GarbageCollector:
         """Take an owner from the references of all its dependents, some at a time."""
         dependents = self._index.dependents(uid)
         for first in range(0, len(dependents), WORKERS):
-            await asyncio.gather(*(self._release(key, frozenset((uid,))) for key in dependents[first : first + WORKERS]))
+            await asyncio.gather(
+                *(self._release(key, frozenset((uid,))) for key in dependents[first : first + WORKERS])
+            )
 
     async def _patch(self, entry: Entry, metadata: JsonObject, change: dict[str, Json]) -> None:
         """Change the metadata of an object as it stands in an entry. Raises a `Refusal`, or a `PlainRefusal` if it is not served."""

@@ -57,7 +57,8 @@ class Index:
         """Take up an object as it is now; gives the keys that are worth a look."""
         due: dict[str, None] = {}
         references = {
-            reference.get("uid", ""): bool(reference.get("blockOwnerDeletion")) for reference in metadata.get("ownerReferences") or ()
+            reference.get("uid", ""): bool(reference.get("blockOwnerDeletion"))
+            for reference in metadata.get("ownerReferences") or ()
         }
         for uid in self._references.get(key, ()):
             if uid not in references:

@@ -32,9 +32,12 @@ class Kinds:
         self._definitions = registry.definitions
         stored = [resource for resource in registry.builtin() if resource.prefix]
         self._places = {
-            (resource.api_version, resource.kind): Place(resource.prefix, namespaced=resource.namespaced) for resource in stored
+            (resource.api_version, resource.kind): Place(resource.prefix, namespaced=resource.namespaced)
+            for resource in stored
         }
-        self._builtin = {resource.prefix: resource for resource in stored if resource.api_version == resource.stored_api_version}
+        self._builtin = {
+            resource.prefix: resource for resource in stored if resource.api_version == resource.stored_api_version
+        }
         self._builtin |= {resource.prefix: resource for resource in stored if resource.prefix not in self._builtin}
         self._gathered_at = -1
         self._defined: dict[tuple[str, str], Definition] = {}
@@ -66,7 +69,9 @@ class Kinds:
         if self._gathered_at != self._definitions.generation:
             self._gathered_at = self._definitions.generation
             self._defined = {
-                (definition.group, definition.names.kind): definition for definition in self._definitions.all() if definition.served
+                (definition.group, definition.names.kind): definition
+                for definition in self._definitions.all()
+                if definition.served
             }
         return self._defined
 

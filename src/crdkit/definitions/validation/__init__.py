@@ -25,7 +25,9 @@ __all__ = ["validate_create", "validate_status_update", "validate_update"]
 def validate_create(definition: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
     """Judge a new definition, which is decoded, defaulted and prepared (`preparing.prepare_create`), its name generated if need be."""
     name_check = definition_name(definition["spec"])
-    found = objectmeta.check_create(definition["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube)
+    found = objectmeta.check_create(
+        definition["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube
+    )
     found += _check_spec(definition, ROOT / "spec", Terms(kube))
     found += _check_rest(definition, None)
     return found
@@ -73,8 +75,12 @@ def _has_defaults(definition: JsonObject) -> bool:
 def _check_rest(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
     status = new["status"]
     yield from check_status(status, ROOT / "status")
-    yield from check_stored_versions(status["storedVersions"], new["spec"]["versions"], ROOT / "status" / "storedVersions")
+    yield from check_stored_versions(
+        status["storedVersions"], new["spec"]["versions"], ROOT / "status" / "storedVersions"
+    )
     yield from check_approval(new, old)
     if new["spec"].get("preserveUnknownFields") and not (old or {}).get("spec", {}).get("preserveUnknownFields"):
-        detail = "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead"
+        detail = (
+            "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead"
+        )
         yield errors.invalid(ROOT / "spec" / "preserveUnknownFields", True, detail)

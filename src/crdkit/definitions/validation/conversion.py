@@ -16,7 +16,9 @@ _STRATEGIES: Final = ("None", "Webhook")
 _KNOWN_REVIEWS: Final = ("v1", "v1beta1")
 
 
-def check_conversion(conversion: JsonObject, at: FieldPath, *, check_bundle: bool, kube: KubeVersion) -> Iterator[FieldError]:
+def check_conversion(
+    conversion: JsonObject, at: FieldPath, *, check_bundle: bool, kube: KubeVersion
+) -> Iterator[FieldError]:
     """``check_bundle`` tells whether the webhook's bundle of authorities must be one: not before the definition is established."""
     strategy = conversion["strategy"]
     if not strategy:
@@ -36,7 +38,9 @@ def check_conversion(conversion: JsonObject, at: FieldPath, *, check_bundle: boo
         yield errors.forbidden(at / "conversionReviewVersions", unwanted)
 
 
-def _check_client(client: JsonObject | None, at: FieldPath, *, check_bundle: bool, kube: KubeVersion) -> Iterator[FieldError]:
+def _check_client(
+    client: JsonObject | None, at: FieldPath, *, check_bundle: bool, kube: KubeVersion
+) -> Iterator[FieldError]:
     if client is None:
         yield errors.required(at, "required when strategy is set to Webhook")
         return

@@ -19,7 +19,9 @@ def check_deprecation_warning(version: JsonObject, at: FieldPath) -> Iterator[Fi
     if warning is None:
         return
     told = golang.Typed(warning, golang.quote(warning))
-    yield from (errors.invalid(at, told, fault) for fault in _faults(warning, deprecated=bool(version.get("deprecated"))))
+    yield from (
+        errors.invalid(at, told, fault) for fault in _faults(warning, deprecated=bool(version.get("deprecated")))
+    )
 
 
 def _faults(warning: str, *, deprecated: bool) -> Iterator[str]:

@@ -55,7 +55,9 @@ def check_names(given: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     for field in ("kind", "listKind"):
         name = given.get(field)
         if name and (found := names.dns1035_label(name.lower())):
-            yield errors.invalid(at / field, name, "may have mixed case, but should otherwise match: " + ",".join(found))
+            yield errors.invalid(
+                at / field, name, "may have mixed case, but should otherwise match: " + ",".join(found)
+            )
     for position, name in enumerate(given.get("shortNames") or ()):
         yield from _check_label(name, (at / "shortNames").index(position))
     if given.get("kind") and given["kind"] == given.get("listKind"):

@@ -14,7 +14,9 @@ from crdkit.schema import fieldpaths, structural
 
 _LIMIT: Final = 8
 _TYPES: Final = ("string", "boolean", "integer")
-_WRONG_TYPE: Final = "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed."
+_WRONG_TYPE: Final = (
+    "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed."
+)
 
 
 def check_selectable_fields(
@@ -25,7 +27,11 @@ def check_selectable_fields(
         root = structural.build(schema)
     except structural.NotStructural as error:
         yield errors.invalid(schema_at, "", str(error))
-        yield from (errors.required(at.index(position) / "jsonPath") for position, field in enumerate(fields) if not field["jsonPath"])
+        yield from (
+            errors.required(at.index(position) / "jsonPath")
+            for position, field in enumerate(fields)
+            if not field["jsonPath"]
+        )
         return
     unique: set[str] = set()
     for position, field in enumerate(fields):

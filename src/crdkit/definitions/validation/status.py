@@ -16,7 +16,9 @@ def check_status(status: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     yield from check_names(status["acceptedNames"], at / "acceptedNames")
 
 
-def check_stored_versions(stored: list[str] | None, versions: list[JsonObject] | None, at: FieldPath) -> Iterator[FieldError]:
+def check_stored_versions(
+    stored: list[str] | None, versions: list[JsonObject] | None, at: FieldPath
+) -> Iterator[FieldError]:
     """What was ever stored must still be among the versions. Of two versions with one name the second counts as not stored."""
     if not stored:
         yield errors.invalid(at, golang.strings(stored), "must have at least one stored version")

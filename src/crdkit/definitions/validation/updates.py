@@ -48,5 +48,7 @@ def _unchanged_versions(new: JsonObject, old: JsonObject, kube: KubeVersion) -> 
     before = {version["name"]: version.get("schema") for version in written(old, kube=kube)["spec"]["versions"] or ()}
     after = written(new, kube=kube)["spec"]["versions"] or ()
     return frozenset(
-        version["name"] for version in after if version["name"] in before and same(version.get("schema"), before[version["name"]])
+        version["name"]
+        for version in after
+        if version["name"] in before and same(version.get("schema"), before[version["name"]])
     )

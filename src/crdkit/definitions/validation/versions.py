@@ -40,7 +40,9 @@ def check_versions(spec: InternalSpec, at: FieldPath, terms: Terms) -> Iterator[
     if len({version["name"] for version in versions}) < len(versions):
         yield errors.invalid(at_versions, versions_struct(spec.versions), "must contain unique version names")
     if sum(version["storage"] for version in versions) != 1:
-        yield errors.invalid(at_versions, versions_struct(spec.versions), "must have exactly one version marked as storage version")
+        yield errors.invalid(
+            at_versions, versions_struct(spec.versions), "must have exactly one version marked as storage version"
+        )
     if spec.version and (found := names.dns1035_label(spec.version)):
         yield errors.invalid(at / "version", spec.version, ",".join(found))
 
@@ -73,10 +75,14 @@ def check_common(spec: InternalSpec, at: FieldPath, terms: Terms) -> Iterator[Fi
         yield errors.invalid(at / "selectableFields", "", wordings(terms.kube).selectable_without_schema)
     elif (root := spec.schema.get("openAPIV3Schema")) is not None:
         schema_at = at / "schema" / "openAPIV3Schema"
-        yield from check_selectable_fields(spec.selectable_fields, root, at / "selectableFields", schema_at=schema_at, kube=terms.kube)
+        yield from check_selectable_fields(
+            spec.selectable_fields, root, at / "selectableFields", schema_at=schema_at, kube=terms.kube
+        )
 
 
-def check_validation(validation: JsonObject | None, at: FieldPath, terms: Terms, *, version: str, status: bool) -> list[FieldError]:
+def check_validation(
+    validation: JsonObject | None, at: FieldPath, terms: Terms, *, version: str, status: bool
+) -> list[FieldError]:
     """A schema, if there is one, judged by the schema room."""
     root = (validation or {}).get("openAPIV3Schema")
     if root is None:

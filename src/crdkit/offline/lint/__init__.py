@@ -54,7 +54,9 @@ def _findings(accepted: Accepted, concerns: Iterable[tuple[Rule[Any], str, str]]
         yield Finding(accepted.subject, line, Severity.WARNING, at, detail, rule.id, rule.why, rule.fix)
 
 
-def _concerns(definition: Definition, before: list[Definition], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+def _concerns(
+    definition: Definition, before: list[Definition], without: frozenset[str]
+) -> Iterator[tuple[Rule[Any], str, str]]:
     yield from _apply(wholes.RULES, definition, "", without)
     yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, before), "", without)
     for index, version in enumerate(definition.versions):
@@ -64,7 +66,9 @@ def _concerns(definition: Definition, before: list[Definition], without: frozens
             yield from _apply(nodes.RULES, node, at, without)
 
 
-def _apply(rules: Iterable[Rule[_Looked]], looked: _Looked, at: str, without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+def _apply(
+    rules: Iterable[Rule[_Looked]], looked: _Looked, at: str, without: frozenset[str]
+) -> Iterator[tuple[Rule[Any], str, str]]:
     for rule in rules:
         if rule.id not in without:
             yield from ((rule, at + concern.at, concern.detail) for concern in rule.check(looked))

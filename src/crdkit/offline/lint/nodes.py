@@ -36,7 +36,9 @@ def rule_without_message(node: Node) -> Iterator[Concern]:
     """Rules that say nothing."""
     for index, one in enumerate(node.rules):
         if not one.get("message") and not one.get("messageExpression"):
-            yield Concern(f"{node.at}.x-kubernetes-validations[{index}]", f"the rule {one.get('rule')!r} has no message")
+            yield Concern(
+                f"{node.at}.x-kubernetes-validations[{index}]", f"the rule {one.get('rule')!r} has no message"
+            )
 
 
 @rule(
@@ -75,8 +77,17 @@ def default_under_nullable(node: Node) -> Iterator[Concern]:
 def object_without_fields(node: Node) -> Iterator[Concern]:
     """Objects of which nothing is stored."""
     schema = node.schema
-    kept = ("properties", "additionalProperties", "x-kubernetes-preserve-unknown-fields", "x-kubernetes-embedded-resource")
-    if schema.get("type") == "object" and not any(schema.get(key) for key in kept) and node.field not in ("", ".metadata"):
+    kept = (
+        "properties",
+        "additionalProperties",
+        "x-kubernetes-preserve-unknown-fields",
+        "x-kubernetes-embedded-resource",
+    )
+    if (
+        schema.get("type") == "object"
+        and not any(schema.get(key) for key in kept)
+        and node.field not in ("", ".metadata")
+    ):
         yield Concern(node.at, f"nothing within {node.field} is stored")
 
 
@@ -130,7 +141,9 @@ def required_but_undefined(node: Node) -> Iterator[Concern]:
     schema = node.schema
     if schema.get("additionalProperties") or schema.get("x-kubernetes-preserve-unknown-fields"):
         return
-    implied = {"apiVersion", "kind", "metadata"} if node.is_root or schema.get("x-kubernetes-embedded-resource") else set()
+    implied = (
+        {"apiVersion", "kind", "metadata"} if node.is_root or schema.get("x-kubernetes-embedded-resource") else set()
+    )
     for name in schema.get("required") or ():
         if name not in (schema.get("properties") or {}) and name not in implied:
             yield Concern(f"{node.at}.required", f"{node.field}.{name} is required, but not among the properties")
@@ -145,7 +158,9 @@ def pattern_unanchored(node: Node) -> Iterator[Concern]:
     """Patterns that do not cover the whole text."""
     pattern = node.schema.get("pattern")
     if pattern and not (pattern.startswith(_BEGINNINGS) and pattern.endswith(_ENDS)):
-        yield Concern(f"{node.at}.pattern", f"the pattern {pattern!r} of {node.field} need only match a part of the text")
+        yield Concern(
+            f"{node.at}.pattern", f"the pattern {pattern!r} of {node.field} need only match a part of the text"
+        )
 
 
 RULES: Final[tuple[NodeRule, ...]] = (

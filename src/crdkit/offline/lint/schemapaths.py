@@ -54,5 +54,7 @@ def _below(node: JsonObject, name: str | None) -> JsonObject | Outcome:
         child = declared.get(name, values if isinstance(values, dict) else None)
     if child is not None:
         return child or Outcome.ANYTHING
-    is_open = node.get("x-kubernetes-preserve-unknown-fields") or node.get("x-kubernetes-embedded-resource") or values is True
+    is_open = (
+        node.get("x-kubernetes-preserve-unknown-fields") or node.get("x-kubernetes-embedded-resource") or values is True
+    )
     return Outcome.ANYTHING if is_open or name == "*" else Outcome.NOWHERE

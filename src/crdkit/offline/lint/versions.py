@@ -11,7 +11,12 @@ from crdkit.offline.lint.rules import Concern, VersionRule, root, rule
 from crdkit.offline.lint.schemapaths import Outcome
 from crdkit.schema.formats_known import is_known_format
 
-_COLUMN_TYPES: Final = {"integer": ("integer",), "number": ("number", "integer"), "boolean": ("boolean",), "date": ("string",)}
+_COLUMN_TYPES: Final = {
+    "integer": ("integer",),
+    "number": ("number", "integer"),
+    "boolean": ("boolean",),
+    "date": ("string",),
+}
 """Which types of fields a column of a type can show; a column of texts shows all."""
 
 
@@ -67,7 +72,10 @@ def scale_path(version: DefinitionVersion) -> Iterator[Concern]:
     if version.scale is None:
         return
     paths = zip(
-        ("specReplicasPath", "statusReplicasPath", "labelSelectorPath"), version.scale, ("integer", "integer", "string"), strict=True
+        ("specReplicasPath", "statusReplicasPath", "labelSelectorPath"),
+        version.scale,
+        ("integer", "integer", "string"),
+        strict=True,
     )
     for name, path, wanted in paths:
         node = schemapaths.find(version.schema, path) if path else Outcome.ANYTHING
@@ -101,11 +109,17 @@ def deprecated_without_replacement(version: DefinitionVersion) -> Iterator[Conce
 def no_description(version: DefinitionVersion) -> Iterator[Concern]:
     """Fields that nobody explains: told once for a version."""
     known = (".apiVersion", ".kind", ".metadata")
-    fields = [node for node in root(version).all() if not node.field.startswith(known) and not node.field.endswith(("[]", ".*"))]
+    fields = [
+        node
+        for node in root(version).all()
+        if not node.field.startswith(known) and not node.field.endswith(("[]", ".*"))
+    ]
     bare = [node for node in fields if not node.schema.get("description")]
     if bare:
         first = bare[0].field or "the root"
-        yield Concern(bare[0].at, f"{len(bare)} of {len(fields)} nodes of {version.name} have no description, {first} among them")
+        yield Concern(
+            bare[0].at, f"{len(bare)} of {len(fields)} nodes of {version.name} have no description, {first} among them"
+        )
 
 
 @rule(

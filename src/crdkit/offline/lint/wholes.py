@@ -62,7 +62,9 @@ def conversion_loses_fields(definition: Definition) -> Iterator[Concern]:
             continue
         at = f"spec.versions[{index}].schema"
         if lost := _missing(version, storage):
-            yield Concern(at, f"fields of {version.name} are not stored, since {storage.name} does not have them: {_some(lost)}")
+            yield Concern(
+                at, f"fields of {version.name} are not stored, since {storage.name} does not have them: {_some(lost)}"
+            )
         if hidden := _missing(storage, version):
             yield Concern(at, f"who writes {version.name} drops fields that only {storage.name} has: {_some(hidden)}")
 
@@ -101,7 +103,8 @@ def _children(schema: dict[str, object]) -> dict[str, dict[str, object]]:
 def _takes(schema: dict[str, object]) -> bool:
     """Whether a schema keeps fields that it does not name."""
     return any(
-        schema.get(key) for key in ("x-kubernetes-preserve-unknown-fields", "additionalProperties", "x-kubernetes-embedded-resource")
+        schema.get(key)
+        for key in ("x-kubernetes-preserve-unknown-fields", "additionalProperties", "x-kubernetes-embedded-resource")
     )
 
 
@@ -130,7 +133,9 @@ def short_name_taken(looked: Neighbours) -> Iterator[Concern]:
         at = f"spec.names.shortNames[{index}]"
         if name in _KUBECTL_NAMES:
             yield Concern(at, f"the short name {name} is that of a kind which every cluster has")
-        if other := next((one for one in looked.before if name in _names(one) and one.name != looked.definition.name), None):
+        if other := next(
+            (one for one in looked.before if name in _names(one) and one.name != looked.definition.name), None
+        ):
             yield Concern(at, f"the short name {name} is one of {other.name} too")
 
 

@@ -31,7 +31,9 @@ def remove(mapping: Any, name: str) -> None:
     if position + 1 < len(names):
         mapping.yaml_set_comment_before_after_key(names[position + 1], before="\n".join(lines), indent=mapping.lc.col)
     elif position:
-        mapping.yaml_set_comment_before_after_key(names[position - 1], after="\n".join(lines), after_indent=mapping.lc.col)
+        mapping.yaml_set_comment_before_after_key(
+            names[position - 1], after="\n".join(lines), after_indent=mapping.lc.col
+        )
 
 
 def shift(value: Any, by: int) -> None:

@@ -14,13 +14,19 @@ from crdkit.offline.upgrade.trees import fields, objects
 
 OLD: Final = "apiextensions.k8s.io/v1beta1"
 NEW: Final = "apiextensions.k8s.io/v1"
-_SHARED: Final = (("validation", "schema"), ("subresources", "subresources"), ("additionalPrinterColumns", "additionalPrinterColumns"))
+_SHARED: Final = (
+    ("validation", "schema"),
+    ("subresources", "subresources"),
+    ("additionalPrinterColumns", "additionalPrinterColumns"),
+)
 """What a v1beta1 spec may say for all versions at once, and what each version calls it."""
 
 
 def is_old(value: Any) -> bool:
     """Whether an object is a definition to be rewritten."""
-    return isinstance(value, dict) and value.get("kind") == "CustomResourceDefinition" and value.get("apiVersion") == OLD
+    return (
+        isinstance(value, dict) and value.get("kind") == "CustomResourceDefinition" and value.get("apiVersion") == OLD
+    )
 
 
 def rewrite(definition: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
@@ -63,7 +69,9 @@ def _versions(spec: Any, notes: Notes) -> Any:
     if versions:
         if name is not None:
             if versions[0].get("name") != name:
-                notes.ask(f"spec.version is {name}, but the first of spec.versions is {versions[0].get('name')}: {name} was dropped")
+                notes.ask(
+                    f"spec.version is {name}, but the first of spec.versions is {versions[0].get('name')}: {name} was dropped"
+                )
             remove(spec, "version")
         return versions
     made = CommentedSeq([CommentedMap(name=name, served=True, storage=True)] if name else [])
@@ -123,5 +131,7 @@ def _rewrite_conversion(conversion: Any, notes: Notes) -> None:
         remove(conversion, "conversionReviewVersions")
     else:
         webhook["conversionReviewVersions"] = CommentedSeq(["v1beta1"])
-        notes.tell("conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it")
+        notes.tell(
+            "conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"
+        )
     conversion["webhook"] = webhook

@@ -62,7 +62,9 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
         document = data[start:end]
         malformed = [one for one in documents.scan_text(document, "") if isinstance(one, Malformed)]
         result.malformed += [Malformed(str(one), line + one.line - 1) for one in malformed]
-        result.data += document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
+        result.data += (
+            document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
+        )
         if match is not None:
             result.data += match.group()
             start = match.end()

@@ -30,9 +30,13 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
             node[PRESERVE] = True
             marked.append(at or "the root")
     if typed:
-        notes.tell(f"v1 asks for types, and without one others passed too: type is set, as what is below implies, at {_some(typed)}")
+        notes.tell(
+            f"v1 asks for types, and without one others passed too: type is set, as what is below implies, at {_some(typed)}"
+        )
     if marked:
-        notes.tell(f"unknown fields were kept, and still are by {PRESERVE} (--prune lets them be dropped), at {_some(marked)}")
+        notes.tell(
+            f"unknown fields were kept, and still are by {PRESERVE} (--prune lets them be dropped), at {_some(marked)}"
+        )
 
 
 def _some(places: list[str]) -> str:
@@ -40,7 +44,9 @@ def _some(places: list[str]) -> str:
     return f"{shown} and {len(places) - _SHOWN} more" if len(places) > _SHOWN else shown
 
 
-def _nodes(node: Any, at: str, *, is_resource: bool = False, is_metadata: bool = False) -> Iterator[tuple[Any, str, bool]]:
+def _nodes(
+    node: Any, at: str, *, is_resource: bool = False, is_metadata: bool = False
+) -> Iterator[tuple[Any, str, bool]]:
     """The nodes of the structure, with their path, and whether it is that of an object's metadata."""
     if not isinstance(node, CommentedMap):
         return

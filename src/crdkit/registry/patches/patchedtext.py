@@ -36,11 +36,17 @@ def of_merge(body: bytes, patch: JsonObject, view: JsonObject, *, typed: bool) -
     return golang.to_json(_as_written(patched, view) if typed else patched)
 
 
-def of_operations(body: bytes, operations: list[JsonObject], view: JsonObject, patched: JsonObject, *, typed: bool) -> str:
+def of_operations(
+    body: bytes, operations: list[JsonObject], view: JsonObject, patched: JsonObject, *, typed: bool
+) -> str:
     """The same of ``patched``, which the operations made of a view."""
     spelled = _spelled(body, in_order=True, in_html=True)
-    if spelled is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):
-        given = [{**operation, "value": one.fields.get("value")} for operation, one in zip(operations, spelled, strict=True)]
+    if spelled is not None and all(
+        operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations
+    ):
+        given = [
+            {**operation, "value": one.fields.get("value")} for operation, one in zip(operations, spelled, strict=True)
+        ]
         with suppress(jsonpatch.PatchFailed):  # one looks into what another has put there
             patched = jsonpatch.patched(view, given)
     return golang.to_json(_beside_paths(patched, _looked_into(operations)) if typed else patched)

@@ -70,7 +70,8 @@ def _retained(target: JsonObject, patch: JsonObject) -> JsonObject:
     """Of the target, the fields that ``$retainKeys`` names; it names all that the patch sets."""
     retained = patch.pop(_RETAIN)
     if type(retained) is not list or any(
-        value is not None and name not in retained and not name.startswith((_DELETE, _ORDER)) for name, value in patch.items()
+        value is not None and name not in retained and not name.startswith((_DELETE, _ORDER))
+        for name, value in patch.items()
     ):
         raise MalformedPatch("invalid patch format of retainKeys")
     return {name: value for name, value in target.items() if name in retained}

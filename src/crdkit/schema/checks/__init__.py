@@ -55,7 +55,9 @@ def _check_root_nullable(schema: JsonObject, at: FieldPath) -> Iterator[FieldErr
         yield forbidden(at / "nullable", "nullable cannot be true at the root")
 
 
-def _check_tree(root: Structural, schema: JsonObject, at: FieldPath, kube: KubeVersion, rules: RuleChecks | None) -> list[FieldError]:
+def _check_tree(
+    root: Structural, schema: JsonObject, at: FieldPath, kube: KubeVersion, rules: RuleChecks | None
+) -> list[FieldError]:
     errors = check_structure(root, at, kube=kube) or check_defaults(root, at, kube=kube, rules=rules)
     keywords = KeywordChecks(schema, at, structural=None if errors else root, kube=kube)
     compiled = rules.compile(keywords.places) if rules and not errors else []

@@ -14,7 +14,9 @@ def check_completeness(root: Structural, at: FieldPath) -> Iterator[FieldError]:
     yield from _check_junctors(root, root, at, at)
 
 
-def _check_junctors(validating: Structural, shape: Structural, at: FieldPath, told_at: FieldPath) -> Iterator[FieldError]:
+def _check_junctors(
+    validating: Structural, shape: Structural, at: FieldPath, told_at: FieldPath
+) -> Iterator[FieldError]:
     if validating.not_ is not None:
         yield from _check_branch(validating.not_, shape, at, told_at / "not")
     for name, branches in (("allOf", validating.all_of), ("anyOf", validating.any_of), ("oneOf", validating.one_of)):
@@ -22,7 +24,9 @@ def _check_junctors(validating: Structural, shape: Structural, at: FieldPath, to
             yield from _check_branch(branch, shape, at, (told_at / name).index(index))
 
 
-def _check_branch(branch: Structural, shape: Structural | None, at: FieldPath, told_at: FieldPath) -> Iterator[FieldError]:
+def _check_branch(
+    branch: Structural, shape: Structural | None, at: FieldPath, told_at: FieldPath
+) -> Iterator[FieldError]:
     """``shape`` is what stands outside for ``branch``, at ``at``."""
     if shape is None:
         yield required(at, f"because it is defined in {told_at}")
@@ -31,4 +35,6 @@ def _check_branch(branch: Structural, shape: Structural | None, at: FieldPath, t
     if branch.items is not None:
         yield from _check_branch(branch.items, shape.items, at / "items", told_at / "items")
     for name, child in branch.properties.items():
-        yield from _check_branch(child, shape.properties.get(name), (at / "properties").key(name), (told_at / "properties").key(name))
+        yield from _check_branch(
+            child, shape.properties.get(name), (at / "properties").key(name), (told_at / "properties").key(name)
+        )

@@ -78,7 +78,11 @@ class _Checks:
 
     def _faults_in_metadata(self, default: Json, at: FieldPath, resource: _Resource) -> list[FieldError]:
         found = self._resource_faults(resource.root, resource.around(copy.deepcopy(default)), ROOT)
-        return [invalid(at, default, f"must result in valid metadata: {errors.aggregate(found, self._kube)}")] if found else []
+        return (
+            [invalid(at, default, f"must result in valid metadata: {errors.aggregate(found, self._kube)}")]
+            if found
+            else []
+        )
 
     def _value_faults(self, node: Structural, at: FieldPath, resource: _Resource) -> list[FieldError]:
         found = [fault.at(at) for fault in examine(node, node.default, "", self._reading).faults.values()]

@@ -25,7 +25,9 @@ def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion
     yield from _check_junctors(node, at, kube, skip=_is_int_or_string(node.any_of, kube), skip_in_first=in_first_branch)
 
 
-def _check_junctors(node: Structural, at: FieldPath, kube: KubeVersion, *, skip: bool, skip_in_first: bool = False) -> Iterator[FieldError]:
+def _check_junctors(
+    node: Structural, at: FieldPath, kube: KubeVersion, *, skip: bool, skip_in_first: bool = False
+) -> Iterator[FieldError]:
     """``skip`` tells that the node's anyOf spells int-or-string out, ``skip_in_first`` that the one of its first allOf branch does."""
     if not skip:
         yield from _check_branches(node.any_of, at / "anyOf", kube)
@@ -38,7 +40,10 @@ def _check_junctors(node: Structural, at: FieldPath, kube: KubeVersion, *, skip:
 
 
 def _is_int_or_string(branches: Sequence[Structural], kube: KubeVersion) -> bool:
-    return len(branches) == len(_INT_OR_STRING) and tuple(_as_compared(branch, kube) for branch in branches) == _INT_OR_STRING
+    return (
+        len(branches) == len(_INT_OR_STRING)
+        and tuple(_as_compared(branch, kube) for branch in branches) == _INT_OR_STRING
+    )
 
 
 def _as_compared(branch: Structural, kube: KubeVersion) -> Structural:

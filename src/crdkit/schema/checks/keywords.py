@@ -55,7 +55,9 @@ class KeywordChecks:
         root = Place(structural, at, Step.ROOT, None, None) if structural else None
         self._visit(schema, at, _Surroundings(), root, is_root=True)
 
-    def _visit(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool = False) -> None:
+    def _visit(
+        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool = False
+    ) -> None:
         before = len(self.errors)
         self.errors += _check_plain(schema, at, around)
         self._visit_values(schema, at, around, place)
@@ -73,12 +75,16 @@ class KeywordChecks:
         if not isinstance(values, dict):
             return
         if around.inside_metadata:  # what pruning leaves of such a default would be anyone's guess
-            around = dataclasses.replace(around, forbidden_defaults="inside additionalProperties applying to object metadata")
+            around = dataclasses.replace(
+                around, forbidden_defaults="inside additionalProperties applying to object metadata"
+            )
         below = at / "additionalProperties"
         node = place.node.values if place else None
         self._visit(values, below, around, _place(node, below, Step.VALUES, place, around))
 
-    def _visit_properties(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool) -> None:
+    def _visit_properties(
+        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool
+    ) -> None:
         if schema.get("x-kubernetes-map-type") not in (None, "granular", "atomic"):
             around = around.within_uncorrelatable(at)
         for name, child in (schema.get("properties") or {}).items():
@@ -105,7 +111,9 @@ class KeywordChecks:
                 self._visit(item or {}, below.index(index), around, None)
 
 
-def _place(node: Structural | None, at: FieldPath, step: Step, above: Place | None, around: _Surroundings) -> Place | None:
+def _place(
+    node: Structural | None, at: FieldPath, step: Step, above: Place | None, around: _Surroundings
+) -> Place | None:
     return None if node is None else Place(node, at, step, above, around.uncorrelatable)
 
 
@@ -136,7 +144,9 @@ def _check_plain(schema: JsonObject, at: FieldPath, around: _Surroundings) -> It
     if around.inside_metadata and schema.get("x-kubernetes-embedded-resource"):
         yield forbidden(at / "x-kubernetes-embedded-resource", "must not be used inside of resource meta")
     if schema.get("uniqueItems"):
-        yield forbidden(at / "uniqueItems", "uniqueItems cannot be set to true since the runtime complexity becomes quadratic")
+        yield forbidden(
+            at / "uniqueItems", "uniqueItems cannot be set to true since the runtime complexity becomes quadratic"
+        )
     if schema.get("properties") and schema.get("additionalProperties") not in (None, True):
         yield forbidden(at / "additionalProperties", "additionalProperties and properties are mutual exclusive")
     if schema.get("x-kubernetes-preserve-unknown-fields") is False:

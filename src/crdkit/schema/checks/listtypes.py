@@ -77,9 +77,15 @@ def _check_map_list(schema: JsonObject, keys: Sequence[str], at: FieldPath) -> I
     if items is None:
         yield required(at / "items", "must have a schema if x-kubernetes-list-type is map")
     elif not isinstance(items, dict):
-        yield invalid(at / "items", items_struct(items), "must only have a single schema if x-kubernetes-list-type is map")
+        yield invalid(
+            at / "items", items_struct(items), "must only have a single schema if x-kubernetes-list-type is map"
+        )
     elif items.get("type") != "object":
-        yield invalid(at / "items" / "type", items.get("type", ""), "must be object if parent array's x-kubernetes-list-type is map")
+        yield invalid(
+            at / "items" / "type",
+            items.get("type", ""),
+            "must be object if parent array's x-kubernetes-list-type is map",
+        )
     else:
         yield from _check_keys(items, keys, at)
     yield from _check_key_values(_single_items(schema), keys, at / "items")
@@ -107,7 +113,11 @@ def _check_key_values(items: JsonObject, keys: Sequence[str], at: FieldPath) -> 
             continue
         place = (at / "properties").key(key)
         if key not in always_there and properties[key].get("default") is None:
-            detail = "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property"
+            detail = (
+                "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property"
+            )
             yield required(place / "default", detail)
         if properties[key].get("nullable"):
-            yield forbidden(place / "nullable", "this property is in x-kubernetes-list-map-keys, so it cannot be nullable")
+            yield forbidden(
+                place / "nullable", "this property is in x-kubernetes-list-map-keys, so it cannot be nullable"
+            )

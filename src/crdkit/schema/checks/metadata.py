@@ -34,5 +34,7 @@ def _only_restricts_names(metadata: Structural, kube: KubeVersion) -> bool:
     if not metadata.properties.keys() <= _RESTRICTABLE:
         return False
     empty = metadata.given_empty - {"properties"}
-    rest = dataclasses.replace(without_overlooked(metadata, kube), properties={}, type="", default=ABSENT, given_empty=empty)
+    rest = dataclasses.replace(
+        without_overlooked(metadata, kube), properties={}, type="", default=ABSENT, given_empty=empty
+    )
     return rest == _NOTHING_SET

@@ -22,7 +22,9 @@ def check_status_root(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]
     """Tell the first field, in Go's order, that the root may not have; a type other than object counts as one."""
     for name in set_fields(schema):
         if name == "Type" and schema["type"] != "object":
-            detail = 'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
+            detail = (
+                'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
+            )
             yield invalid(at / "type", schema["type"], detail)
             return
         if name not in ALLOWED:

@@ -77,5 +77,7 @@ def _check_embedded(node: Structural, at: FieldPath) -> Iterator[FieldError]:
     if node.additional_properties is not None:
         yield forbidden(at / "additionalProperties", "must not be used if x-kubernetes-embedded-resource is set")
     if not node.preserve_unknown_fields and not node.properties:
-        detail = "must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields"
+        detail = (
+            "must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields"
+        )
         yield required(at / "properties", detail)

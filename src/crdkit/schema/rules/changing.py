@@ -68,7 +68,9 @@ class ChangingRules:
                     seen_by, walk, rules = self._fields.get(name, _NO_RULES)
                     self._fields[name] = seen_by | 1 << number, walk, rules
             self._always = always
-        self._restless = tuple((name, self._fields[name]) for name, child in plan.properties.items() if _is_restless(child))
+        self._restless = tuple(
+            (name, self._fields[name]) for name, child in plan.properties.items() if _is_restless(child)
+        )
         self._met_by_then = met
 
     def _compile(self, chosen: int) -> Walk:
@@ -100,7 +102,9 @@ def _is_restless(plan: Plan) -> bool:
     """Whether there may be a rule at or below a node that has to be run though nothing differs."""
     if plan.node.validations and (plan not in plan.met or any(_fields_seen(rule) is None for rule in plan.rules)):
         return True
-    return any(child is not None and _is_restless(child) for child in (*plan.properties.values(), plan.items, plan.values))
+    return any(
+        child is not None and _is_restless(child) for child in (*plan.properties.values(), plan.items, plan.values)
+    )
 
 
 def has_fields(plan: Plan) -> bool:

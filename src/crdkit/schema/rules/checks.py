@@ -60,7 +60,9 @@ class DefinitionRules:
             often = most_in_a_request(types.declared.min_size)
         errors: list[FieldError] = []
         for index, rule in enumerate(place.node.validations):
-            judged = _Judged(rule, compile_rule(rule, place.node, types, self._environments), (place.at / _RULES).index(index))
+            judged = _Judged(
+                rule, compile_rule(rule, place.node, types, self._environments), (place.at / _RULES).index(index)
+            )
             errors += self._check_rule(judged, place, types, often)
         return errors
 
@@ -89,10 +91,14 @@ class DefinitionRules:
         rule, errors = judged.rule, judged.errors
         if judged.compiled.uses_old_self:
             if place.uncorrelatable is not None:
-                detail = f"oldSelf cannot be used on the uncorrelatable portion of the schema within {place.uncorrelatable}"
+                detail = (
+                    f"oldSelf cannot be used on the uncorrelatable portion of the schema within {place.uncorrelatable}"
+                )
                 errors.append(invalid(judged.at / "rule", rule["rule"], detail))
         elif (optional := rule.get("optionalOldSelf")) is not None:
-            errors.append(invalid(judged.at / "optionalOldSelf", optional, "may not be set if oldSelf is not used in rule"))
+            errors.append(
+                invalid(judged.at / "optionalOldSelf", optional, "may not be set if oldSelf is not used in rule")
+            )
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
         """What the rules at and below a node say of its default."""

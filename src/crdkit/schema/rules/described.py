@@ -74,7 +74,9 @@ def as_resource(node: Structural, *, is_root: bool = False) -> Structural:
     wanted = (properties.get("kind"), properties.get("apiVersion"), within.get("name"), within.get("generateName"))
     if all(field is not None and field.type == "string" for field in wanted):
         return node
-    return dataclasses.replace(node, properties={**properties, "kind": _TEXT, "apiVersion": _TEXT, "metadata": _METADATA})
+    return dataclasses.replace(
+        node, properties={**properties, "kind": _TEXT, "apiVersion": _TEXT, "metadata": _METADATA}
+    )
 
 
 def is_visible(node: Structural) -> bool:

@@ -16,7 +16,9 @@ _OF_ANYTHING: Final = frozenset(("size", "_[_]"))
 """Calls to which it makes no difference what is in a list or map."""
 _OF_TYPES: Final = frozenset(("apiVersion", "kind", "metadata"))
 """Fields of objects that change by other means than the rest."""
-_WHOLE: Final = re.compile(r"\b(?:self|oldSelf)\b(?!\.(?:metadata\.(?:name|generateName)\b|(?!metadata\b|opt|or|value|hasValue)\w))")
+_WHOLE: Final = re.compile(
+    r"\b(?:self|oldSelf)\b(?!\.(?:metadata\.(?:name|generateName)\b|(?!metadata\b|opt|or|value|hasValue)\w))"
+)
 """Self where a rule of a resource may look at the metadata of it beyond its name: as a part of the whole, or as such."""
 
 
@@ -99,4 +101,6 @@ class _Look:
 
 
 def _may_hold_numbers(type_: Type) -> bool:
-    return type_.kind is Kind.OBJECT or any(below.kind in _NUMBERS or _may_hold_numbers(below) for below in type_.parameters)
+    return type_.kind is Kind.OBJECT or any(
+        below.kind in _NUMBERS or _may_hold_numbers(below) for below in type_.parameters
+    )

@@ -30,7 +30,9 @@ class Rule(NamedTuple):
 class Plan:
     """A node, and the plans of those children that have rules at or below them."""
 
-    def __init__(self, node: Structural, view: Structural, kube: KubeVersion, above: Plan | None = None, *, is_root: bool = False) -> None:
+    def __init__(
+        self, node: Structural, view: Structural, kube: KubeVersion, above: Plan | None = None, *, is_root: bool = False
+    ) -> None:
         self.node = node
         self.above = above
         self.met: set[Plan] = set() if above is None else above.met
@@ -98,7 +100,10 @@ class Plan:
         """Whether any rule at the node or below it may speak of oldSelf."""
         if any(OLD_SELF in rule["rule"] for rule in self.node.validations):
             return True
-        return any(child is not None and child.mentions_old_self for child in (*self.properties.values(), self.items, self.values))
+        return any(
+            child is not None and child.mentions_old_self
+            for child in (*self.properties.values(), self.items, self.values)
+        )
 
     @cached_property
     def knows_old_self(self) -> bool:
@@ -111,7 +116,9 @@ def plan_rules(root: Structural, kube: KubeVersion, *, is_root: bool) -> Plan | 
     return _plan(root, root, kube, is_root=is_root) if is_visible(root) else None
 
 
-def _plan(node: Structural, view: Structural, kube: KubeVersion, above: Plan | None = None, *, is_root: bool = False) -> Plan | None:
+def _plan(
+    node: Structural, view: Structural, kube: KubeVersion, above: Plan | None = None, *, is_root: bool = False
+) -> Plan | None:
     """``view`` is what the rules above see of the node; rules on values hidden from them are not run."""
     plan = Plan(node, view, kube, above, is_root=is_root)
     view = as_resource(view, is_root=is_root)

@@ -100,7 +100,9 @@ class _Pricing:
         if compiled.error or compiled.expression is None:
             yield Price(at / "rule", rule["rule"], error=compiled.error)
             return
-        yield self._price(at / "rule", rule["rule"], compiled.expression, _Cardinality(self._place, self._types.declared.min_size))
+        yield self._price(
+            at / "rule", rule["rule"], compiled.expression, _Cardinality(self._place, self._types.declared.min_size)
+        )
         if compiled.message_error:
             yield Price(at / "messageExpression", rule["messageExpression"], error=compiled.message_error)
         elif compiled.message_expression is not None:
@@ -246,7 +248,9 @@ def _follow(place: Place, view: Structural, path: tuple[str, ...]) -> tuple[Fiel
     return at, own
 
 
-def _step(at: FieldPath, own: Structural, seen: Structural, step: str) -> tuple[FieldPath, Structural, Structural] | None:
+def _step(
+    at: FieldPath, own: Structural, seen: Structural, step: str
+) -> tuple[FieldPath, Structural, Structural] | None:
     if step == "@items" and own.items is not None and seen.items is not None:
         return at / "items", own.items, seen.items
     if step == "@values" and own.values is not None and seen.values is not None:

@@ -55,7 +55,9 @@ class SchemaRules:
         plan = plan_rules(root, kube, is_root=is_root)
         return None if plan is None else cls(plan, kube)
 
-    def check(self, new: Json, old: Json = None, *, changes: Changes | None = None, patience: int | None = None) -> Outcome:
+    def check(
+        self, new: Json, old: Json = None, *, changes: Changes | None = None, patience: int | None = None
+    ) -> Outcome:
         """Run the rules on an object, as a change of the old one if there is one.
 
         ``changes`` tell what differs from an old one that was let pass before, and is just as it was stored then. With ``patience``,

@@ -188,7 +188,9 @@ class Run:
             except (CostLimitExceeded, _OutOfBudget) as error:
                 source = golang.quote(rule.text["messageExpression"])
                 told = f"no further validation rules will be run due to call cost exceeds limit for messageExpression: {source}"
-                self._add(errors.invalid(at, type_, str(error) if isinstance(error, _OutOfBudget) else told), rule, subject)
+                self._add(
+                    errors.invalid(at, type_, str(error) if isinstance(error, _OutOfBudget) else told), rule, subject
+                )
                 raise Stopped from error
         if detail is None:
             detail = _trimmed(rule.text["message"]) if rule.text.get("message") else f"failed rule: {_named(rule.text)}"

@@ -19,7 +19,14 @@ class Telling(Run):
     """
 
     def __init__(
-        self, kube: KubeVersion, budget: int, patience: int | None, *, cost: int, broken: Sequence[Broken], rules_of: Callable[[Plan], Walk]
+        self,
+        kube: KubeVersion,
+        budget: int,
+        patience: int | None,
+        *,
+        cost: int,
+        broken: Sequence[Broken],
+        rules_of: Callable[[Plan], Walk],
     ) -> None:
         super().__init__(kube, budget, patience)
         self.outcome.budget -= cost

@@ -46,7 +46,9 @@ class Conditions(Source, ABC):
         """The types of values, by Python's names, that a schema's type and format allow."""
         known = (self.reading.types(schema), self.reading.format(schema))
         if known not in self._kinds:
-            allowed = [name for name, kind in NAMES.items() if not list(check_type(schema, _SAMPLES[kind], "", self.reading))]
+            allowed = [
+                name for name, kind in NAMES.items() if not list(check_type(schema, _SAMPLES[kind], "", self.reading))
+            ]
             self._kinds[known] = allowed
         return self._kinds[known]
 

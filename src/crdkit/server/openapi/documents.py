@@ -44,14 +44,18 @@ def builtin(kinds: Sequence[BuiltinKind], kube: KubeVersion) -> JsonObject:
     return _document(builtin_info(kube), [served_builtin(kind) for kind in kinds], {}, kube)
 
 
-def _document(info: JsonObject, resources: Iterable[Served], own: Mapping[str, JsonObject], kube: KubeVersion) -> JsonObject:
+def _document(
+    info: JsonObject, resources: Iterable[Served], own: Mapping[str, JsonObject], kube: KubeVersion
+) -> JsonObject:
     found = [(served, route) for served in resources for route in routes(served, kube)]
     needed = {name for _, route in found for name in names_in(route)}
     components = {**own, **{name: types(kube)[name] for name in closure(frozenset(needed.difference(own)), kube)}}
     return {
         "openapi": "3.0.0",
         "info": info,
-        "paths": {route.path: path_item(route, served) for served, route in sorted(found, key=lambda each: each[1].path)},
+        "paths": {
+            route.path: path_item(route, served) for served, route in sorted(found, key=lambda each: each[1].path)
+        },
         "components": {"schemas": dict(sorted(components.items()))},
     }
 

@@ -4,7 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.protobuf import Encoder, Field, Message, boolean, double, entries, integer, json_text, named, text, wrapped
+from crdkit.meta.protobuf import (
+    Encoder,
+    Field,
+    Message,
+    boolean,
+    double,
+    entries,
+    integer,
+    json_text,
+    named,
+    text,
+    wrapped,
+)
 from crdkit.meta.types import Json, JsonObject
 
 _ANY: Final = json_text(2)
@@ -73,7 +85,13 @@ _SCHEMA.fields = {
 
 def _body_parameter() -> Message:
     found = Message()
-    found.fields = {"description": text(1), "name": text(2), "in": text(3), "required": boolean(4), "schema": Field(5, _SCHEMA)}
+    found.fields = {
+        "description": text(1),
+        "name": text(2),
+        "in": text(3),
+        "required": boolean(4),
+        "schema": Field(5, _SCHEMA),
+    }
     return found
 
 

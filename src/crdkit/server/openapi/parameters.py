@@ -63,7 +63,9 @@ FIELD_MANAGER_OF_PATCH: Final = Parameter(
     " StrategicMergePatch).",
 )
 FIELD_SELECTOR: Final = Parameter(
-    "fieldSelector", "string", "A selector to restrict the list of returned objects by their fields. Defaults to everything."
+    "fieldSelector",
+    "string",
+    "A selector to restrict the list of returned objects by their fields. Defaults to everything.",
 )
 FIELD_VALIDATION: Final = Parameter(
     "fieldValidation",
@@ -102,7 +104,9 @@ IGNORE_READ_ERROR: Final = Parameter(
     " enable it",
 )
 LABEL_SELECTOR: Final = Parameter(
-    "labelSelector", "string", "A selector to restrict the list of returned objects by their labels. Defaults to everything."
+    "labelSelector",
+    "string",
+    "A selector to restrict the list of returned objects by their labels. Defaults to everything.",
 )
 LIMIT: Final = Parameter(
     "limit",
@@ -120,7 +124,9 @@ LIMIT: Final = Parameter(
     " objects. If objects are updated during a chunked list the version of the object that was present at the time the first list"
     " result was calculated is returned.",
 )
-NAMESPACE: Final = Parameter("namespace", "string", "object name and auth scope, such as for teams and projects", where="path")
+NAMESPACE: Final = Parameter(
+    "namespace", "string", "object name and auth scope, such as for teams and projects", where="path"
+)
 ORPHAN_DEPENDENTS: Final = Parameter(
     "orphanDependents",
     "boolean",

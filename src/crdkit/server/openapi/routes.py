@@ -80,7 +80,9 @@ class Served:
     type_name: str
     list_type_name: str
     parts: tuple[tuple[str, tuple[str, ...]], ...] = ()
-    actions: frozenset[str] = field(default=frozenset({"list", "post", "deletecollection", "get", "put", "delete", "patch"}))
+    actions: frozenset[str] = field(
+        default=frozenset({"list", "post", "deletecollection", "get", "put", "delete", "patch"})
+    )
     patch_types: tuple[str, ...] = PATCH_TYPES
 
     @property

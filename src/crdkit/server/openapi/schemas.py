@@ -111,7 +111,9 @@ def _with_kind(version: DefinitionVersion, schema: JsonObject, kind: str = "") -
     told = {"group": definition.group, "version": version.name, "kind": kind or definition.spec_names.kind}
     schema["x-kubernetes-group-version-kind"] = [told]
     if version.selectable_fields:
-        schema["x-kubernetes-selectable-fields"] = [{"fieldPath": path.removeprefix(".")} for path in version.selectable_fields]
+        schema["x-kubernetes-selectable-fields"] = [
+            {"fieldPath": path.removeprefix(".")} for path in version.selectable_fields
+        ]
     return schema
 
 
@@ -146,7 +148,9 @@ class _Publisher:
         found.update(self._children(node))
         if node.get("x-kubernetes-int-or-string") and not self._v2:
             _unfold_int_or_string(found)
-        if node.get("x-kubernetes-embedded-resource") and not (self._v2 and node.get("x-kubernetes-preserve-unknown-fields")):
+        if node.get("x-kubernetes-embedded-resource") and not (
+            self._v2 and node.get("x-kubernetes-preserve-unknown-fields")
+        ):
             return _as_embedded(found)
         return found
 
@@ -156,7 +160,12 @@ class _Publisher:
             return value is not None and not self._v2
         if key in _SWITCHES:
             return value is True
-        return key in self._plain and value is not None and value not in ("", []) and not (key == "example" and value == {})
+        return (
+            key in self._plain
+            and value is not None
+            and value not in ("", [])
+            and not (key == "example" and value == {})
+        )
 
     def _children(self, node: JsonObject) -> JsonObject:
         found: JsonObject = {}
@@ -193,7 +202,11 @@ def _with_losses(node: JsonObject) -> JsonObject:
     if node.get("nullable") or keeps_unknown:
         found.pop("items", None)
         found.pop("properties", None)
-    if node.get("nullable") or (keeps_unknown and node.get("type") == "object") or (node.get("type") == "array" and "items" not in found):
+    if (
+        node.get("nullable")
+        or (keeps_unknown and node.get("type") == "object")
+        or (node.get("type") == "array" and "items" not in found)
+    ):
         found.pop("type", None)
     _loosen_required(found)
     if "properties" in found:

@@ -24,7 +24,11 @@ from crdkit.server.openapi import documents, gnostic, v2
 from crdkit.server.rendering import compress
 
 V2_PROTOBUF: Final = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
-V2_TYPES: Final = {JSON: JSON, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf": V2_PROTOBUF, V2_PROTOBUF: V2_PROTOBUF}
+V2_TYPES: Final = {
+    JSON: JSON,
+    "application/com.github.proto-openapi.spec.v2@v1.0+protobuf": V2_PROTOBUF,
+    V2_PROTOBUF: V2_PROTOBUF,
+}
 V3_TYPES: Final = {JSON: JSON}
 INDEX: Final = "/openapi/v3"
 V2: Final = "/openapi/v2"
@@ -46,7 +50,9 @@ class Part:
 
     def build(self, kube: KubeVersion) -> bytes:
         """The document: for a worker thread."""
-        return json.encode(documents.builtin(self.kinds, kube) if self.kinds else documents.defined(self.versions, kube))
+        return json.encode(
+            documents.builtin(self.kinds, kube) if self.kinds else documents.defined(self.versions, kube)
+        )
 
 
 @record(frozen=False)

@@ -19,7 +19,12 @@ from crdkit.server.openapi.sharing import SharedParameters
 
 V2_PREFIX: Final = "#/definitions/"
 
-_TOKEN: Final = {"type": "apiKey", "description": "Bearer Token authentication", "name": "authorization", "in": "header"}
+_TOKEN: Final = {
+    "type": "apiKey",
+    "description": "Bearer Token authentication",
+    "name": "authorization",
+    "in": "header",
+}
 
 
 def document(kinds: Sequence[BuiltinKind], versions: Sequence[DefinitionVersion], kube: KubeVersion) -> JsonObject:
@@ -30,7 +35,9 @@ def document(kinds: Sequence[BuiltinKind], versions: Sequence[DefinitionVersion]
     needed = {name for _, route in found for name in names_in(route)}.difference(own)
     common = {name: definition(types(kube)[name]) for name in closure(frozenset(needed), kube)}
     shared = SharedParameters()
-    paths = {route.path: _path_item(route, served, shared) for served, route in sorted(found, key=lambda each: each[1].path)}
+    paths = {
+        route.path: _path_item(route, served, shared) for served, route in sorted(found, key=lambda each: each[1].path)
+    }
     return {
         "swagger": "2.0",
         "info": builtin_info(kube),
@@ -75,12 +82,16 @@ def _reference(text: str) -> str:
 
 def _path_item(route: Route, served: Served, shared: SharedParameters) -> JsonObject:
     common = route.common_parameters()
-    item: JsonObject = {operation.method: _operation(operation, served, common, shared) for operation in route.operations}
+    item: JsonObject = {
+        operation.method: _operation(operation, served, common, shared) for operation in route.operations
+    }
     item["parameters"] = [shared.use(each, _parameter) for each in common]
     return item
 
 
-def _operation(operation: Operation, served: Served, common: Collection[Parameter], shared: SharedParameters) -> JsonObject:
+def _operation(
+    operation: Operation, served: Served, common: Collection[Parameter], shared: SharedParameters
+) -> JsonObject:
     answer = {"$ref": V2_PREFIX + operation.answer}
     own = list(_parameters(operation, common, shared))
     return {
@@ -116,7 +127,12 @@ def _body(body: Body) -> JsonObject:
 
 def _parameter(parameter: Parameter) -> JsonObject:
     """The order of keys counts: shared parameters are named after their text."""
-    found: JsonObject = {"uniqueItems": True, "type": parameter.type, "description": parameter.description, "name": parameter.name}
+    found: JsonObject = {
+        "uniqueItems": True,
+        "type": parameter.type,
+        "description": parameter.description,
+        "name": parameter.name,
+    }
     found["in"] = parameter.where
     if parameter.where == "path":
         found["required"] = True

@@ -29,7 +29,10 @@ def _operation(operation: Operation, served: Served, common: Collection[Paramete
     if operation.body is not None:
         found["requestBody"] = _body(operation.body)
     found["responses"] = {
-        **{str(code): {"description": ANSWERS[code], "content": _content(operation.answer, MEDIA_TYPES)} for code in operation.codes},
+        **{
+            str(code): {"description": ANSWERS[code], "content": _content(operation.answer, MEDIA_TYPES)}
+            for code in operation.codes
+        },
         str(UNAUTHORIZED): {"description": "Unauthorized"},
     }
     found["x-kubernetes-action"] = operation.action

@@ -184,7 +184,9 @@ class Client:
             return ()
         if self._token is None:
             request = messages.authenticate(self._settings.username, self._settings.password)
-            answer = await self._channel.unary_unary(_AUTHENTICATE)(request, timeout=_ATTEMPT, wait_for_ready=self._waits)
+            answer = await self._channel.unary_unary(_AUTHENTICATE)(
+                request, timeout=_ATTEMPT, wait_for_ready=self._waits
+            )
             self._token = messages.read_token(answer)
         return (("token", self._token),)
 

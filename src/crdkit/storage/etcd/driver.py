@@ -298,7 +298,9 @@ class EtcdDriver:
                     return Revision(answer.compacted or 1)
         raise StorageClosed
 
-    async def _commit(self, key: str, value: bytes | None, expected: Revision, guards: Sequence[Guard], *, lease: int = 0) -> Revision:
+    async def _commit(
+        self, key: str, value: bytes | None, expected: Revision, guards: Sequence[Guard], *, lease: int = 0
+    ) -> Revision:
         if self._closed:
             raise StorageClosed
         stored = self._stored(key)
@@ -314,7 +316,9 @@ class EtcdDriver:
             return Revision(answer.revision if mine is None else mine.revision)
         if not first and (ABSENT if mine is None else mine.revision) != expected:
             # Whoever was told of a conflict would write once more, and might have written already.
-            raise Unavailable(f"etcd has not answered the first attempt to write {key}, which others have written since")
+            raise Unavailable(
+                f"etcd has not answered the first attempt to write {key}, which others have written since"
+            )
         raise self._conflict([key, *(guard.key for guard in guards)], compared, answer.found)
 
     def _conflict(self, keys: list[str], compared: list[tuple[bytes, int]], found: list[KeyValue | None]) -> Conflict:
@@ -340,7 +344,9 @@ class EtcdDriver:
                         await self._check(answer, after)
                         if events := [event for event in answer.events if event.entry.revision > after]:
                             after = Revision(events[-1].entry.revision)
-                            yield Step([change for event in events if (change := self._change(event)) is not None], after)
+                            yield Step(
+                                [change for event in events if (change := self._change(event)) is not None], after
+                            )
             except Unavailable as error:
                 if not self._closed:
                     logger.warning("a watch broke off, and is opened again: %s", error)

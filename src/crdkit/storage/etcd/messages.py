@@ -103,7 +103,10 @@ def delete(key: bytes) -> bytes:
 
 def txn(compared: Sequence[tuple[bytes, int]], operation: bytes) -> bytes:
     """Do one operation if every key stands at its revision (0: is not there); else tell what stands there."""
-    conditions = (_message(1, _number(2, _MOD_REVISION) + _text(3, key) + _message_number(6, revision)) for key, revision in compared)
+    conditions = (
+        _message(1, _number(2, _MOD_REVISION) + _text(3, key) + _message_number(6, revision))
+        for key, revision in compared
+    )
     looks = (_message(3, _message(1, range_(Range(key)))) for key, _ in compared)
     return b"".join((*conditions, _message(2, operation), *looks))
 

@@ -57,7 +57,9 @@ def create(path: Path) -> sqlite3.Connection:
 
 def connect(path: Path) -> sqlite3.Connection:
     """Open a connection in SQLite's own autocommit mode; whoever uses it is one thread at a time."""
-    connection = sqlite3.connect(path, timeout=SHORT_PATIENCE, isolation_level=None, check_same_thread=False, cached_statements=STATEMENTS)
+    connection = sqlite3.connect(
+        path, timeout=SHORT_PATIENCE, isolation_level=None, check_same_thread=False, cached_statements=STATEMENTS
+    )
     try:
         connection.executescript(SETTINGS)
     except BaseException:

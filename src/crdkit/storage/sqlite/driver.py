@@ -47,7 +47,9 @@ class SqliteDriver:
     A write is answered when the log that has it has been flushed to disk. History outlives a restart.
     """
 
-    def __init__(self, path: Path, lock: DirectoryLock, connection: sqlite3.Connection, state: Page, horizon: Horizon) -> None:
+    def __init__(
+        self, path: Path, lock: DirectoryLock, connection: sqlite3.Connection, state: Page, horizon: Horizon
+    ) -> None:
         self._loop = asyncio.get_running_loop()
         # Whoever opens a store reads all of it first, and the keys, of which there may be many, are there once.
         self._state: Page | None = state
@@ -98,7 +100,9 @@ class SqliteDriver:
             return state
         return await self._readers.run(lambda connection: tables.read(connection, prefix, at, after, limit))
 
-    def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> asyncio.Future[Revision]:
+    def put(
+        self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()
+    ) -> asyncio.Future[Revision]:
         return self._submit(key, value, expected, guards)
 
     def put_in_turn(
@@ -232,7 +236,9 @@ class SqliteDriver:
         except StorageClosed:
             return
         except StorageError as error:
-            logger.warning("the write-ahead log could not be copied; it is tried again after the next writes: %s", error)
+            logger.warning(
+                "the write-ahead log could not be copied; it is tried again after the next writes: %s", error
+            )
         finally:
             self._checkpointing = None
 

@@ -65,7 +65,11 @@ def insertion(count: int) -> str:
 
 def newest(connection: sqlite3.Connection) -> Revision:
     """Tell the newest revision; that row may be compacted already, if it is a deletion."""
-    return Revision(_number(connection, "SELECT max(c.revision, coalesce((SELECT max(revision) FROM entries), 0)) FROM compaction AS c"))
+    return Revision(
+        _number(
+            connection, "SELECT max(c.revision, coalesce((SELECT max(revision) FROM entries), 0)) FROM compaction AS c"
+        )
+    )
 
 
 def compacted(connection: sqlite3.Connection) -> Revision:
@@ -104,7 +108,9 @@ def read(connection: sqlite3.Connection, prefix: str, at: Revision | None, after
     revision = _readable(connection, at)
     place = (prefix, after, prefix_end(prefix), revision)
     with _uncollected():
-        entries = [Entry(key, value, Revision(at)) for key, value, at in connection.execute(READ, (*place, limit or -1))]
+        entries = [
+            Entry(key, value, Revision(at)) for key, value, at in connection.execute(READ, (*place, limit or -1))
+        ]
     entries.sort(key=_key)
     remaining = _count(connection, place) - len(entries) if limit and len(entries) == limit else 0
     return Page(entries, revision, more=remaining > 0, remaining=remaining)
@@ -154,7 +160,8 @@ def compact(connection: sqlite3.Connection, upto: Revision) -> None:
         since = compacted(connection)
         upto = max(since, upto)
         connection.execute(
-            "DELETE FROM entries WHERE revision IN (SELECT previous FROM entries WHERE revision > ? AND revision <= ?)", (since, upto)
+            "DELETE FROM entries WHERE revision IN (SELECT previous FROM entries WHERE revision > ? AND revision <= ?)",
+            (since, upto),
         )
         connection.execute("DELETE FROM entries WHERE revision > ? AND revision <= ? AND deleted", (since, upto))
         connection.execute("UPDATE compaction SET revision = ?", (upto,))
