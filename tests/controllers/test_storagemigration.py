@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from crdkit.builtin.runtimeconfig import RuntimeConfig
 from crdkit.controllers.storagemigration import StorageMigration, ended, is_open, started
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.version import V1_36
 from crdkit.registry.registry import Registry
+from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.conversion.doubles import Webhook, conversion

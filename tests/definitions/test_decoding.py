@@ -27,7 +27,7 @@ def test_unknown_fields_are_dropped_and_told_by_their_place():
     sent["spec"]["colour"] = "red"
     sent["metadata"]["size"] = 3
     decoded = decoding.decode(sent, kube=V1_36)
-    assert decoded.problems == [
+    assert decoded.strict_errors == [
         'unknown field "metadata.size"',
         'unknown field "spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.v.readOnly"',
         'unknown field "spec.colour"',
@@ -38,21 +38,21 @@ def test_unknown_fields_are_dropped_and_told_by_their_place():
 def test_names_of_unknown_fields_are_quoted():
     sent = widget()
     sent["spec"]['a"b\n'] = 1
-    assert decoding.decode(sent, kube=V1_36).problems == ['unknown field "spec.a\\"b\\n"']
+    assert decoding.decode(sent, kube=V1_36).strict_errors == ['unknown field "spec.a\\"b\\n"']
 
 
 def test_below_items_and_additional_properties_unknown_fields_vanish_silently():
     decoded = decoding.decode(
         with_schema(v={"items": {"readOnly": True}, "additionalProperties": {"xml": {}}}), kube=V1_36
     )
-    assert decoded.problems == []
+    assert decoded.strict_errors == []
     assert spec_field(decoded.value) == {"items": {}, "additionalProperties": {}}
 
 
 def test_duplicates_are_told_where_structs_see_them():
     duplicates = ['duplicate field "spec.scope"', 'duplicate field "spec.versions[0].schema.openAPIV3Schema.default.a"']
     sent = widget(version(schema={"openAPIV3Schema": {"type": "object", "default": {"a": 1}}}))
-    assert decoding.decode(sent, kube=V1_36, duplicates=duplicates).problems == ['duplicate field "spec.scope"']
+    assert decoding.decode(sent, kube=V1_36, duplicates=duplicates).strict_errors == ['duplicate field "spec.scope"']
 
 
 @pytest.mark.parametrize(
@@ -194,4 +194,4 @@ def test_items_of_the_wrong_sort_are_there_until_they_are_written(items):
     ("kube", "problems"), [(V1_36, []), (V1_33, ['unknown field "status.observedGeneration"'])], ids=["1.36", "1.33"]
 )
 def test_newer_versions_know_the_observed_generation(kube, problems):
-    assert decoding.decode(widget() | {"status": {"observedGeneration": 3}}, kube=kube).problems == problems
+    assert decoding.decode(widget() | {"status": {"observedGeneration": 3}}, kube=kube).strict_errors == problems

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import pytest
 
-from crdkit.meta.protowire import pieces
+from crdkit.gocompat.protobuf_wire import iter_fields
 from crdkit.storage.etcd import client as calls
 from crdkit.storage.etcd.client import Client
 from tests.e2e.pair import LONG, SIDES, Servers, establish, kite, kites, now, watch
@@ -55,13 +55,13 @@ async def leader(cluster: Cluster) -> Etcd:
 
 
 def _id_of(status: bytes) -> object:
-    header = next(content for number, _, content in pieces(memoryview(status), "status") if number == 1)
+    header = next(content for number, _, content in iter_fields(memoryview(status), "status") if number == 1)
     assert isinstance(header, memoryview)
-    return next(content for number, _, content in pieces(header, "header") if number == 2)
+    return next(content for number, _, content in iter_fields(header, "header") if number == 2)
 
 
 def _leader_of(status: bytes) -> object:
-    return next((content for number, _, content in pieces(memoryview(status), "status") if number == 4), None)
+    return next((content for number, _, content in iter_fields(memoryview(status), "status") if number == 4), None)
 
 
 @dataclass

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from crdkit.builtin.kinds import kinds as builtin_kinds
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.ownership import kinds
 from crdkit.ownership.manager import FieldManager
+from crdkit.scheme.kinds import kinds as builtin_kinds
 from tests.ownership.stories import refused, run
 
 NOW = "2026-01-01T00:00:00Z"

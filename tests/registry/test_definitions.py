@@ -8,7 +8,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from crdkit.builtin.protobuf import envelope
 from crdkit.meta import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
@@ -16,6 +15,7 @@ from crdkit.registry import definitionresource
 from crdkit.registry.definitionresource import read_definition, read_stored
 from crdkit.registry.registry import Registry
 from crdkit.schema.equality import same
+from crdkit.scheme.protobuf import envelope
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import Event, EventKind

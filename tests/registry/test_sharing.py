@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.meta.version import V1_36
 from crdkit.registry.registry import Registry
-from crdkit.registry.storedforms import StoredForms
+from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.driver import EtcdDriver
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
@@ -33,7 +33,7 @@ async def apis(etcd: Etcd, request: pytest.FixtureRequest) -> AsyncIterator[list
     registries = []
     for _ in range(2):
         driver = await EtcdDriver.open(
-            etcd.settings(root=f"/{request.node.name}", compacts=False), forms=StoredForms(V1_36)
+            etcd.settings(root=f"/{request.node.name}", compacts=False), forms=StoredValueDecoder(V1_36)
         )
         cache = Cache(driver)
         await cache.start()

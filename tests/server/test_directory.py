@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.builtin.kinds import kinds
 from crdkit.meta import json
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_36
+from crdkit.scheme.kinds import kinds
 from crdkit.server.directory import Directory
 from crdkit.server.message import Answer, Headers, Incoming, Query
 from tests.server.kites import Shelf, kite, version

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from crdkit.builtin.kinds import DEFINITION, NAMESPACE, storage_version_hash
 from crdkit.definitions.definition import Definition
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, NAMESPACE, storage_version_hash
 from crdkit.server import aggregated, discovery
 from crdkit.server.discovery import Catalogue
 from tests.server.kites import kite, version
@@ -16,7 +16,7 @@ READ_AND_WRITE = ["get", "patch", "update"]
 
 
 def catalogue(*definitions: Definition) -> Catalogue:
-    return Catalogue((NAMESPACE, DEFINITION), definitions)
+    return Catalogue((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
 
 
 def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> None:

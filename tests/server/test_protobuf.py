@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.builtin.protobuf import envelope
+from crdkit.scheme.protobuf import envelope
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client
 
@@ -30,7 +30,7 @@ def config_map(name: str, **data: str) -> dict[str, Any]:
 
 
 def read(body: bytes) -> dict[str, Any]:
-    found = envelope.open_envelope(body)
+    found = envelope.unwrap(body)
     table = envelope.table_of(found.api_version, found.kind)
     assert table is not None
     return {"kind": found.kind, **table.read(found.kind, found.raw)}

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from crdkit.builtin.kinds import (
+from crdkit.meta import json
+from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import (
     MUTATING_POLICY,
     MUTATING_POLICY_BINDING,
     MUTATING_WEBHOOKS,
@@ -14,8 +16,6 @@ from crdkit.builtin.kinds import (
     VALIDATING_WEBHOOKS,
     BuiltinKind,
 )
-from crdkit.meta import json
-from crdkit.meta.types import JsonObject
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Event, EventKind
 

@@ -10,7 +10,9 @@ from crdkit.admission.policies.mutation import MutatingPolicy
 from crdkit.admission.policies.policy import Binding
 from crdkit.admission.policies.validation import ValidatingPolicy
 from crdkit.admission.webhook import Webhook
-from crdkit.builtin.kinds import (
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import (
     MUTATING_POLICY,
     MUTATING_POLICY_BINDING,
     MUTATING_WEBHOOKS,
@@ -19,8 +21,6 @@ from crdkit.builtin.kinds import (
     VALIDATING_WEBHOOKS,
     BuiltinKind,
 )
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 
 T = TypeVar("T")
 P = TypeVar("P", MutatingPolicy, ValidatingPolicy)

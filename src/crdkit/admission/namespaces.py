@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.admission.attributes import DELETE, Attributes
-from crdkit.builtin.kinds import NAMESPACE
 from crdkit.meta import json
 from crdkit.meta.status import GroupResource, not_found
 from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 
 _ABOUT: Final = GroupResource("", "namespaces")

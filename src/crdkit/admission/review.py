@@ -10,12 +10,12 @@ from typing import Final
 from crdkit.access.user import User
 from crdkit.admission.attributes import Attributes, Variant
 from crdkit.meta import json
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.golang import quote
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
 from crdkit.webhooks.documents import Document, DocumentError, check_kind, read_document
 from crdkit.webhooks.statuses import STATUSES
 

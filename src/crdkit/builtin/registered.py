@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.kinds import KINDS
+from crdkit.scheme.kinds import KINDS
 
 _ELSEWHERE: Final = "apiextensions.k8s.io"
 """A group that is served by a server of its own, with a scheme of its own."""

@@ -12,12 +12,12 @@ from crdkit.builtin.common_fields import HEAD, META
 from crdkit.builtin.configmaps import SIZE_LIMIT, bytes_size, check_immutable
 from crdkit.meta import errors, json, names
 from crdkit.meta.errors import FieldError
-from crdkit.meta.godecoding import sort_of
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.json import JsonError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import json_type_name
 
 OPAQUE: Final = "Opaque"
 ACCOUNT_TOKEN: Final = "kubernetes.io/service-account-token"  # noqa: S105 (a type of Secret, and no secret)
@@ -89,7 +89,7 @@ def _check_docker(key: str, data: JsonObject) -> Iterator[FieldError]:
         yield errors.invalid(_DATA.key(key), _REDACTED, str(error))
         return
     if value is not None and type(value) is not dict:
-        why = f"json: cannot unmarshal {sort_of(value)} into Go value of type map[string]interface {{}}"
+        why = f"json: cannot unmarshal {json_type_name(value)} into Go value of type map[string]interface {{}}"
         yield errors.invalid(_DATA.key(key), _REDACTED, why)
 
 

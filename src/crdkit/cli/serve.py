@@ -129,7 +129,7 @@ def serve(
     guest = bool(memory or etcd) and _is_guest(directory)
     identity = None if http else _begun_identity(directory, host)
     from crdkit.access.authentication import read_token_file  # noqa: PLC0415 (--help loads no server)
-    from crdkit.builtin.runtimeconfig import RuntimeConfig  # noqa: PLC0415
+    from crdkit.scheme.runtime_config import RuntimeConfig  # noqa: PLC0415
     from crdkit.server.process import run  # noqa: PLC0415
     from crdkit.server.run import Settings  # noqa: PLC0415
     from crdkit.webhooks.services import ServiceResolver  # noqa: PLC0415

@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from crdkit.builtin import label_selectors
-from crdkit.builtin.kinds import CLUSTER_ROLE
 from crdkit.meta import json
 from crdkit.meta.types import JsonObject
 from crdkit.registry.registry import Registry
+from crdkit.scheme.kinds import CLUSTER_ROLE
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event
 

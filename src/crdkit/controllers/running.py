@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from crdkit.builtin.kinds import MIGRATION
 from crdkit.controllers import namespaces
 from crdkit.controllers.garbagecollection.collector import GarbageCollector
 from crdkit.controllers.namespaces import NamespaceController
 from crdkit.controllers.roleaggregation import RoleAggregation
 from crdkit.controllers.storagemigration import StorageMigration
 from crdkit.registry.registry import Registry
+from crdkit.scheme.kinds import MIGRATION
 
 
 class Controller(Protocol):

@@ -13,7 +13,6 @@ from typing import Final, NamedTuple
 
 from crdkit.access.user import MASTERS, User
 from crdkit.builtin import migrations
-from crdkit.builtin.kinds import DEFINITION, MIGRATION
 from crdkit.builtin.migrations import FAILED, RUNNING, SUCCEEDED
 from crdkit.definitions import migrating
 from crdkit.definitions.conditions import Condition, with_conditions
@@ -25,6 +24,7 @@ from crdkit.registry.patchtypes import MERGE_PATCH
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MIGRATION
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event, EventKind
 
@@ -118,7 +118,9 @@ class StorageMigration:
         self._registry, self._cache = registry, registry.cache
         self._patience, self._visible = patience, visible
         resource = registry.find(MIGRATION.group, MIGRATION.version, MIGRATION.plural)
-        definitions = registry.find(DEFINITION.group, DEFINITION.version, DEFINITION.plural)
+        definitions = registry.find(
+            CUSTOM_RESOURCE_DEFINITION.group, CUSTOM_RESOURCE_DEFINITION.version, CUSTOM_RESOURCE_DEFINITION.plural
+        )
         assert resource is not None
         assert definitions is not None
         self._resource, self._definitions = resource, definitions
@@ -266,7 +268,7 @@ class StorageMigration:
             raise _Gone
 
     async def _change_definition(self, target: Target, change: Callable[[JsonObject], JsonObject]) -> None:
-        await self._put(self._definitions, DEFINITION.prefix + target.definition, change)
+        await self._put(self._definitions, CUSTOM_RESOURCE_DEFINITION.prefix + target.definition, change)
 
     async def _put(self, resource: Resource, key: str, change: Callable[[JsonObject], JsonObject]) -> bool:
         """Write what a function makes of an object as it stands, however often it changes meanwhile; whether it is still there."""

@@ -7,9 +7,9 @@ from typing import Final
 
 from crdkit.conversion.converter import ConversionFailed, failed
 from crdkit.conversion.metadata import BadMetadata, changed_identity, is_unchanged, restore
-from crdkit.meta.godecoding import sort_of
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import json_type_name
 
 _TYPE, _IDENTITY, _METADATA = "type", "identity", "metadata"
 _ALONE: Final = {_TYPE: "object at index 0", _IDENTITY: "object", _METADATA: "metadata"}
@@ -87,7 +87,9 @@ def _object(value: Json, text: Callable[[], str]) -> JsonObject:
     if value is None:
         raise _NoObject("unexpected end of JSON input")
     if type(value) is not dict:
-        raise _NoObject(f"json: cannot unmarshal {sort_of(value)} into Go value of type map[string]interface {{}}")
+        raise _NoObject(
+            f"json: cannot unmarshal {json_type_name(value)} into Go value of type map[string]interface {{}}"
+        )
     version, kind = value.get("apiVersion"), value.get("kind")
     ill_formed = isinstance(version, str) and version.count("/") > 1
     if not isinstance(kind, str) or not kind or ill_formed:

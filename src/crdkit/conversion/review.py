@@ -8,10 +8,10 @@ from typing import Final
 
 from crdkit.conversion.texts import Text, marks_of_owners, shorten
 from crdkit.meta import golang
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
 from crdkit.webhooks.documents import Document, DocumentError, check_kind, read_document
 from crdkit.webhooks.statuses import STATUSES
 

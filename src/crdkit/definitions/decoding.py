@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from crdkit.definitions import fields
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import Decoded
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
 
 __all__ = ["DecodeError", "Decoded", "decode", "written"]
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from crdkit.meta.godecoding import DecodeError, Decoding
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.types import Json
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError, Decoding
 
 
 def _schema_or_bool(table: StructTable, value: Json, run: Decoding) -> Json:

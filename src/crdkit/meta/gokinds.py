@@ -10,9 +10,9 @@ from crdkit.meta import gotime
 from crdkit.meta.copying import copied
 from crdkit.meta.gobase64 import CorruptInput
 from crdkit.meta.gobase64 import decode as decode_base64
-from crdkit.meta.godecoding import DecodeError, Decoding, Kind
 from crdkit.meta.gonumbers import canonical, whole
 from crdkit.meta.types import Json, JsonObject
+from crdkit.scheme.decode_errors import DecodeError, Decoding, Kind
 
 _WITH_EXPONENT: Final = 1e21
 

@@ -20,10 +20,10 @@ from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from typing import Final
 
+from crdkit.gocompat.protobuf_wire import FIXED_64, LENGTH, VARINT, Payload, ProtobufError, int32, iter_fields, signed
 from crdkit.meta import gotime, json
 from crdkit.meta.json import JsonError
-from crdkit.meta.protobuf import varint
-from crdkit.meta.protowire import FIXED_64, LENGTH, VARINT, Payload, ProtobufError, int32, pieces, signed
+from crdkit.meta.protobuf import encode_varint
 from crdkit.meta.types import Json, JsonObject
 
 DEEPEST: Final = 200
@@ -80,7 +80,7 @@ class _Integer(Codec):
         self._read = int32 if bits == 32 else signed
 
     def write(self, value: Json) -> bytes:
-        return varint(value % (1 << 64))
+        return encode_varint(value % (1 << 64))
 
     def read(self, payload: Payload, old: Json, depth: int) -> Json:
         return self._read(payload)
@@ -116,10 +116,10 @@ class _JsonText(Codec):
 
     def write(self, value: Json) -> bytes:
         text = json.encode(value)
-        return b"" if value is None else b"\x0a" + varint(len(text)) + text
+        return b"" if value is None else b"\x0a" + encode_varint(len(text)) + text
 
     def read(self, payload: Payload, old: Json, depth: int) -> Json:
-        for number, wire, content in pieces(payload, "JSON"):
+        for number, wire, content in iter_fields(payload, "JSON"):
             if number == 1 and wire == LENGTH:
                 try:
                     old = json.decode(bytes(content))
@@ -141,13 +141,15 @@ class _Time(Codec):
         if value is None:
             return b""
         seconds, micros = divmod((datetime.fromisoformat(value) - _EPOCH) // timedelta(microseconds=1), 1_000_000)
-        return b"\x08" + varint(seconds % (1 << 64)) + b"\x10" + varint(micros * 1000 if self._micro else 0)
+        return (
+            b"\x08" + encode_varint(seconds % (1 << 64)) + b"\x10" + encode_varint(micros * 1000 if self._micro else 0)
+        )
 
     def read(self, payload: Payload, old: Json, depth: int) -> Json:
         if not len(payload):
             return None
         found = {1: 0, 2: 0}
-        for number, wire, value in pieces(payload, "Timestamp"):
+        for number, wire, value in iter_fields(payload, "Timestamp"):
             if number in found:
                 _check_wire(wire, VARINT, "seconds" if number == 1 else "nanos")
                 found[number] = signed(value)
@@ -170,7 +172,7 @@ class _Field:
 
     def __init__(self, name: str, number: int, codec: Codec, *, pointer: bool) -> None:
         self.name, self.number, self.codec = name, number, codec
-        self.key = varint(number << 3 | codec.wire)
+        self.key = encode_varint(number << 3 | codec.wire)
         self._empty = b"" if pointer or codec.zero is None else self._framed(codec.zero)
 
     def write(self, obj: JsonObject) -> bytes:
@@ -178,7 +180,7 @@ class _Field:
         return self._empty if value is None else self._framed(self.codec.write(value))
 
     def _framed(self, payload: bytes) -> bytes:
-        return self.key + varint(len(payload)) + payload if self.codec.wire == LENGTH else self.key + payload
+        return self.key + encode_varint(len(payload)) + payload if self.codec.wire == LENGTH else self.key + payload
 
     def read(self, obj: JsonObject, payload: Payload, depth: int) -> None:
         obj[self.name] = self.codec.read(payload, obj.get(self.name), depth)
@@ -208,11 +210,11 @@ class _Map(_Field):
 
     def _entry(self, key: str, value: Json) -> bytes:
         name, content = key.encode("utf-8", "surrogatepass"), self.codec.write(value)
-        return b"\x0a" + varint(len(name)) + name + b"\x12" + varint(len(content)) + content
+        return b"\x0a" + encode_varint(len(name)) + name + b"\x12" + encode_varint(len(content)) + content
 
     def read(self, obj: JsonObject, payload: Payload, depth: int) -> None:
         key, value = "", _NOTHING
-        for number, wire, content in pieces(payload, self.name):
+        for number, wire, content in iter_fields(payload, self.name):
             if number == 1:
                 _check_wire(wire, LENGTH, self.name)
                 key = str(content, "utf-8", "crdkit.go")
@@ -250,7 +252,7 @@ class Message(Codec):
             raise ProtobufError(f"proto: {self._name}: more than {DEEPEST} messages within each other")
         found: JsonObject = {} if old is None else old
         known = self._by_number
-        for number, wire, content in pieces(payload, self._name):
+        for number, wire, content in iter_fields(payload, self._name):
             one = known.get(number)
             if one is not None:
                 _check_wire(wire, one.codec.wire, one.name)

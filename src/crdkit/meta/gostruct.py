@@ -17,21 +17,21 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
-from crdkit.meta.godecoding import Decoding, FieldStep, Kind
 from crdkit.meta.gokinds import BUILT_IN, ListOf, MapOf, PointerTo
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.decode_errors import Decoding, FieldStep, Kind
 
 
 class Decoded(NamedTuple):
     """A decoded value in the form in which Go would write it."""
 
     value: Json
-    problems: list[str]
+    strict_errors: list[str]
     """What strict decoding refuses, in the order of the document: ``unknown field "spec.a"``, ``duplicate field "spec.b"``."""
-    paths: list[str]
+    strict_paths: list[str]
     """The paths of these, as they are."""
-    restoring: list[str]
+    converter_errors: list[str]
     """What apimachinery's converter from maps tells instead."""
 
 

@@ -8,10 +8,10 @@ from typing import Any, Final
 
 from crdkit.meta import gonumbers, json
 from crdkit.meta.copying import copied
-from crdkit.meta.godecoding import TYPE_META, sort_of
 from crdkit.meta.golang import Rendered, quote, to_json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.decode_errors import TYPE_META, json_type_name
 
 _integer: Final = re.compile(r"[+-]?[0-9]+").fullmatch
 
@@ -48,11 +48,13 @@ def operations_of(value: Json) -> list[JsonObject]:
     if value is None:
         return []
     if type(value) is not list:
-        msg = f"json: cannot unmarshal {sort_of(value)} into Go value of type jsonpatch.Patch"
+        msg = f"json: cannot unmarshal {json_type_name(value)} into Go value of type jsonpatch.Patch"
         raise NoPatch(msg)
     for position, operation in enumerate(value):
         if operation is not None and type(operation) is not dict:
-            msg = f"json: cannot unmarshal {sort_of(operation)} into Patch.{position} of type jsonpatch.Operation"
+            msg = (
+                f"json: cannot unmarshal {json_type_name(operation)} into Patch.{position} of type jsonpatch.Operation"
+            )
             raise NoPatch(msg)
     return [operation or {} for operation in value]
 
@@ -110,7 +112,7 @@ def _no_pointer(kind: str, value: Json, field: str) -> str:
     if field == "path" and kind not in _TELLING_OF_PATHS:
         return _ABSENT
     if value is not None:
-        return f"json: cannot unmarshal {sort_of(value)} into Go value of type string"
+        return f"json: cannot unmarshal {json_type_name(value)} into Go value of type string"
     return (
         f"operation missing path field: {_ABSENT}" if field == "path" else f"operation, missing from field: {_ABSENT}"
     )

@@ -5,8 +5,8 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Mapping
 
+from crdkit.gocompat.protobuf_wire import FIXED_64, LENGTH, VARINT
 from crdkit.meta import json
-from crdkit.meta.protowire import FIXED_64, LENGTH, VARINT
 from crdkit.meta.types import Json, JsonObject
 
 Encoder = Callable[[Json], bytes]
@@ -19,7 +19,7 @@ class Field:
     __slots__ = ("_encode", "_head", "_sized", "repeated")
 
     def __init__(self, number: int, encode: Encoder, wire: int = LENGTH, *, repeated: bool = False) -> None:
-        self._head = varint(number << 3 | wire)
+        self._head = encode_varint(number << 3 | wire)
         self._encode = encode
         self._sized = wire == LENGTH
         self.repeated = repeated
@@ -31,7 +31,7 @@ class Field:
 
     def _one(self, value: Json) -> bytes:
         payload = self._encode(value)
-        return self._head + varint(len(payload)) + payload if self._sized else self._head + payload
+        return self._head + encode_varint(len(payload)) + payload if self._sized else self._head + payload
 
 
 class Message:
@@ -52,7 +52,7 @@ class Message:
         return b"".join(out)
 
 
-def varint(number: int) -> bytes:
+def encode_varint(number: int) -> bytes:
     """A number in groups of seven bits, the lowest first."""
     if number < 0x80:
         return bytes((number,))
@@ -108,7 +108,7 @@ def _utf8(value: str) -> bytes:
 
 
 def _int64(value: int) -> bytes:
-    return varint(value % (1 << 64))
+    return encode_varint(value % (1 << 64))
 
 
 def _bool(value: bool) -> bytes:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, TypeAlias
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.definitions.definition import Definition, DefinitionVersion
 from crdkit.meta import golang
 from crdkit.meta.types import JsonObject
@@ -15,6 +14,7 @@ from crdkit.ownership.fieldsets import FieldSet
 from crdkit.ownership.manager import FieldManager
 from crdkit.ownership.types import Type
 from crdkit.ownership.versions import ConversionFailed, UnknownVersion
+from crdkit.scheme.kinds import BuiltinKind
 
 Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
 """Converts an object to an apiVersion. Raises `ConversionFailed`."""

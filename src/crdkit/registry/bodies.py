@@ -6,7 +6,6 @@ import threading
 from typing import Final, Protocol
 
 from crdkit.meta import json
-from crdkit.meta.godecoding import TYPE_META
 from crdkit.meta.json import JsonError, NumberError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
 from crdkit.meta.records import record
@@ -14,6 +13,7 @@ from crdkit.meta.status import Refusal, bad_request
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.options import IGNORE
 from crdkit.registry.request import Request
+from crdkit.scheme.decode_errors import TYPE_META
 
 _SUMMARY: Final = 30
 _JSON: Final = "application/json"

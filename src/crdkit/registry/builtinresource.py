@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.kinds import BuiltinKind
-from crdkit.builtin.merge_keys import merge_keys
 from crdkit.builtin.registered import REGISTERED
 from crdkit.meta import json
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import Decoded, StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -22,6 +19,9 @@ from crdkit.registry.patches.strategicpatch import MergeKeys
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.merge_keys import merge_keys
 
 _SCHEME: Final = "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"
 
@@ -119,10 +119,10 @@ class BuiltinEndpoint(Endpoint):
             decoded = resource.decode(bodies.as_object(body), body.duplicates)
         except DecodeError as error:
             raise bodies.unhandled(kind, version, self.kind, str(error)) from error
-        if decoded.problems and strict:
+        if decoded.strict_errors and strict:
             if options.field_validation == STRICT:
-                raise bodies.unhandled(kind, version, self.kind, fieldvalidation.strict_text(decoded.problems))
-            request.warnings += fieldvalidation.warnings_of(decoded.problems)
+                raise bodies.unhandled(kind, version, self.kind, fieldvalidation.strict_text(decoded.strict_errors))
+            request.warnings += fieldvalidation.warnings_of(decoded.strict_errors)
         obj: JsonObject = decoded.value
         obj["apiVersion"], obj["kind"] = self.api_version, self.kind
         return obj
@@ -141,5 +141,5 @@ class BuiltinEndpoint(Endpoint):
             raise Undecodable(str(error)) from error
         patched.clear()
         patched.update(decoded.value)
-        problems = decoded.restoring if converted else decoded.problems
+        problems = decoded.converter_errors if converted else decoded.strict_errors
         return problems if options.field_validation != IGNORE else []

@@ -5,11 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.access.gate import Gate
-from crdkit.builtin import configmaps, events, kinds, leases, rbac, secrets, serviceaccounts
+from crdkit.builtin import configmaps, events, leases, rbac, secrets, serviceaccounts
 from crdkit.builtin.admission import policies, webhooks
 from crdkit.builtin.behaviour import Behaviour
-from crdkit.builtin.kinds import BuiltinKind
-from crdkit.builtin.runtimeconfig import RuntimeConfig
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.definitionresource import DefinitionResource
 from crdkit.registry.eventresource import EventResource
@@ -21,6 +19,9 @@ from crdkit.registry.policyresource import PolicyResource, ValidatingPolicyResou
 from crdkit.registry.rbacresource import RbacResource
 from crdkit.registry.resource import Resource
 from crdkit.registry.reviewresource import review_resources
+from crdkit.scheme import kinds
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.runtime_config import RuntimeConfig
 
 _PLAIN: Final[tuple[tuple[BuiltinKind, Behaviour], ...]] = (
     (kinds.CONFIG_MAP, configmaps.CONFIG_MAP),
@@ -47,7 +48,7 @@ def builtin_resources(
     Without ``controllers`` nobody migrates, so migrations are only served to whoever asks for them. ``rights`` are asked who may
     refer to what parameters; without them everybody may.
     """
-    migrates = kinds.MIGRATION.since <= kube and apis.serves(kinds.MIGRATION, by_itself=controllers)
+    migrates = kinds.MIGRATION.since <= kube and apis.is_enabled(kinds.MIGRATION, default=controllers)
     return [
         DefinitionResource(kube),
         NamespaceResource(kube),

@@ -7,7 +7,6 @@ import logging
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.builtin.kinds import DEFINITION
 from crdkit.conversion.calls import Calls
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.strategies import Strategies
@@ -19,12 +18,13 @@ from crdkit.meta.status import internal_error
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.definitionresource import read_stored
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Entry, Event, EventKind
 
 logger = logging.getLogger(__name__)
 
-PREFIX: Final = DEFINITION.prefix
+PREFIX: Final = CUSTOM_RESOURCE_DEFINITION.prefix
 LINGERING: Final = 1.0
 """So many seconds a watch goes on, as it began, after its definition has changed: clients take a watch that ends at once for broken."""
 

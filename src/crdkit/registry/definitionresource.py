@@ -7,7 +7,6 @@ import threading
 from collections.abc import Awaitable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Protocol
 
-from crdkit.builtin.kinds import DEFINITION
 from crdkit.definitions import decoding, defaulting, preparing, status, warnings
 from crdkit.definitions.decoding import DecodeError
 from crdkit.definitions.schemas import nodes, schemas_of
@@ -31,6 +30,7 @@ from crdkit.registry.rendering import Parts
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
 from crdkit.registry.tables import CREATED_DESCRIPTION, NAME, Column, Table
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.types import Entry, Guard, Revision
 
 if TYPE_CHECKING:
@@ -68,17 +68,17 @@ class DefinitionResource(Resource):
     def __init__(self, kube: KubeVersion) -> None:
         super().__init__(
             kube=kube,
-            group=DEFINITION.group,
-            version=DEFINITION.version,
-            plural=DEFINITION.plural,
-            singular=DEFINITION.singular,
-            kind=DEFINITION.kind,
-            list_kind=DEFINITION.list_kind,
+            group=CUSTOM_RESOURCE_DEFINITION.group,
+            version=CUSTOM_RESOURCE_DEFINITION.version,
+            plural=CUSTOM_RESOURCE_DEFINITION.plural,
+            singular=CUSTOM_RESOURCE_DEFINITION.singular,
+            kind=CUSTOM_RESOURCE_DEFINITION.kind,
+            list_kind=CUSTOM_RESOURCE_DEFINITION.list_kind,
             namespaced=False,
-            prefix=DEFINITION.prefix,
-            short_names=DEFINITION.short_names,
-            categories=DEFINITION.categories,
-            verbs=DEFINITION.verbs,
+            prefix=CUSTOM_RESOURCE_DEFINITION.prefix,
+            short_names=CUSTOM_RESOURCE_DEFINITION.short_names,
+            categories=CUSTOM_RESOURCE_DEFINITION.categories,
+            verbs=CUSTOM_RESOURCE_DEFINITION.verbs,
         )
         self.main = DefinitionEndpoint(self)
         self.status = DefinitionStatusEndpoint(self)
@@ -238,8 +238,8 @@ def no_kind(kind: str, api_version: str) -> str:
 class DefinitionEndpoint(Endpoint):
     """Definitions themselves. Their status is kept apart."""
 
-    kind = DEFINITION.kind
-    api_version = DEFINITION.api_version
+    kind = CUSTOM_RESOURCE_DEFINITION.kind
+    api_version = CUSTOM_RESOURCE_DEFINITION.api_version
     table = _TABLE
 
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
@@ -254,10 +254,10 @@ class DefinitionEndpoint(Endpoint):
             decoded = decoding.decode(bodies.as_object(body), kube=kube, duplicates=body.duplicates)
         except DecodeError as error:
             raise bodies.unhandled(kind, version, self.kind, str(error)) from error
-        if decoded.problems and strict:
+        if decoded.strict_errors and strict:
             if options.field_validation == STRICT:
-                raise bodies.unhandled(kind, version, self.kind, fieldvalidation.strict_text(decoded.problems))
-            request.warnings += fieldvalidation.warnings_of(decoded.problems)
+                raise bodies.unhandled(kind, version, self.kind, fieldvalidation.strict_text(decoded.strict_errors))
+            request.warnings += fieldvalidation.warnings_of(decoded.strict_errors)
         if version != self.resource.version:
             raise bodies.wrong_version(f"{group}/{version}", self.api_version)
         definition: JsonObject = decoded.value
@@ -277,7 +277,7 @@ class DefinitionEndpoint(Endpoint):
         defaulting.default(definition)
         patched.clear()
         patched.update(definition)
-        problems = decoded.restoring if converted else decoded.problems
+        problems = decoded.converter_errors if converted else decoded.strict_errors
         return problems if options.field_validation != IGNORE else []
 
     def view(self, obj: JsonObject) -> JsonObject:
@@ -290,12 +290,15 @@ class DefinitionEndpoint(Endpoint):
         return super().completed(view)
 
     def type_in(self, api_version: str) -> Type | None:
-        return builtin_type(DEFINITION, self.resource.kube)
+        return builtin_type(CUSTOM_RESOURCE_DEFINITION, self.resource.kube)
 
     def field_manager(self) -> FieldManager:
         kube = self.resource.kube
         return kinds.builtin(
-            DEFINITION, kube, subresource=self.subresource, empty=self.view(decoding.decode({}, kube=kube).value)
+            CUSTOM_RESOURCE_DEFINITION,
+            kube,
+            subresource=self.subresource,
+            empty=self.view(decoding.decode({}, kube=kube).value),
         )
 
     def prepare(self, new: JsonObject, old: JsonObject) -> None:

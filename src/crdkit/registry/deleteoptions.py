@@ -6,7 +6,6 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.meta import errors, objectmeta
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, Refusal, bad_request, invalid, unknown
@@ -15,6 +14,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry import bodies
 from crdkit.registry.options import check_dry_run, flag, integer
 from crdkit.registry.request import Query, Request
+from crdkit.scheme.decode_errors import DecodeError
 
 FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"

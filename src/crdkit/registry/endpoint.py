@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 from crdkit.admission.attributes import Kind, Place, Target, Variant
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
-from crdkit.meta.godecoding import DecodeError, converter_words
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
 from crdkit.ownership.manager import FieldManager
@@ -19,6 +18,7 @@ from crdkit.registry.options import COMPLETING, WriteOptions
 from crdkit.registry.owners import Owners
 from crdkit.registry.request import Request
 from crdkit.registry.tables import Table
+from crdkit.scheme.decode_errors import DecodeError, converter_message
 from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ class Undecodable(Exception):
     @property
     def in_converter(self) -> str:
         """Why, where the object was not read as JSON but converted from a map."""
-        return converter_words(self.__cause__) if isinstance(self.__cause__, DecodeError) else str(self)
+        return converter_message(self.__cause__) if isinstance(self.__cause__, DecodeError) else str(self)
 
 
 class Endpoint(ABC):

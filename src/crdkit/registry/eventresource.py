@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from crdkit.builtin import events
-from crdkit.builtin.kinds import EVENT_OF_EVENTS
 from crdkit.meta import json
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
@@ -11,6 +10,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
 from crdkit.registry.rendering import Parts, Renderings
+from crdkit.scheme.kinds import EVENTS_V1_EVENT
 
 
 class EventResource(PlainResource):
@@ -19,7 +19,7 @@ class EventResource(PlainResource):
     creates_plain = False
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(EVENT_OF_EVENTS, events.EVENT, kube)
+        super().__init__(EVENTS_V1_EVENT, events.EVENT, kube)
         self.stored_api_version = "v1"
         self.stored_head = self.style.head(self.stored_api_version, self.kind)
         self.renderings = Renderings(self.stored_head, self.style.head(self.api_version, self.kind))

@@ -7,12 +7,12 @@ import contextlib
 
 from crdkit.access import bootstrap
 from crdkit.builtin import rbac
-from crdkit.builtin.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.owners import SERVER
 from crdkit.registry.plainresource import PlainResource
+from crdkit.scheme.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict
 

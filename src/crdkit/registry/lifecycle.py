@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.kinds import NAMESPACE
 from crdkit.meta import json
 from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
 from crdkit.registry.resource import Resource
+from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Guard
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.kinds import KINDS
-from crdkit.builtin.protobuf import envelope
-from crdkit.meta.protowire import ProtobufError
+from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.bodies import Unfit, Unreadable
 from crdkit.registry.request import Request
+from crdkit.scheme.kinds import KINDS
+from crdkit.scheme.protobuf import envelope
 
 _KINDS: Final = {(kind.group, kind.version, kind.plural): kind for kind in KINDS}
 _NO_MESSAGES: Final = "object *unstructured.Unstructured does not implement the protobuf marshalling interface and cannot be encoded to a protobuf message"
@@ -21,7 +21,7 @@ def read(request: Request) -> JsonObject:
     Of a kind that is unknown here that is all: whoever asked for another one refuses it.
     """
     try:
-        found = envelope.open_envelope(request.body)
+        found = envelope.unwrap(request.body)
     except ProtobufError as error:
         raise Unreadable(str(error)) from error
     expected_version, expected_kind = _expected(request)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from crdkit.builtin import migrations
-from crdkit.builtin.kinds import MIGRATION as KIND
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
+from crdkit.scheme.kinds import MIGRATION as KIND
 
 
 class MigrationResource(PlainResource):

@@ -7,7 +7,6 @@ import contextlib
 from typing import Final
 
 from crdkit.builtin.behaviour import CORE_RULES
-from crdkit.builtin.kinds import NAMESPACE
 from crdkit.builtin.namespaces import ACTIVE, FINALIZER, INITIAL, NAME_LABEL, NAMESPACE_FIELDS, TERMINATING
 from crdkit.meta import errors, names, objectmeta, time
 from crdkit.meta.errors import FieldError
@@ -24,6 +23,7 @@ from crdkit.registry.deleteoptions import DeleteOptions
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.owners import SERVER
 from crdkit.registry.tables import AGE, NAME, Column, Table
+from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict
 

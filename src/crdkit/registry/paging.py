@@ -8,11 +8,11 @@ import posixpath
 from typing import Final, NamedTuple
 
 from crdkit.meta import json
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.json import JsonError
 from crdkit.meta.status import Refusal, bad_request
 from crdkit.meta.version import DEFAULT
+from crdkit.scheme.decode_errors import DecodeError
 
 _VERSION: Final = "meta.k8s.io/v1"
 _INVALID: Final = "invalid continue token: continue key is not valid"

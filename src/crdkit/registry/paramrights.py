@@ -8,12 +8,12 @@ from typing import Final
 from crdkit.access.actions import ResourceAction
 from crdkit.access.authorization import Authorizer
 from crdkit.access.user import MASTERS, User
-from crdkit.builtin.kinds import MUTATING_POLICY, VALIDATING_POLICY
 from crdkit.meta import errors, json
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.registry.params import Find
+from crdkit.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY
 from crdkit.storage.cache import Cache
 
 Judge = Callable[[User, JsonObject, JsonObject | None], list[FieldError]]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from crdkit.builtin.behaviour import Behaviour
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import Decoded
 from crdkit.meta.types import Json, JsonObject
@@ -12,6 +11,7 @@ from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
 from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.endpoint import Endpoint
+from crdkit.scheme.kinds import BuiltinKind
 
 
 class PlainResource(BuiltinResource):

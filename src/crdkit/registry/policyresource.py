@@ -6,7 +6,6 @@ from __future__ import annotations
 
 from crdkit.builtin.admission import policies
 from crdkit.builtin.behaviour import Behaviour
-from crdkit.builtin.kinds import VALIDATING_POLICY, BuiltinKind
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -15,6 +14,7 @@ from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.paramrights import Judge
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
 from crdkit.registry.request import Request
+from crdkit.scheme.kinds import VALIDATING_POLICY, BuiltinKind
 
 
 class PolicyResource(PlainResource):

@@ -8,10 +8,10 @@ from collections import deque
 from typing import Final
 from weakref import ReferenceType, ref
 
-from crdkit.builtin.kinds import DEFINITION
 from crdkit.meta.status import Refusal
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.definitionindex import DefinitionIndex
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
 
 logger = logging.getLogger(__name__)
@@ -53,7 +53,7 @@ class Readiness:
                 await self._make_ready(resource)
 
     def _find(self, name: str) -> CustomResource | None:
-        definition, entry = self._index.get(name), self._cache.get(DEFINITION.prefix + name)
+        definition, entry = self._index.get(name), self._cache.get(CUSTOM_RESOURCE_DEFINITION.prefix + name)
         if definition is None or entry is None or len(entry.value) > LARGEST:
             return None
         try:

@@ -9,8 +9,6 @@ from typing import Final
 
 from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
-from crdkit.builtin.kinds import BuiltinKind, kinds
-from crdkit.builtin.runtimeconfig import RuntimeConfig
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, not_found
 from crdkit.meta.types import JsonObject
@@ -36,6 +34,8 @@ from crdkit.registry.resource import Resource, Stale
 from crdkit.registry.reviewresource import ReviewResource
 from crdkit.registry.sharedlines import Room
 from crdkit.registry.store import Store
+from crdkit.scheme.kinds import BuiltinKind, kinds
+from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 
 NOT_FOUND: Final = "404 page not found\n"

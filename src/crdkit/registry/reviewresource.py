@@ -10,8 +10,7 @@ from crdkit.access.authorization import Authorizer
 from crdkit.access.gate import Gate
 from crdkit.access.rules import Rule
 from crdkit.access.user import User
-from crdkit.builtin import kinds, reviews
-from crdkit.builtin.kinds import BuiltinKind
+from crdkit.builtin import reviews
 from crdkit.meta import json, time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource, bad_request, invalid
@@ -22,6 +21,8 @@ from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
 from crdkit.registry.options import write_options
 from crdkit.registry.request import Reply, Request
+from crdkit.scheme import kinds
+from crdkit.scheme.kinds import BuiltinKind
 
 Answer = Callable[[JsonObject, Request, Gate], JsonObject]
 """Gives the status of a review. Raises a `Refusal` for a question that makes no sense."""

@@ -14,7 +14,6 @@ from crdkit.definitions.definition import AGE, Scale
 from crdkit.definitions.definition import Column as PrinterColumn
 from crdkit.meta import json
 from crdkit.meta.errors import FieldError
-from crdkit.meta.godecoding import DecodeError, converter_words
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.status import Refusal, bad_request, internal_error, unknown
@@ -29,6 +28,7 @@ from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.owners import Owners, OwnersOfParts, set_owners
 from crdkit.registry.request import Request
 from crdkit.registry.scalefields import AccessError
+from crdkit.scheme.decode_errors import DecodeError, converter_message
 from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
@@ -102,10 +102,10 @@ class ScaleEndpoint(Endpoint):
             decoded = _STRUCTS.decode(self.kind, bodies.as_object(body), kube=kube, duplicates=body.duplicates)
         except DecodeError as error:
             raise _no_kind(kube) from error
-        if decoded.problems and strict:
+        if decoded.strict_errors and strict:
             if options.field_validation == STRICT:
                 raise _no_kind(kube)
-            request.warnings += fieldvalidation.warnings_of(decoded.problems)
+            request.warnings += fieldvalidation.warnings_of(decoded.strict_errors)
         view: JsonObject = decoded.value
         return view
 
@@ -118,7 +118,7 @@ class ScaleEndpoint(Endpoint):
             raise Undecodable(str(error)) from error
         patched.clear()
         patched.update(decoded.value)
-        return decoded.problems if options.field_validation != IGNORE else []
+        return decoded.strict_errors if options.field_validation != IGNORE else []
 
     def view(self, obj: JsonObject) -> JsonObject:
         try:
@@ -190,7 +190,9 @@ class ScaleEndpoint(Endpoint):
         try:
             decoded: JsonObject = _STRUCTS.decode(self.kind, _narrowed(view), kube=self.resource.kube).value
         except DecodeError as error:
-            msg = f"unable to convert unstructured object to {_API_VERSION}, Kind={self.kind}: {converter_words(error)}"
+            msg = (
+                f"unable to convert unstructured object to {_API_VERSION}, Kind={self.kind}: {converter_message(error)}"
+            )
             raise ConversionFailed(msg) from error
         return self._as_struct(decoded)
 

@@ -7,13 +7,13 @@ from typing import Final, TypeAlias
 
 from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.errors import FieldError
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.differences import differences
 from crdkit.schema.metadata import read_metadata
 from crdkit.schema.structural import Structural
+from crdkit.scheme.decode_errors import DecodeError
 
 Faults: TypeAlias = Callable[[str], Iterator[str]]
 

@@ -8,10 +8,10 @@ from typing import Final, NamedTuple
 
 from crdkit.meta import golang, gotime
 from crdkit.meta.changes import REMOVED, Changes
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
 
 _OBJECT_META: Final = "ObjectMeta"
 _CACHED_TIMES: Final = 4096
@@ -50,9 +50,9 @@ def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
         decoded = OBJECT_META.decode(_OBJECT_META, metadata, kube=kube)
     except DecodeError:
         decoded = OBJECT_META.decode(_OBJECT_META, _sorted(metadata), kube=kube)
-    unknown = decoded.paths
+    unknown = decoded.strict_paths
     if len(unknown) > 1:
-        unknown = OBJECT_META.decode(_OBJECT_META, _sorted(metadata), kube=kube).paths
+        unknown = OBJECT_META.decode(_OBJECT_META, _sorted(metadata), kube=kube).strict_paths
     return Metadata(decoded.value, unknown)
 
 

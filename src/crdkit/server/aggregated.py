@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from crdkit.builtin.kinds import STATUS_VERBS, BuiltinKind
 from crdkit.definitions.definition import DefinitionVersion
 from crdkit.definitions.versions import ranked
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, KubeVersion
+from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind
 from crdkit.server.discovery import Catalogue, verbs
 
 

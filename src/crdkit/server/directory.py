@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from hashlib import sha512
 from typing import Final, NamedTuple
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.meta import json
 from crdkit.meta.offload import SMALL_YAML, offload
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server import aggregated, discovery, negotiation
 from crdkit.server.discovery import Catalogue, Definitions
 from crdkit.server.message import JSON, PROTOBUF, YAML, Answer, Incoming

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
-from crdkit.builtin.kinds import STATUS_VERBS, BuiltinKind, storage_version_hash
 from crdkit.definitions.definition import Definition, DefinitionVersion
 from crdkit.definitions.versions import ranked
 from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind, storage_version_hash
 
 VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")

@@ -37,7 +37,7 @@ def to_yaml(document: bytes) -> bytes:
 
 
 def to_protobuf(document: bytes) -> bytes:
-    from crdkit.builtin.protobuf import envelope  # noqa: PLC0415 (its tables are not needed before somebody asks for protobuf)
+    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (its tables are not needed before somebody asks for protobuf)
 
     return envelope.encode(json.decode(document))
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.meta.status import GroupResource, PlainRefusal, Refusal, bad_request, failure, not_found
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.requestinfo import PATH_VERBS, RequestInfo
 
 READS_OF_MANY: Final = frozenset({"list", "watch"})

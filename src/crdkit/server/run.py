@@ -18,7 +18,6 @@ from crdkit.access.gate import Gate
 from crdkit.access.rbac import RbacAuthorizer
 from crdkit.access.roles import Roles
 from crdkit.access.user import MASTERS, User
-from crdkit.builtin.runtimeconfig import RuntimeConfig
 from crdkit.controllers.namespaces import GRACE
 from crdkit.controllers.running import Controller
 from crdkit.conversion.strategies import Strategies
@@ -27,6 +26,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import Refusal
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.registry import Registry
+from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.server import kubeconfig
 from crdkit.server.accesslog import AccessLog
 from crdkit.server.app import Application

@@ -27,10 +27,10 @@ if TYPE_CHECKING:
 async def open_store(directory: Path | None, etcd: EtcdSettings | None, kube: KubeVersion) -> OwnDriver | SharedDriver:
     """The store in an etcd or in a directory, or else in memory; only what is used is loaded. Raises `StorageError`."""
     if etcd is not None:
-        from crdkit.registry.storedforms import StoredForms  # noqa: PLC0415
+        from crdkit.resources.stored_values import StoredValueDecoder  # noqa: PLC0415
         from crdkit.storage.etcd.driver import EtcdDriver  # noqa: PLC0415
 
-        return await EtcdDriver.open(etcd, forms=StoredForms(kube))
+        return await EtcdDriver.open(etcd, forms=StoredValueDecoder(kube))
     if directory is None:
         from crdkit.storage.memory import MemoryDriver  # noqa: PLC0415
 

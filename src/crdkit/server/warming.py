@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from crdkit.builtin.kinds import DEFINITION
 from crdkit.meta import json
 from crdkit.meta.offload import offload
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
 
 AFTER: Final = 0.1
@@ -47,8 +47,8 @@ _SCHEMA: Final[JsonObject] = {
     },
 }
 _DEFINITION: Final[JsonObject] = {
-    "apiVersion": DEFINITION.api_version,
-    "kind": DEFINITION.kind,
+    "apiVersion": CUSTOM_RESOURCE_DEFINITION.api_version,
+    "kind": CUSTOM_RESOURCE_DEFINITION.kind,
     "metadata": {"name": f"samples.{_GROUP}"},
     "spec": {
         "group": _GROUP,
@@ -102,7 +102,16 @@ async def _rehearse(kube: KubeVersion) -> None:
     registry = Registry(cache, kube)
     await registry.start()
     try:
-        await registry.handle(_creation((DEFINITION.group, DEFINITION.version, DEFINITION.plural), _DEFINITION))
+        await registry.handle(
+            _creation(
+                (
+                    CUSTOM_RESOURCE_DEFINITION.group,
+                    CUSTOM_RESOURCE_DEFINITION.version,
+                    CUSTOM_RESOURCE_DEFINITION.plural,
+                ),
+                _DEFINITION,
+            )
+        )
         await registry.handle(_creation((_GROUP, "v1", "samples"), _OBJECT))
     finally:
         await registry.stop()

@@ -13,12 +13,12 @@ from types import TracebackType
 from typing import Any, Final, NamedTuple, Self, TypeVar
 
 from crdkit.access.user import User
-from crdkit.builtin.kinds import kinds
 from crdkit.meta import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.pieces import Pieces
 from crdkit.registry.request import Query
+from crdkit.scheme.kinds import kinds
 from crdkit.server import target
 from crdkit.server.directories import IDENTITY, default_cache_directory
 from crdkit.server.message import Headers, Incoming

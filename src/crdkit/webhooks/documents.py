@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from crdkit.meta import golang, json, yaml
-from crdkit.meta.godecoding import sort_of
 from crdkit.meta.json import JsonError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.yaml import YamlError
+from crdkit.scheme.decode_errors import json_type_name
 
 _BLANKS: Final = b" \t\r\n"
 _TYPE: Final = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
@@ -72,7 +72,7 @@ def _string(value: JsonObject, field: str) -> str:
 
 
 def _mismatch(value: Json, into: str) -> str:
-    return f"couldn't get version/kind; json parse error: json: cannot unmarshal {sort_of(value)} into Go {into}"
+    return f"couldn't get version/kind; json parse error: json: cannot unmarshal {json_type_name(value)} into Go {into}"
 
 
 def check_kind(document: Document, group: str, version: str, kind: str, *, others: frozenset[tuple[str, str]]) -> None:

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.builtin.kinds import kinds
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_36
+from crdkit.scheme.kinds import kinds
 from crdkit.server.openapi import documents, gnostic, v2
 from tests.server.kites import kite, version
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.builtin.kinds import NAMESPACE, TOKEN_REVIEW
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_33, V1_36
+from crdkit.scheme.kinds import NAMESPACE, TOKEN_REVIEW
 from crdkit.server.openapi.documents import served_builtin, served_by
 from crdkit.server.openapi.routes import Route, Served, camel_case, routes
 from tests.server.kites import kite, version

@@ -6,9 +6,9 @@ import gzip
 
 import pytest
 
-from crdkit.builtin.kinds import kinds
 from crdkit.meta import json
 from crdkit.meta.version import V1_36
+from crdkit.scheme.kinds import kinds
 from crdkit.server.message import Answer, Headers, Incoming, Query
 from crdkit.server.openapi.serving import OpenApi
 from tests.server.kites import Shelf, kite, version

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from functools import cache
 from typing import Final
 
-from crdkit.builtin.kinds import BuiltinKind, kinds
 from crdkit.builtin.schemas import (
     admission,
     apiextensions,
@@ -23,6 +22,7 @@ from crdkit.builtin.schemas import (
 from crdkit.builtin.schemas.notation import META
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33, KubeVersion
+from crdkit.scheme.kinds import BuiltinKind, kinds
 
 PACKAGES: Final = {
     ("", "v1"): core.V1,

@@ -13,7 +13,6 @@ from collections.abc import Callable
 from typing import Final
 
 from crdkit.access.user import AUTHENTICATED, User
-from crdkit.builtin.kinds import DEFINITION, EVENT
 from crdkit.controllers.garbagecollection import misplaced
 from crdkit.controllers.garbagecollection.awaiting import Awaiting
 from crdkit.controllers.garbagecollection.decision import Delete, Finish, Owner, Release, Standing, decide
@@ -30,6 +29,7 @@ from crdkit.registry.patchtypes import MERGE_PATCH
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource, Stale
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
 from crdkit.storage.types import Entry, Event, EventKind
 
 logger = logging.getLogger(__name__)
@@ -71,7 +71,7 @@ class GarbageCollector:
     async def start(self) -> None:
         self._unsubscribe = [
             self._cache.subscribe("", self._note),
-            self._cache.subscribe(DEFINITION.prefix, self._note_definition),
+            self._cache.subscribe(CUSTOM_RESOURCE_DEFINITION.prefix, self._note_definition),
         ]
         self._scan = asyncio.create_task(self._take_up(), name="garbage collector's first look")
 
@@ -125,7 +125,7 @@ class GarbageCollector:
 
     def _note_definition(self, event: Event) -> None:
         """What could not be decided may be now."""
-        group = event.key.removeprefix(DEFINITION.prefix).partition(".")[2]
+        group = event.key.removeprefix(CUSTOM_RESOURCE_DEFINITION.prefix).partition(".")[2]
         self._work.add(self._awaiting.take(group))
 
     # Looking at an object

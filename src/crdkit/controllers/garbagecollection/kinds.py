@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from crdkit.builtin.kinds import EVENT
 from crdkit.definitions.definition import Definition
 from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource
+from crdkit.scheme.kinds import EVENT
 
 
 class Place(NamedTuple):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from crdkit.builtin.kinds import NAMESPACE
 from crdkit.controllers.garbagecollection.decision import Standing, waits_for_dependents
 from crdkit.controllers.garbagecollection.index import Index
 from crdkit.controllers.garbagecollection.kinds import Kinds, Place
 from crdkit.meta import json
 from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Revision
 

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from typing import Final
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.builtin.schemas.notation import META, PREFIX
 from crdkit.builtin.schemas.tables import type_name, types
 from crdkit.definitions.definition import DefinitionVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.openapi import schemas
 from crdkit.server.openapi.routes import BUILTIN_PATCH_TYPES, Route, Served, routes
 from crdkit.server.openapi.v3 import path_item

@@ -11,12 +11,12 @@ from typing import Final
 from urllib.parse import quote
 from weakref import WeakKeyDictionary
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.definitions.definition import Definition, DefinitionVersion
 from crdkit.meta import json
 from crdkit.meta.offload import offload
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.discovery import Definitions
 from crdkit.server.message import JSON, TEXT, Answer, Incoming
 from crdkit.server.negotiation import parse_accept, wants_gzip

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.builtin.schemas.notation import PREFIX
 from crdkit.builtin.schemas.tables import types
 from crdkit.definitions.definition import DefinitionVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.openapi import schemas
 from crdkit.server.openapi.documents import builtin_info, closure, names_in, served_builtin, served_by
 from crdkit.server.openapi.parameters import Parameter

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.meta.protobuf import varint
-from crdkit.meta.protowire import LENGTH, VARINT, pieces
+from crdkit.gocompat.protobuf_wire import LENGTH, VARINT, iter_fields
+from crdkit.meta.protobuf import encode_varint
 from crdkit.meta.records import record
 
 WHOLE: Final = b"\x00"
@@ -137,7 +137,7 @@ def authenticate(name: str, password: str) -> bytes:
 
 def read_range(data: bytes | memoryview) -> RangeAnswer:
     answer = RangeAnswer()
-    for number, _, content in pieces(memoryview(data), "RangeResponse"):
+    for number, _, content in iter_fields(memoryview(data), "RangeResponse"):
         if number == 1:
             answer.revision = _revision(content)
         elif number == 2:
@@ -149,7 +149,7 @@ def read_range(data: bytes | memoryview) -> RangeAnswer:
 
 def read_txn(data: bytes) -> TxnAnswer:
     answer = TxnAnswer()
-    for number, _, content in pieces(memoryview(data), "TxnResponse"):
+    for number, _, content in iter_fields(memoryview(data), "TxnResponse"):
         if number == 1:
             answer.revision = _revision(content)
         elif number == 2:
@@ -160,7 +160,7 @@ def read_txn(data: bytes) -> TxnAnswer:
 
 
 def _found(operation: memoryview) -> Iterable[KeyValue | None]:
-    for number, _, content in pieces(operation, "ResponseOp"):
+    for number, _, content in iter_fields(operation, "ResponseOp"):
         if number == 1:
             entries = read_range(content).entries
             yield entries[0] if entries else None
@@ -168,7 +168,7 @@ def _found(operation: memoryview) -> Iterable[KeyValue | None]:
 
 def read_watch(data: bytes) -> WatchAnswer:
     answer = WatchAnswer()
-    for number, _, content in pieces(memoryview(data), "WatchResponse"):
+    for number, _, content in iter_fields(memoryview(data), "WatchResponse"):
         if number == 1:
             answer.revision = _revision(content)
         elif number == 3:
@@ -186,7 +186,7 @@ def read_watch(data: bytes) -> WatchAnswer:
 
 def _event(data: memoryview) -> WatchEvent:
     event = WatchEvent(KeyValue(), deleted=False, previous=None)
-    for number, _, content in pieces(data, "Event"):
+    for number, _, content in iter_fields(data, "Event"):
         if number == 1:
             event.deleted = content == 1
         elif number == 2:
@@ -198,7 +198,7 @@ def _event(data: memoryview) -> WatchEvent:
 
 def read_lease(data: bytes) -> LeaseAnswer:
     answer = LeaseAnswer()
-    for number, _, content in pieces(memoryview(data), "LeaseResponse"):
+    for number, _, content in iter_fields(memoryview(data), "LeaseResponse"):
         if number == 2:
             answer.id = content
         elif number == 3:
@@ -218,14 +218,14 @@ def read_version(data: bytes) -> str:
 
 def _string(data: bytes, wanted: int) -> str:
     found = ""
-    for number, wire, content in pieces(memoryview(data), "Response"):
+    for number, wire, content in iter_fields(memoryview(data), "Response"):
         if number == wanted and wire == LENGTH:
             found = str(content, "utf-8", "replace")
     return found
 
 
 def _revision(header: memoryview) -> int:
-    for number, _, content in pieces(header, "ResponseHeader"):
+    for number, _, content in iter_fields(header, "ResponseHeader"):
         if number == 3:
             revision: int = content
             return revision
@@ -234,7 +234,7 @@ def _revision(header: memoryview) -> int:
 
 def _key_value(data: memoryview) -> KeyValue:
     found = KeyValue()
-    for number, _, content in pieces(data, "KeyValue"):
+    for number, _, content in iter_fields(data, "KeyValue"):
         if number == 1:
             found.key = bytes(content)
         elif number == 2:
@@ -251,7 +251,7 @@ def _number(number: int, value: int) -> bytes:
 
 
 def _message_number(number: int, value: int) -> bytes:
-    return varint(number << 3 | VARINT) + varint(value)
+    return encode_varint(number << 3 | VARINT) + encode_varint(value)
 
 
 def _text(number: int, content: bytes) -> bytes:
@@ -259,4 +259,4 @@ def _text(number: int, content: bytes) -> bytes:
 
 
 def _message(number: int, content: bytes) -> bytes:
-    return varint(number << 3 | LENGTH) + varint(len(content)) + content
+    return encode_varint(number << 3 | LENGTH) + encode_varint(len(content)) + content

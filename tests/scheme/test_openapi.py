@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.builtin.kinds import BuiltinKind, kinds
 from crdkit.builtin.schemas.notation import META, PREFIX
 from crdkit.builtin.schemas.tables import type_name, types
 from crdkit.meta.types import Json
 from crdkit.meta.version import SUPPORTED, V1_33, V1_36, KubeVersion
+from crdkit.scheme.kinds import BuiltinKind, kinds
 
 
 def references(value: Json) -> Iterator[str]:

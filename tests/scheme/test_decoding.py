@@ -3,9 +3,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta import gobase64, gotime
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
+from crdkit.scheme.decode_errors import DecodeError
 
 TABLE = StructTable(
     "v1",
@@ -94,5 +94,5 @@ def test_where_base64_goes_wrong(text, position):
 
 def test_no_more_than_a_hundred_problems_each_once():
     found = OBJECT_META.decode("ObjectMeta", {f"x{index}": 1 for index in range(150)})
-    assert len(found.problems) == 100
-    assert found.problems[0] == 'unknown field "x0"'
+    assert len(found.strict_errors) == 100
+    assert found.strict_errors[0] == 'unknown field "x0"'

@@ -10,12 +10,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from crdkit.builtin.kinds import KINDS
-from crdkit.builtin.protobuf import envelope
 from crdkit.builtin.protobuf.meta import META
+from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta import json
 from crdkit.meta.goprotobuf import DEEPEST, MessageTable
-from crdkit.meta.protowire import ProtobufError
+from crdkit.scheme.kinds import KINDS
+from crdkit.scheme.protobuf import envelope
 
 ANYTHING = st.recursive(
     st.none() | st.booleans() | st.integers(-(2**63), 2**63 - 1) | st.text(max_size=5),
@@ -108,7 +108,7 @@ def test_what_was_written_is_read_again(api_version: str, kind: str, data: st.Da
     assert table is not None
     obj = {"apiVersion": api_version, "kind": kind, **data.draw(messages(table, kind))}
     written = envelope.encode(obj)
-    found = envelope.open_envelope(written)
+    found = envelope.unwrap(written)
     assert (found.api_version, found.kind) == (api_version, kind)
     again = table.read(kind, found.raw)
     assert told({**again, "apiVersion": api_version, "kind": kind}) == told(obj)
@@ -133,7 +133,7 @@ def test_a_status_has_the_bytes_of_a_real_server() -> None:
 
 
 def test_an_event_is_framed() -> None:
-    framed = envelope.frame(
+    framed = envelope.encode_watch_event(
         {"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}}
     )
     assert int.from_bytes(framed[:4], "big") == len(framed) - 4
@@ -159,7 +159,7 @@ def test_an_event_is_framed() -> None:
 )
 def test_a_broken_envelope_is_refused_in_the_words_of_go(data: bytes, told_as: str) -> None:
     with pytest.raises(ProtobufError) as refused:
-        envelope.open_envelope(data)
+        envelope.unwrap(data)
     assert str(refused.value) == told_as
 
 

@@ -10,20 +10,20 @@ from functools import cached_property
 from typing import Final
 
 from crdkit.access.gate import Gate
-from crdkit.builtin.kinds import DEFINITION, KINDS
-from crdkit.builtin.protobuf import envelope
-from crdkit.builtin.protobuf.envelope import MAGIC
-from crdkit.builtin.runtimeconfig import RuntimeConfig
 from crdkit.definitions import decoding, v1beta1
+from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta import json
-from crdkit.meta.godecoding import DecodeError
 from crdkit.meta.json import JsonError
-from crdkit.meta.protowire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.builtinresource import BuiltinResource
 from crdkit.registry.builtinresources import builtin_resources
 from crdkit.registry.definitionresource import read_definition
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, KINDS
+from crdkit.scheme.protobuf import envelope
+from crdkit.scheme.protobuf.envelope import MAGIC
+from crdkit.scheme.runtime_config import RuntimeConfig
 
 logger = logging.getLogger(__name__)
 
@@ -38,7 +38,7 @@ class Unreadable(ValueError):
     """A value is stored in a way that is not known here."""
 
 
-class StoredForms:
+class StoredValueDecoder:
     """Tells the store which keys hold objects that may be served here, and reads them whoever wrote them."""
 
     def __init__(self, kube: KubeVersion) -> None:
@@ -51,7 +51,7 @@ class StoredForms:
 
     def shown(self, key: str, value: bytes) -> bytes | None:
         """The value in our own form; None (and a line in the log) for one that cannot be read."""
-        if value[:1] == b"{" and not key.startswith(DEFINITION.prefix):
+        if value[:1] == b"{" and not key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
             return value.removesuffix(b"\n")
         try:
             return self._read(key, value)
@@ -74,13 +74,16 @@ class StoredForms:
         return json.encode(self._written(v1beta1.to_v1(definition)))
 
     def _from_message(self, value: bytes) -> JsonObject:
-        message = envelope.open_envelope(value)
+        message = envelope.unwrap(value)
         table = envelope.table_of(message.api_version, message.kind)
         if table is None:
             raise Unreadable(f"{message.api_version} {message.kind} is not known")
         obj: JsonObject = table.read(message.kind, message.raw)
         obj["apiVersion"], obj["kind"] = message.api_version, message.kind
-        if (message.api_version, message.kind) == (DEFINITION.api_version, DEFINITION.kind):
+        if (message.api_version, message.kind) == (
+            CUSTOM_RESOURCE_DEFINITION.api_version,
+            CUSTOM_RESOURCE_DEFINITION.kind,
+        ):
             return self._written(obj)
         resource = self._resources.get((message.api_version, message.kind))
         if resource is None:

@@ -23,7 +23,7 @@ class ProtobufError(ValueError):
     """The bytes are no such message; ``str()`` is Go's text."""
 
 
-def pieces(data: memoryview, message: str) -> Iterator[tuple[int, int, Payload]]:
+def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payload]]:
     """The fields of a message of that name, one after the other: number, wire type, payload. Raises `ProtobufError`.
 
     Groups, which nobody sends, are passed over.

@@ -18,9 +18,9 @@ from crdkit.builtin.protobuf import (
     reviews,
 )
 from crdkit.builtin.protobuf.meta import META
+from crdkit.gocompat.protobuf_wire import LENGTH, ProtobufError, iter_fields
 from crdkit.meta.goprotobuf import MessageTable
-from crdkit.meta.protobuf import varint
-from crdkit.meta.protowire import LENGTH, ProtobufError, pieces
+from crdkit.meta.protobuf import encode_varint
 from crdkit.meta.types import JsonObject
 
 MAGIC: Final = b"k8s\x00"
@@ -78,7 +78,7 @@ def encode(obj: JsonObject) -> bytes:
     return b"".join((MAGIC, _piece(1, about), _piece(2, table.write(kind, obj)), _UNENCODED))
 
 
-def open_envelope(data: bytes) -> Enveloped:
+def unwrap(data: bytes) -> Enveloped:
     """What is in an envelope. Raises `ProtobufError`."""
     if not data:
         raise ProtobufError("empty data")
@@ -89,7 +89,7 @@ def open_envelope(data: bytes) -> Enveloped:
         raise ProtobufError("empty body")
     about: JsonObject = {}
     raw = memoryview(b"")
-    for number, wire, content in pieces(memoryview(data)[len(MAGIC) :], "Unknown"):
+    for number, wire, content in iter_fields(memoryview(data)[len(MAGIC) :], "Unknown"):
         if number in _NAMES and wire != LENGTH:
             raise ProtobufError(f"proto: wrong wireType = {wire} for field {_NAMES[number]}")
         if number == 1:
@@ -99,11 +99,11 @@ def open_envelope(data: bytes) -> Enveloped:
     return Enveloped(about.get("apiVersion", ""), about.get("kind", ""), raw)
 
 
-def frame(event: JsonObject) -> bytes:
+def encode_watch_event(event: JsonObject) -> bytes:
     """A watch's event, with its length before it."""
     content = _piece(1, event["type"].encode()) + _piece(2, _piece(1, encode(event["object"])))
     return struct.pack(">I", len(content)) + content
 
 
 def _piece(number: int, content: bytes) -> bytes:
-    return varint(number << 3 | LENGTH) + varint(len(content)) + content
+    return encode_varint(number << 3 | LENGTH) + encode_varint(len(content)) + content

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import cache
 
-from crdkit.builtin.kinds import BuiltinKind
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
 
 
 @cache

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.builtin.kinds import (
+from crdkit.meta.version import V1_33, V1_36
+from crdkit.scheme.kinds import (
     CONFIG_MAP,
-    DEFINITION,
+    CUSTOM_RESOURCE_DEFINITION,
     EVENT,
-    EVENT_OF_EVENTS,
+    EVENTS_V1_EVENT,
     KINDS,
     LEASE,
     NAMESPACE,
@@ -16,7 +17,6 @@ from crdkit.builtin.kinds import (
     BuiltinKind,
     kinds,
 )
-from crdkit.meta.version import V1_33, V1_36
 
 
 @pytest.mark.parametrize(
@@ -25,9 +25,9 @@ from crdkit.meta.version import V1_33, V1_36
         (NAMESPACE, "Q3oi5N2YM8M="),
         (CONFIG_MAP, "qFsyl6wFWjQ="),
         (EVENT, "r2yiGXH7wu8="),
-        (EVENT_OF_EVENTS, "r2yiGXH7wu8="),
+        (EVENTS_V1_EVENT, "r2yiGXH7wu8="),
         (LEASE, "gqkMMb/YqFM="),
-        (DEFINITION, "jfWCUB31mvA="),
+        (CUSTOM_RESOURCE_DEFINITION, "jfWCUB31mvA="),
         (TOKEN_REVIEW, ""),
     ],
 )
@@ -42,7 +42,7 @@ def test_older_versions_serve_fewer_kinds() -> None:
 
 def test_every_kind_has_a_place_of_its_own() -> None:
     assert len({(kind.group, kind.version, kind.plural) for kind in KINDS}) == len(KINDS)
-    shared = [kind for kind in KINDS if kind.prefix and kind is not EVENT_OF_EVENTS]
+    shared = [kind for kind in KINDS if kind.prefix and kind is not EVENTS_V1_EVENT]
     assert len({kind.prefix for kind in shared}) == len(shared)
 
 

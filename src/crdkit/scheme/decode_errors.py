@@ -99,7 +99,7 @@ class Decoding:
             fields = self._fields
             struct, where = fields[-1].struct if fields else "", tuple(step.name for step in fields)
             self.mismatch = TypeMismatch(
-                found or sort_of(value), wanted.go, struct, where, restoring=_restoring(value, wanted)
+                found or json_type_name(value), wanted.go, struct, where, restoring=_restoring(value, wanted)
             )
 
     def failed(self, error: DecodeError) -> None:
@@ -171,13 +171,13 @@ def _restoring(value: Json, wanted: Kind) -> str:
 
 def _shape_of(value: Json) -> str:
     """What Go's reflection calls a JSON value."""
-    sort = sort_of(value)
+    sort = json_type_name(value)
     if sort == "number":
         return "int64" if isinstance(value, int) else "float64"
     return {"array": "slice", "object": "map"}.get(sort, sort)
 
 
-def converter_words(error: DecodeError) -> str:
+def converter_message(error: DecodeError) -> str:
     """The text of apimachinery's converter for what does not fit: types that decode themselves tell of what is below them, and of nothing above."""
     text = str(error)
     if not isinstance(error, TypeMismatch):
@@ -185,7 +185,7 @@ def converter_words(error: DecodeError) -> str:
     return str(error.__cause__) if isinstance(error.__cause__, TypeMismatch) else error.restoring
 
 
-def sort_of(value: Json) -> str:
+def json_type_name(value: Json) -> str:
     """What encoding/json calls a value in a mismatch."""
     if isinstance(value, bool):
         return "bool"

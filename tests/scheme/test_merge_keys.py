@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.builtin import kinds
-from crdkit.builtin.kinds import BuiltinKind
-from crdkit.builtin.merge_keys import merge_keys
 from crdkit.meta.version import DEFAULT
+from crdkit.scheme import kinds
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.merge_keys import merge_keys
 
 METADATA = {"metadata.ownerReferences": "uid", "metadata.finalizers": ""}
 
@@ -28,4 +28,4 @@ def test_merge_keys(kind: BuiltinKind, own: dict[str, str]) -> None:
 
 
 def test_types_that_contain_themselves_end() -> None:
-    assert merge_keys(kinds.DEFINITION, DEFAULT).items() >= METADATA.items()
+    assert merge_keys(kinds.CUSTOM_RESOURCE_DEFINITION, DEFAULT).items() >= METADATA.items()

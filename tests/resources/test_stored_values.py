@@ -7,13 +7,13 @@ import logging
 
 import pytest
 
-from crdkit.builtin.protobuf import envelope
 from crdkit.definitions.definition import Definition
 from crdkit.meta.version import V1_36
 from crdkit.registry.definitionresource import read_definition
-from crdkit.registry.storedforms import StoredForms
+from crdkit.resources.stored_values import StoredValueDecoder
+from crdkit.scheme.protobuf import envelope
 
-FORMS = StoredForms(V1_36)
+FORMS = StoredValueDecoder(V1_36)
 KEY = "/registry/apiextensions.k8s.io/customresourcedefinitions/shirts.example.com"
 
 

@@ -136,7 +136,7 @@ CONFIG_MAP: Final = _core("ConfigMap", "configmaps", "cm")
 EVENT: Final = _core("Event", "events", "ev")
 SECRET: Final = _core("Secret", "secrets")
 SERVICE_ACCOUNT: Final = _core("ServiceAccount", "serviceaccounts", "sa")
-EVENT_OF_EVENTS: Final = BuiltinKind(
+EVENTS_V1_EVENT: Final = BuiltinKind(
     group="events.k8s.io",
     version="v1",
     kind="Event",
@@ -168,7 +168,7 @@ MUTATING_WEBHOOKS: Final = _admission("MutatingWebhookConfiguration", "mutatingw
 VALIDATING_POLICY: Final = _admission("ValidatingAdmissionPolicy", "validatingadmissionpolicies", STATUS)
 VALIDATING_POLICY_BINDING: Final = _admission("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings")
 VALIDATING_WEBHOOKS: Final = _admission("ValidatingWebhookConfiguration", "validatingwebhookconfigurations")
-DEFINITION: Final = BuiltinKind(
+CUSTOM_RESOURCE_DEFINITION: Final = BuiltinKind(
     group="apiextensions.k8s.io",
     version="v1",
     kind="CustomResourceDefinition",
@@ -203,7 +203,7 @@ KINDS: Final = (
     NAMESPACE,
     SECRET,
     SERVICE_ACCOUNT,
-    EVENT_OF_EVENTS,
+    EVENTS_V1_EVENT,
     SELF_SUBJECT_REVIEW,
     TOKEN_REVIEW,
     LOCAL_SUBJECT_ACCESS_REVIEW,
@@ -220,7 +220,7 @@ KINDS: Final = (
     VALIDATING_POLICY,
     VALIDATING_POLICY_BINDING,
     VALIDATING_WEBHOOKS,
-    DEFINITION,
+    CUSTOM_RESOURCE_DEFINITION,
     LEASE,
     MIGRATION,
 )
