@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.controllers.running import Controllers
+from crdkit.controllers.manager import ControllerManager
 from crdkit.meta.version import V1_36
 from crdkit.registry.registry import Registry
 from crdkit.storage.cache import Cache
@@ -31,7 +31,7 @@ async def running(store: Path, *, controllers: bool = True) -> AsyncIterator[Api
     await cache.start()
     registry = Registry(cache, V1_36)
     await registry.start()
-    beside = Controllers(registry, grace=0)
+    beside = ControllerManager(registry, grace=0)
     if controllers:
         await beside.start()
     yield Api(registry)

@@ -16,7 +16,7 @@ from typing import Any, Final
 import pytest
 
 from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.etcd.leadership import KEY
+from crdkit.storage.etcd.leader_election import KEY
 from crdkit.storage.types import Change
 from tests.e2e.pair import (
     BROKEN,

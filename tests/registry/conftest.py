@@ -13,7 +13,7 @@ import pytest
 
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.version import V1_36, KubeVersion
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Form, Query, Reply, Request, WatchReply
 from crdkit.storage.cache import Cache
@@ -106,7 +106,7 @@ class Api:
         except PlainRefusal as refusal:
             return Answer(refusal.code, refusal.text, request.warnings)
         assert isinstance(reply, Reply)
-        body_text = reply.body.joined() if isinstance(reply.body, Pieces) else reply.body
+        body_text = reply.body.joined() if isinstance(reply.body, ChunkedBody) else reply.body
         return Answer(reply.code, json.loads(body_text), request.warnings)
 
     async def define(self, **how: Json) -> Answer:

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Callable
 
 import pytest
 
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import WatchReply
 from crdkit.server import connections, protocol
 from crdkit.server.connections import Connections
@@ -401,10 +401,10 @@ class Told:
 
 TOLD = b"GET /a HTTP/1.1\r\nHost: x\r\n\r\n"
 ASKS_FOR_LEAVE = b"POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n"
-BODIES: list[Callable[[], bytes | Pieces | Stream]] = [
+BODIES: list[Callable[[], bytes | ChunkedBody | Stream]] = [
     lambda: b"x",
     lambda: b"x" * 1_000_000,
-    lambda: Pieces(2, (b"x", b"y")),
+    lambda: ChunkedBody(2, (b"x", b"y")),
     Told,
 ]
 
@@ -413,7 +413,7 @@ BODIES: list[Callable[[], bytes | Pieces | Stream]] = [
 @pytest.mark.parametrize("body", BODIES)
 @pytest.mark.parametrize("following", [b"", TOLD, ASKS_FOR_LEAVE])
 async def test_who_leaves_before_the_answer_is_there_does_no_harm(
-    as_task: bool, body: Callable[[], bytes | Pieces | Stream], following: bytes, caplog: pytest.LogCaptureFixture
+    as_task: bool, body: Callable[[], bytes | ChunkedBody | Stream], following: bytes, caplog: pytest.LogCaptureFixture
 ) -> None:
     loop, outgoing, line = asyncio.get_running_loop(), Outgoing(200, b"", body()), Line()
     answerer = Late(outgoing, as_task=as_task)
@@ -432,7 +432,7 @@ async def test_who_leaves_before_the_answer_is_there_does_no_harm(
 
 
 @pytest.mark.parametrize("body", [*BODIES, lambda: WatchStream(WatchReply(nothing(), 60.0), set())])
-async def test_nothing_is_left_of_who_has_left(body: Callable[[], bytes | Pieces | Stream]) -> None:
+async def test_nothing_is_left_of_who_has_left(body: Callable[[], bytes | ChunkedBody | Stream]) -> None:
     """Not even until somebody looks for garbage, seldom as that is: the buffers of a connection are large."""
     gc.collect()
     gc.disable()

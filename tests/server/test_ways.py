@@ -20,7 +20,7 @@ from crdkit.server.app import Application
 from crdkit.server.message import Headers, Incoming, Outgoing
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
-from crdkit.storage.types import Guard, Revision
+from crdkit.storage.types import Precondition, Revision
 from tests.server.conftest import KITES, definition, kite
 
 DEFINITION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -34,9 +34,11 @@ SPEC = json.encode({"spec": {"lines": 3}})
 class Disk(MemoryDriver):
     """A store that writes have to wait for."""
 
-    async def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def put(
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Revision:
         await asyncio.sleep(0)
-        return await super().put(key, value, expected=expected, guards=guards)
+        return await super().put(key, value, expected=expected, preconditions=preconditions)
 
 
 class Asker:
@@ -240,7 +242,7 @@ async def test_a_definition_that_changes_under_a_request_is_looked_at_again(aske
 
 async def test_what_needs_a_task_is_given_one(asker: Asker, monkeypatch: pytest.MonkeyPatch) -> None:
     """Begun where none runs, as a connection does it."""
-    monkeypatch.setattr("crdkit.registry.versions.FUTURE_WAIT", 0.01)
+    monkeypatch.setattr("crdkit.registry.handlers.resource_version.FUTURE_WAIT", 0.01)
     loop = asyncio.get_running_loop()
 
     async def ask(line: str) -> int:

@@ -7,13 +7,13 @@ import asyncio
 import pytest
 
 from crdkit.storage.sqlite.batches import COUNT, SIZE, Batch, Write
-from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Guard, Revision
+from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Precondition, Revision
 
 STANDING = {"/a": Revision(101), "/b": Revision(102)}
 
 
-def write(key: str, value: bytes | None, expected: int, *guards: Guard) -> Write:
-    return Write(key, value, Revision(expected), guards, asyncio.get_running_loop().create_future())
+def write(key: str, value: bytes | None, expected: int, *preconditions: Precondition) -> Write:
+    return Write(key, value, Revision(expected), preconditions, asyncio.get_running_loop().create_future())
 
 
 async def test_each_write_sees_those_before_it() -> None:
@@ -23,7 +23,7 @@ async def test_each_write_sees_those_before_it() -> None:
     late, stale, guarded = (
         write("/c", b"3", 103),
         write("/a", b"", 101),
-        write("/d", b"", ABSENT, Guard("/b", Revision(99))),
+        write("/d", b"", ABSENT, Precondition("/b", Revision(99))),
     )
     for one in (made, changed, gone, late, stale, guarded):
         batch.decide(one)

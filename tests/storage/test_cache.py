@@ -15,9 +15,10 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.errors import StorageClosed
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.sqlite import SqliteDriver
+from crdkit.storage.subscription import BufferLimit
 from crdkit.storage.types import (
     ABSENT,
-    GENESIS,
+    INITIAL_REVISION,
     Change,
     Compacted,
     Conflict,
@@ -25,12 +26,11 @@ from crdkit.storage.types import (
     Event,
     EventKind,
     FutureRevision,
-    Guard,
-    Overrun,
     Page,
+    Precondition,
     Revision,
+    WatchOverflow,
 )
-from crdkit.storage.watching import Owed
 
 
 async def test_a_write_can_be_read_when_it_returns(cache: Cache) -> None:
@@ -51,7 +51,9 @@ async def test_after_a_refusal_the_cause_can_be_read(cache: Cache) -> None:
 
 async def test_what_is_put_in_turn_are_changes_of_their_own(cache: Cache) -> None:
     with cache.watch("/a") as subscription:
-        first = await cache.put_in_turn("/a", [b"1", b"2", b"3"], expected=ABSENT, guards=[Guard("/b", ABSENT)])
+        first = await cache.put_in_turn(
+            "/a", [b"1", b"2", b"3"], expected=ABSENT, preconditions=[Precondition("/b", ABSENT)]
+        )
         told = [
             (event.value, event.revision, event.previous and event.previous.value)
             for event in await subscription.next()
@@ -64,10 +66,10 @@ async def test_what_is_put_in_turn_are_changes_of_their_own(cache: Cache) -> Non
 
 async def test_of_what_is_put_in_turn_all_is_refused_or_nothing(cache: Cache) -> None:
     first = await cache.put("/a", b"1", expected=ABSENT)
-    attempts = (("/a", ABSENT, []), ("/b", ABSENT, [Guard("/a", Revision(first + 1))]))
-    for key, expected, guards in attempts:
+    attempts = (("/a", ABSENT, []), ("/b", ABSENT, [Precondition("/a", Revision(first + 1))]))
+    for key, expected, preconditions in attempts:
         with pytest.raises(Conflict) as refused:
-            await cache.put_in_turn(key, [b"2", b"3"], expected=expected, guards=guards)
+            await cache.put_in_turn(key, [b"2", b"3"], expected=expected, preconditions=preconditions)
         assert refused.value.current == Entry("/a", b"1", first)
     assert (cache.revision, len(cache)) == (first, 1)
 
@@ -123,7 +125,7 @@ async def test_earlier_states_are_told_as_the_driver_tells_them(
             await cache.put(key, b"%d" % number, expected=entry.revision if entry else ABSENT)
         elif entry:
             await cache.delete(key, expected=entry.revision)
-    at = Revision(data.draw(st.integers(GENESIS, cache.revision)))
+    at = Revision(data.draw(st.integers(INITIAL_REVISION, cache.revision)))
     after, limit = data.draw(st.sampled_from(["", "/x/a", "/x/bb", "/x/c"])), data.draw(st.integers(0, 4))
     assert await cache.list_at("/x/", at=at, after=after, limit=limit) == await driver.read(
         "/x/", at=at, after=after, limit=limit
@@ -142,16 +144,16 @@ async def test_a_watch_begins_where_a_list_ends(cache: Cache) -> None:
         told: list[Event] = []
         while len(told) + len(page.entries) < len(keys):
             told += await anext(events)
-    assert [event.revision for event in told] == list(range(page.revision + 1, GENESIS + 201))
+    assert [event.revision for event in told] == list(range(page.revision + 1, INITIAL_REVISION + 201))
     assert {entry.key for entry in page.entries} | {event.key for event in told} == set(keys)
 
 
 async def test_a_watch_resumes_from_any_revision(cache: Cache) -> None:
     for number in range(5):
         await cache.put(f"/x/{number}", b"", expected=ABSENT)
-    for after in range(GENESIS, GENESIS + 5):
+    for after in range(INITIAL_REVISION, INITIAL_REVISION + 5):
         with cache.watch("/x/", after=Revision(after)) as events:
-            assert [event.revision for event in await anext(events)] == list(range(after + 1, GENESIS + 6))
+            assert [event.revision for event in await anext(events)] == list(range(after + 1, INITIAL_REVISION + 6))
 
 
 async def test_a_watch_tells_its_prefix_alone(cache: Cache) -> None:
@@ -209,15 +211,15 @@ async def test_the_history_is_bounded_by_the_bytes_that_it_keeps() -> None:
     await cache.close()
 
 
-@pytest.mark.parametrize("owed", [Owed(count=2), Owed(size=25)])
-async def test_a_slow_watcher_is_overrun_and_the_others_are_not(cache: Cache, owed: Owed) -> None:
+@pytest.mark.parametrize("owed", [BufferLimit(count=2), BufferLimit(size=25)])
+async def test_a_slow_watcher_is_overrun_and_the_others_are_not(cache: Cache, owed: BufferLimit) -> None:
     with cache.watch("", owed=owed) as slow, cache.watch("") as patient:
         for number in range(3):
             await cache.put(f"/{number}", bytes(10), expected=ABSENT)
-        with pytest.raises(Overrun):
+        with pytest.raises(WatchOverflow):
             await anext(slow)
         assert len(await anext(patient)) == 3
-        with pytest.raises(Overrun):
+        with pytest.raises(WatchOverflow):
             await slow.next()
 
 
@@ -238,10 +240,10 @@ async def test_what_waits_is_taken_a_batch_at_a_time(cache: Cache, size: int) ->
 
 async def test_a_deletion_is_as_large_as_what_went(cache: Cache) -> None:
     revisions = [await cache.put(f"/{number}", bytes(100_000), expected=ABSENT) for number in range(5)]
-    with cache.watch("", owed=Owed(size=450_000)) as slow, cache.watch("") as patient:
+    with cache.watch("", owed=BufferLimit(size=450_000)) as slow, cache.watch("") as patient:
         for number, revision in enumerate(revisions):
             await cache.delete(f"/{number}", expected=revision)
-        with pytest.raises(Overrun):
+        with pytest.raises(WatchOverflow):
             await anext(slow)
         assert [len(await anext(patient)) for _ in range(3)] == [2, 2, 1]
 
@@ -257,7 +259,7 @@ async def test_history_that_a_watch_begins_with_is_not_counted_as_owed(cache: Ca
     before = cache.revision
     for number in range(5):
         await cache.put(f"/{number}", bytes(10), expected=ABSENT)
-    with cache.watch("", after=before, owed=Owed(count=2)) as events:
+    with cache.watch("", after=before, owed=BufferLimit(count=2)) as events:
         for number in range(5, 7):
             await cache.put(f"/{number}", bytes(10), expected=ABSENT)
         assert len(await anext(events)) == 7
@@ -292,7 +294,7 @@ async def test_closing_ends_a_waiting_subscription(cache: Cache) -> None:
     with pytest.raises(StorageClosed):
         await cache.put("/a", b"", expected=ABSENT)
     with pytest.raises(StorageClosed):
-        await cache.reached(Revision(999))
+        await cache.wait_for_revision(Revision(999))
 
 
 async def test_a_callback_sees_each_event_before_any_reader_is_answered(cache: Cache) -> None:
@@ -363,8 +365,8 @@ async def test_what_is_written_while_the_state_is_loaded_is_seen() -> None:
 class FailingDriver(MemoryDriver):
     """A store that tells of changes which nobody can make sense of."""
 
-    def inform(self, told: Callable[[Change], object]) -> None:
-        super().inform(lambda change: told(Change(cast("str", 0), change.value, change.revision)))
+    def set_listener(self, told: Callable[[Change], object]) -> None:
+        super().set_listener(lambda change: told(Change(cast("str", 0), change.value, change.revision)))
 
 
 async def test_a_cache_that_lost_its_driver_says_so(caplog: pytest.LogCaptureFixture) -> None:

@@ -10,7 +10,7 @@ import pytest
 from crdkit.storage.errors import StorageClosed
 from crdkit.storage.types import (
     ABSENT,
-    GENESIS,
+    INITIAL_REVISION,
     Change,
     Compacted,
     Conflict,
@@ -19,8 +19,8 @@ from crdkit.storage.types import (
     Event,
     EventKind,
     FutureRevision,
-    Guard,
-    OwnDriver,
+    LocalDriver,
+    Precondition,
     Revision,
     SharedDriver,
 )
@@ -30,9 +30,9 @@ def changes_of(driver: Driver, *, after: Revision) -> AsyncIterator[Change]:
     """What a driver tells of what it does from now on, where it stands at that revision."""
     if isinstance(driver, SharedDriver):
         return _followed(driver, after)
-    assert isinstance(driver, OwnDriver)
+    assert isinstance(driver, LocalDriver)
     told: list[Change] = []
-    driver.inform(told.append)
+    driver.set_listener(told.append)
     return _told(told)
 
 
@@ -57,9 +57,9 @@ async def fill(driver: Driver, *keys: str) -> list[Revision]:
 
 
 async def test_the_first_commit_comes_after_the_revision_of_an_empty_store(driver: Driver) -> None:
-    assert await driver.revision() == GENESIS
-    assert await driver.put("/a", b"1", expected=ABSENT) == GENESIS + 1
-    assert await driver.revision() == GENESIS + 1
+    assert await driver.revision() == INITIAL_REVISION
+    assert await driver.put("/a", b"1", expected=ABSENT) == INITIAL_REVISION + 1
+    assert await driver.revision() == INITIAL_REVISION + 1
 
 
 async def test_what_is_put_can_be_read(driver: Driver) -> None:
@@ -130,11 +130,11 @@ async def test_a_refused_write_changes_nothing(driver: Driver) -> None:
 async def test_a_write_whose_guard_does_not_hold_is_refused(driver: Driver, deletes: bool) -> None:
     target, guard = await fill(driver, "/a", "/guard")
     moved = await driver.put("/guard", b"2", expected=guard)
-    guards = [Guard("/guard", guard)]
+    preconditions = [Precondition("/guard", guard)]
     write = (
-        driver.delete("/a", expected=target, guards=guards)
+        driver.delete("/a", expected=target, preconditions=preconditions)
         if deletes
-        else driver.put("/a", b"2", expected=target, guards=guards)
+        else driver.put("/a", b"2", expected=target, preconditions=preconditions)
     )
     with pytest.raises(Conflict) as refused:
         await write
@@ -144,9 +144,13 @@ async def test_a_write_whose_guard_does_not_hold_is_refused(driver: Driver, dele
 
 async def test_a_write_whose_guards_hold_is_made(driver: Driver) -> None:
     (guard,) = await fill(driver, "/guard")
-    await driver.put("/a", b"2", expected=ABSENT, guards=[Guard("/guard", guard), Guard("/absent", ABSENT)])
+    await driver.put(
+        "/a", b"2", expected=ABSENT, preconditions=[Precondition("/guard", guard), Precondition("/absent", ABSENT)]
+    )
     with pytest.raises(Conflict) as refused:
-        await driver.put("/b", b"2", expected=ABSENT, guards=[Guard("/guard", guard), Guard("/a", ABSENT)])
+        await driver.put(
+            "/b", b"2", expected=ABSENT, preconditions=[Precondition("/guard", guard), Precondition("/a", ABSENT)]
+        )
     assert refused.value.key == "/a"
 
 
@@ -156,9 +160,9 @@ async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None
     results = await asyncio.gather(
         driver.put("/a", b"1", expected=ABSENT),
         driver.put("/a", b"2", expected=ABSENT),
-        driver.put("/b", b"3", expected=ABSENT, guards=[Guard("/guard", guard)]),
+        driver.put("/b", b"3", expected=ABSENT, preconditions=[Precondition("/guard", guard)]),
         driver.put("/guard", b"4", expected=guard),
-        driver.put("/c", b"5", expected=ABSENT, guards=[Guard("/guard", guard)]),
+        driver.put("/c", b"5", expected=ABSENT, preconditions=[Precondition("/guard", guard)]),
         driver.put("/d", b"6", expected=ABSENT),
         return_exceptions=True,
     )
@@ -209,7 +213,7 @@ async def test_a_state_of_the_past_can_be_read(driver: Driver) -> None:
     await fill(driver, "/x/c")
     assert await driver.read("/x/", at=then) == await past(driver, then, "/x/a", "/x/b")
     assert [entry.key for entry in (await driver.read("/x/")).entries] == ["/x/a", "/x/c"]
-    assert (await driver.read("/x/", at=GENESIS)).entries == []
+    assert (await driver.read("/x/", at=INITIAL_REVISION)).entries == []
 
 
 async def past(driver: Driver, at: Revision, *keys: str) -> object:
@@ -231,7 +235,7 @@ async def test_what_is_yet_to_come_cannot_be_read(driver: Driver) -> None:
 async def test_revision_one_is_too_old(driver: Driver) -> None:
     with pytest.raises(Compacted) as refused:
         await driver.read("", at=Revision(1))
-    assert refused.value.oldest == GENESIS
+    assert refused.value.oldest == INITIAL_REVISION
 
 
 async def test_changes_are_told_once_and_in_order(driver: Driver) -> None:
@@ -251,9 +255,11 @@ async def test_changes_are_told_once_and_in_order(driver: Driver) -> None:
 
 async def test_many_changes_at_once_are_all_told(driver: Driver) -> None:
     count = 1_200
-    changes = changes_of(driver, after=GENESIS)
+    changes = changes_of(driver, after=INITIAL_REVISION)
     await asyncio.gather(*(driver.put(f"/{number}", b"", expected=ABSENT) for number in range(count)))
-    assert [change.revision for change in await take(changes, count)] == list(range(GENESIS + 1, GENESIS + count + 1))
+    assert [change.revision for change in await take(changes, count)] == list(
+        range(INITIAL_REVISION + 1, INITIAL_REVISION + count + 1)
+    )
 
 
 async def test_compaction_forgets_what_was_replaced_and_no_more(driver: Driver) -> None:
@@ -296,11 +302,11 @@ async def test_recent_events_know_what_stood_before(driver: Driver) -> None:
     )
     oldest, events = await driver.recent(count=100, size=2)
     assert (oldest, [event.revision for event in events]) == (second - 1, [second, gone])
-    assert (await driver.recent(count=100, size=1_000))[0] == GENESIS
+    assert (await driver.recent(count=100, size=1_000))[0] == INITIAL_REVISION
 
 
 async def test_what_is_closed_takes_no_writes(driver: Driver) -> None:
-    changes = changes_of(driver, after=GENESIS)
+    changes = changes_of(driver, after=INITIAL_REVISION)
     await fill(driver, "/a")
     assert len(await take(changes, 1)) == 1
     await driver.close()

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 import pytest
 
 from crdkit.storage.sqlite import SqliteDriver
-from crdkit.storage.types import GENESIS, Revision
+from crdkit.storage.types import INITIAL_REVISION, Revision
 from tests.storage import writer
 
 PROGRAM: Final = (sys.executable, "-m", "tests.storage.writer")
@@ -60,7 +60,7 @@ async def stored(directory: Path) -> dict[str, Revision]:
     page = await driver.read("")
     await driver.close()
     assert [entry.value for entry in page.entries] == [writer.value_of(entry.key) for entry in page.entries]
-    assert sorted(entry.revision for entry in page.entries) == list(range(GENESIS + 1, page.revision + 1))
+    assert sorted(entry.revision for entry in page.entries) == list(range(INITIAL_REVISION + 1, page.revision + 1))
     return {entry.key: entry.revision for entry in page.entries}
 
 

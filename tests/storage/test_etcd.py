@@ -15,11 +15,11 @@ from crdkit.storage.etcd import driver as driver_module
 from crdkit.storage.etcd import messages
 from crdkit.storage.etcd.client import Answer
 from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.etcd.leadership import KEY, Leadership
+from crdkit.storage.etcd.leader_election import KEY, LeaderElector
 from crdkit.storage.etcd.messages import Range
 from crdkit.storage.etcd.settings import BadEndpoint, Endpoint, EtcdSettings
 from crdkit.storage.fencing import FenceLost, fence
-from crdkit.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Guard, Revision
+from crdkit.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Precondition, Revision
 from tests.storage.etcd import Etcd, needs_etcd, running
 from tests.storage.test_contract import changes_of, take
 
@@ -214,16 +214,16 @@ async def test_a_write_is_fenced_by_what_it_leans_on(caches: list[Cache]) -> Non
     here, there = caches
     definition = await here.put("/registry/definition", b"", expected=ABSENT)
     await there.catch_up()
-    guard = Guard("/registry/definition", definition)
+    guard = Precondition("/registry/definition", definition)
     gone = asyncio.create_task(here.delete("/registry/definition", expected=definition))
     made = await asyncio.gather(
-        *(there.put(f"/registry/object/{number}", b"", expected=ABSENT, guards=[guard]) for number in range(50)),
+        *(there.put(f"/registry/object/{number}", b"", expected=ABSENT, preconditions=[guard]) for number in range(50)),
         return_exceptions=True,
     )
     end = await gone
     assert all(isinstance(each, Conflict) or (isinstance(each, int) and each < end) for each in made)
     with pytest.raises(Conflict):
-        await there.put("/registry/object/late", b"", expected=ABSENT, guards=[guard])
+        await there.put("/registry/object/late", b"", expected=ABSENT, preconditions=[guard])
 
 
 # Failures
@@ -367,7 +367,10 @@ async def test_a_write_of_unknown_outcome_is_no_conflict(driver: EtcdDriver, mon
     assert entry is not None
     with pytest.raises(Conflict) as refused:  # which is certain: the entry itself stands where it stood
         await driver.put(
-            "/registry/a", b"mine", expected=entry.revision, guards=[Guard("/registry/guard", Revision(guard - 1))]
+            "/registry/a",
+            b"mine",
+            expected=entry.revision,
+            preconditions=[Precondition("/registry/guard", Revision(guard - 1))],
         )
     assert refused.value.key == "/registry/guard"
     await other.close()
@@ -402,11 +405,13 @@ class Worker:
     """Notes the guard that it works under."""
 
     def __init__(self, driver: EtcdDriver, name: str) -> None:
-        self.guard: Guard | None = None
+        self.guard: Precondition | None = None
         self.begun = asyncio.Event()
-        self.leadership = Leadership(driver, name, begin=self._begin, end=self._end, seconds=2, renewal=0.3, retry=0.05)
+        self.leadership = LeaderElector(
+            driver, name, begin=self._begin, end=self._end, seconds=2, renewal=0.3, retry=0.05
+        )
 
-    async def _begin(self, guard: Guard) -> None:
+    async def _begin(self, guard: Precondition) -> None:
         self.guard = guard
         self.begun.set()
 
@@ -452,7 +457,7 @@ async def test_what_a_callback_begins_is_fenced_too(caches: list[Cache]) -> None
             task.add_done_callback(lambda done: outcomes.put_nowait(done.exception()))
             tasks.append(task)
 
-    with fence(Guard("/registry/key", Revision(1))):
+    with fence(Precondition("/registry/key", Revision(1))):
         here.subscribe("", begin)
     await there.put("/registry/asked", b"", expected=ABSENT)
     assert isinstance(await outcomes.get(), FenceLost)

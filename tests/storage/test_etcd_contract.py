@@ -8,7 +8,17 @@ from collections.abc import AsyncIterator, Iterator
 import pytest
 
 from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.types import ABSENT, GENESIS, Change, Compacted, Conflict, Driver, FutureRevision, Guard, Revision
+from crdkit.storage.types import (
+    ABSENT,
+    INITIAL_REVISION,
+    Change,
+    Compacted,
+    Conflict,
+    Driver,
+    FutureRevision,
+    Precondition,
+    Revision,
+)
 from tests.storage.etcd import Etcd, needs_etcd, running
 from tests.storage.test_contract import *  # noqa: F403 (the tests themselves)
 from tests.storage.test_contract import changes_of, fill, take
@@ -36,7 +46,10 @@ async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None
     results = await asyncio.gather(
         *(driver.put("/a", b"%d" % number, expected=ABSENT) for number in range(5)),
         driver.put("/guard", b"4", expected=guard),
-        *(driver.put(f"/{name}", b"5", expected=ABSENT, guards=[Guard("/guard", guard)]) for name in "bcd"),
+        *(
+            driver.put(f"/{name}", b"5", expected=ABSENT, preconditions=[Precondition("/guard", guard)])
+            for name in "bcd"
+        ),
         return_exceptions=True,
     )
     assert [type(result) for result in results[:5]].count(Conflict) == 4
@@ -48,7 +61,7 @@ async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None
 
 async def test_who_follows_slowly_misses_nothing(driver: EtcdDriver) -> None:
     """It is etcd that remembers what is owed: a tenth of what fills a queue here shows as much."""
-    changes = changes_of(driver, after=GENESIS)
+    changes = changes_of(driver, after=INITIAL_REVISION)
     first = await driver.put("/a", b"", expected=ABSENT)
     assert (await anext(changes)).revision == first
     count = 1_010

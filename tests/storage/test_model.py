@@ -17,7 +17,7 @@ from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.sqlite import SqliteDriver
 from crdkit.storage.types import (
     ABSENT,
-    GENESIS,
+    INITIAL_REVISION,
     Change,
     Compacted,
     Conflict,
@@ -25,8 +25,8 @@ from crdkit.storage.types import (
     Entry,
     Event,
     EventKind,
-    Guard,
     Page,
+    Precondition,
     Revision,
 )
 
@@ -43,9 +43,9 @@ class Model:
     """Every state there was, and every change."""
 
     def __init__(self) -> None:
-        self.states: dict[Revision, dict[str, Entry]] = {GENESIS: {}}
+        self.states: dict[Revision, dict[str, Entry]] = {INITIAL_REVISION: {}}
         self.changes: list[Change] = []
-        self.compacted = GENESIS
+        self.compacted = INITIAL_REVISION
 
     @property
     def revision(self) -> Revision:
@@ -133,8 +133,8 @@ class StoreMachine(RuleBasedStateMachine):
     @rule(data=st.data(), key=KEYS, other=KEYS, value=VALUES)
     def put_guarded(self, data: st.DataObject, key: str, other: str, value: bytes) -> None:
         standing = self.model.standing(other)
-        guard = Guard(other, data.draw(st.sampled_from([standing, ABSENT, self.model.revision])))
-        write = self.cache.put(key, value, expected=self.model.standing(key), guards=[guard])
+        guard = Precondition(other, data.draw(st.sampled_from([standing, ABSENT, self.model.revision])))
+        write = self.cache.put(key, value, expected=self.model.standing(key), preconditions=[guard])
         if guard.revision == standing:
             assert self.runner.run(write) == self.model.commit(key, value)
             return
@@ -201,7 +201,7 @@ class StoreMachine(RuleBasedStateMachine):
 
     @invariant()
     def the_cache_has_the_latest_state(self) -> None:
-        self.runner.run(self.cache.reached(self.model.revision))
+        self.runner.run(self.cache.wait_for_revision(self.model.revision))
         assert self.cache.list("") == self.model.read("", self.model.revision, "", 0)
 
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.storage.memory import MemoryDriver
-from crdkit.storage.retention import Horizon, Retention
+from crdkit.storage.retention import CompactionSchedule, Retention
 from crdkit.storage.types import ABSENT, Compacted, Entry, Revision
 
 
@@ -17,7 +17,7 @@ class Clock:
 
 def test_what_is_old_enough_may_be_forgotten() -> None:
     clock = Clock()
-    horizon = Horizon(Retention(age=300, count=1_000), clock=clock)
+    horizon = CompactionSchedule(Retention(age=300, count=1_000), clock=clock)
     told = []
     for revision in (100, 150, 180, 190):
         told.append(horizon.mark(Revision(revision)))
@@ -26,7 +26,7 @@ def test_what_is_old_enough_may_be_forgotten() -> None:
 
 
 def test_what_is_beyond_the_count_may_be_forgotten_early() -> None:
-    assert Horizon(Retention(count=1_000), clock=Clock()).mark(Revision(5_100)) == 4_100
+    assert CompactionSchedule(Retention(count=1_000), clock=Clock()).mark(Revision(5_100)) == 4_100
 
 
 async def test_memory_forgets_as_it_writes() -> None:

@@ -47,7 +47,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
             etcd = EtcdSettings(
                 endpoints=_endpoints(etcd_endpoints),
                 root=_root(etcd_prefix),
-                authorities=etcd_cafile,
+                ca_file=etcd_cafile,
                 certificate=etcd_certfile,
                 key=etcd_keyfile,
                 username=etcd_username,

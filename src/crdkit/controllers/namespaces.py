@@ -30,7 +30,7 @@ from crdkit.storage.types import Conflict, Entry, Event, EventKind
 
 logger = logging.getLogger(__name__)
 
-GRACE: Final = 5.0
+DELETION_GRACE_SECONDS: Final = 5.0
 """Seconds that a namespace is left as it is, so that whoever deleted it still sees it."""
 _RETRY: Final = 1.0
 """Seconds before a namespace whose emptying failed is looked at again."""
@@ -119,7 +119,7 @@ def needs_emptying(namespace: JsonObject) -> bool:
 class NamespaceController:
     """Empties the namespaces that are being deleted, each in a task of its own."""
 
-    def __init__(self, registry: Registry, *, grace: float = GRACE) -> None:
+    def __init__(self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS) -> None:
         self._registry = registry
         self._grace = grace
         self._cache = registry.cache

@@ -7,8 +7,8 @@ from typing import Final
 
 from crdkit.builtin import events, migrations
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.columns import age, elapsed
-from crdkit.registry.tables import AGE, CREATED_DESCRIPTION, NAME, Column, Table
+from crdkit.registry.tables.printer_columns import age, elapsed
+from crdkit.registry.tables.table import AGE, CREATED_DESCRIPTION, NAME, Column, Table
 
 Cell = Callable[[JsonObject], Json]
 _RBAC: Final = "rbac.authorization.k8s.io"

@@ -12,10 +12,11 @@ from crdkit.meta.offload import aside, is_long, offload, offload_if
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, already_exists, invalid
 from crdkit.meta.types import JsonObject
-from crdkit.registry import forms, metadata
+from crdkit.registry import metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied
 from crdkit.registry.checking import check_new
+from crdkit.registry.encoding import response_formats
 from crdkit.registry.limits import check_size, is_too_large
 from crdkit.registry.options import WriteOptions, write_options
 from crdkit.registry.owners import owner_of
@@ -24,7 +25,7 @@ from crdkit.registry.rendering import NULL, Parts
 from crdkit.registry.request import Reply, Request
 from crdkit.registry.resource import Resource, Stale
 from crdkit.registry.store import Store
-from crdkit.storage.types import ABSENT, Conflict, Entry, Guard, Revision
+from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
 
 if TYPE_CHECKING:
     from crdkit.schema.survey import Survey
@@ -52,7 +53,7 @@ async def create(store: Store, resource: Resource, request: Request) -> Reply:
         if (existing := store.cache.get(made.key)) is not None:
             raise _taken(resource, meta["name"], existing)
         return Reply(201, made.answer(ABSENT))
-    revision = await _store(store, resource, made.key, made.before + made.after, made.guards, name=meta["name"])
+    revision = await _store(store, resource, made.key, made.before + made.after, made.preconditions, name=meta["name"])
     resource.renderings.keep_new(made.key, revision, len(made.before), sound=made.is_exact)
     return Reply(201, made.answer(revision))
 
@@ -71,9 +72,9 @@ async def create_object(
 
     ``survey`` tells what is known of its content.
     """
-    guards = admit(store, resource, request, obj["metadata"])
+    preconditions = admit(store, resource, request, obj["metadata"])
     resource.check_rights(request, obj, None)
-    creation = _Creation(store, resource, request, options, guards, applied, survey)
+    creation = _Creation(store, resource, request, options, preconditions, applied, survey)
     attempts = _NAME_ATTEMPTS if obj["metadata"].get("generateName") and not obj["metadata"].get("name") else 1
     for _ in range(1, attempts):
         try:
@@ -108,14 +109,14 @@ async def create_missing(
     return await create_object(store, resource, request, options, obj, applied=applied)
 
 
-def admit(store: Store, resource: Resource, request: Request, meta: JsonObject) -> list[Guard]:
+def admit(store: Store, resource: Resource, request: Request, meta: JsonObject) -> list[Precondition]:
     """Let an object with this metadata be created, and give what must still stand when it is. Raises a `Refusal`."""
     name = meta.get("name") or request.name
     resource.check_open(name, request.verb)
-    guards = resource.guards()
+    preconditions = resource.preconditions()
     if resource.namespaced:
-        guards += store.namespaces.admit(resource, request.namespace, name or meta.get("generateName") or "")
-    return guards
+        preconditions += store.namespaces.admit(resource, request.namespace, name or meta.get("generateName") or "")
+    return preconditions
 
 
 @record(frozen=False)
@@ -126,7 +127,7 @@ class _Creation:
     resource: Resource
     request: Request
     options: WriteOptions
-    guards: list[Guard]
+    preconditions: list[Precondition]
     applied: AsApplied | None
     survey: Survey | None
     """What is known of the object as it was decoded."""
@@ -184,7 +185,10 @@ class _Creation:
             if plain and not request.form.kind:
                 return Reply(201, resource.renderings.join(parts, revision))
             return Reply(
-                201, await forms.unstored(resource.main, request, resource.stored_head + parts.text(), revision)
+                201,
+                await response_formats.render_unstored(
+                    resource.main, request, resource.stored_head + parts.text(), revision
+                ),
             )
         if (
             self.applied is not None
@@ -198,7 +202,7 @@ class _Creation:
             resource.renderings.keep_plain(entry, parts, sound=not admitted and "managedFields" in meta)
             if not request.form.kind:
                 return Reply(201, resource.renderings.join(parts, entry.revision))
-        return Reply(201, await forms.one(resource.main, request, entry))
+        return Reply(201, await response_formats.render_entry(resource.main, request, entry))
 
     async def _dumped(self, obj: JsonObject, *, long: bool) -> Parts:
         """The object as it is stored, after its head."""
@@ -229,15 +233,24 @@ class _Creation:
         value = self.resource.stored_head + parts.text()
         check_size(value)
         return Entry(
-            key, value, await _store(self.store, self.resource, key, value, self.guards, name=name, generated=generated)
+            key,
+            value,
+            await _store(self.store, self.resource, key, value, self.preconditions, name=name, generated=generated),
         )
 
 
 async def _store(
-    store: Store, resource: Resource, key: str, value: bytes, guards: list[Guard], *, name: str, generated: bool = False
+    store: Store,
+    resource: Resource,
+    key: str,
+    value: bytes,
+    preconditions: list[Precondition],
+    *,
+    name: str,
+    generated: bool = False,
 ) -> Revision:
     try:
-        return await resource.store_new(store.cache, key, value, guards)
+        return await resource.store_new(store.cache, key, value, preconditions)
     except Conflict as conflict:
         if conflict.key != key:
             raise Stale from conflict

@@ -23,7 +23,7 @@ from crdkit.registry.metadata import metadata_of
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.owners import set_owners
 from crdkit.registry.request import Request
-from crdkit.registry.tables import Table
+from crdkit.registry.tables.table import Table
 
 if TYPE_CHECKING:
     from crdkit.registry.customresource import CustomResource

@@ -20,16 +20,16 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.ownership import versions
 from crdkit.registry import scalefields
-from crdkit.registry.columns import custom_table
 from crdkit.registry.customendpoint import CustomEndpoint, StatusEndpoint
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.jsonpath import LookupFailed, Path, PathError
 from crdkit.registry.rendering import Known, Parts
 from crdkit.registry.resource import ALL_VERBS, Resource, Stale
 from crdkit.registry.scale import ScaleEndpoint
 from crdkit.registry.sharedreading import SharedReading
-from crdkit.registry.tables import Table
-from crdkit.storage.types import Entry, Guard, Revision
+from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError, LookupFailed
+from crdkit.registry.tables.printer_columns import custom_table
+from crdkit.registry.tables.table import Table
+from crdkit.storage.types import Entry, Precondition, Revision
 
 if TYPE_CHECKING:
     from crdkit.registry.foreign import ForeignObjects
@@ -86,7 +86,7 @@ class CustomResource(Resource):
         self._is_by_webhook = definition.conversion.get("strategy") == "Webhook"
         self._own_head = self.style.head(self.api_version, self.kind)
         self._shared = SharedReading(self._read_foreign, self.renderings, batch_size=converter.batch_size)
-        self._guard = Guard(DEFINITIONS + definition.name, Revision(definition.revision))
+        self._guard = Precondition(DEFINITIONS + definition.name, Revision(definition.revision))
         self.has_status = version.has_status
         self.has_scale = version.scale is not None
         self.is_stored_version = self.dumps_at_once = version.storage
@@ -237,7 +237,7 @@ class CustomResource(Resource):
     # Selectors
 
     @cached_property
-    def _selectable(self) -> dict[str, Path | None]:
+    def _selectable(self) -> dict[str, JSONPath | None]:
         return {path.removeprefix("."): _path(path) for path in self.served.selectable_fields}
 
     def supports_field(self, field: str) -> bool:
@@ -255,12 +255,12 @@ class CustomResource(Resource):
 
     # Writing
 
-    def guards(self) -> list[Guard]:
+    def preconditions(self) -> list[Precondition]:
         current = self._current(self.definition.name)
         if self.retired or current is None:
             raise Stale
         if self._guard.revision != current.revision:
-            self._guard = Guard(self._guard.key, Revision(current.revision))
+            self._guard = Precondition(self._guard.key, Revision(current.revision))
         return [self._guard]
 
     def check_open(self, name: str, verb: str) -> None:
@@ -356,8 +356,8 @@ class CustomResource(Resource):
         return found + outcome.errors
 
 
-def _path(text: str) -> Path | None:
+def _path(text: str) -> JSONPath | None:
     try:
-        return Path(text)
-    except PathError:
+        return JSONPath(text)
+    except JSONPathError:
         return None

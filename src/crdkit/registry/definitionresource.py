@@ -29,9 +29,9 @@ from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STR
 from crdkit.registry.rendering import Parts
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
-from crdkit.registry.tables import CREATED_DESCRIPTION, NAME, Column, Table
+from crdkit.registry.tables.table import CREATED_DESCRIPTION, NAME, Column, Table
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.storage.types import Entry, Guard, Revision
+from crdkit.storage.types import Entry, Precondition, Revision
 
 if TYPE_CHECKING:
     from crdkit.storage.cache import Cache
@@ -52,7 +52,7 @@ _FEW_NODES: Final = 200
 class Keeper(Protocol):
     """Stores new definitions."""
 
-    async def store_new(self, key: str, value: bytes, guards: Sequence[Guard]) -> Revision:
+    async def store_new(self, key: str, value: bytes, preconditions: Sequence[Precondition]) -> Revision:
         """Store one, and what becomes of it at once. Raises `Conflict`."""
         ...
 
@@ -138,10 +138,12 @@ class DefinitionResource(Resource):
             return stored[len(before) : -len(after)]
         return json.encode(json.decode(stored)["spec"])
 
-    def store_new(self, cache: Cache, key: str, value: bytes, guards: Sequence[Guard]) -> Awaitable[Revision]:
+    def store_new(
+        self, cache: Cache, key: str, value: bytes, preconditions: Sequence[Precondition]
+    ) -> Awaitable[Revision]:
         if self.keeper is None:
-            return super().store_new(cache, key, value, guards)
-        return self.keeper.store_new(key, value, guards)
+            return super().store_new(cache, key, value, preconditions)
+        return self.keeper.store_new(key, value, preconditions)
 
     def prepare_create(self, obj: JsonObject) -> None:
         preparing.prepare_create(obj)

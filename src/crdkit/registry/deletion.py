@@ -5,9 +5,11 @@ from __future__ import annotations
 from crdkit.meta import json, time
 from crdkit.meta.status import Refusal, not_found
 from crdkit.meta.types import JsonObject
-from crdkit.registry import forms, listing, metadata
+from crdkit.registry import metadata
 from crdkit.registry.admitting import admit_deletion
 from crdkit.registry.deleteoptions import DeleteOptions, delete_options
+from crdkit.registry.encoding import response_formats
+from crdkit.registry.handlers import listing
 from crdkit.registry.request import Reply, Request
 from crdkit.registry.resource import Resource, Stale
 from crdkit.registry.store import Store
@@ -30,14 +32,18 @@ async def delete(store: Store, resource: Resource, request: Request) -> Reply:
     outcome = await delete_entry(store, resource, key, options, request=request)
     if isinstance(outcome, Entry):
         code = 202 if options.orphan_dependents is False else 200
-        return Reply(code, await forms.one(resource.main, request, outcome))
+        return Reply(code, await response_formats.render_entry(resource.main, request, outcome))
     if isinstance(outcome, bytes):
         entry = store.cache.get(key)
-        return Reply(200, await forms.unstored(resource.main, request, outcome, entry.revision if entry else 0))
+        return Reply(
+            200, await response_formats.render_unstored(resource.main, request, outcome, entry.revision if entry else 0)
+        )
     if resource.answers_deleted:
         value = resource.stored_head + (await resource.dump(outcome)).text()
-        return Reply(200, await forms.unstored(resource.main, request, value, store.cache.revision))
-    forms.table_objects(request, store.kube)  # what the query says of a table is read though a Status is none
+        return Reply(200, await response_formats.render_unstored(resource.main, request, value, store.cache.revision))
+    response_formats.include_object_policy(
+        request, store.kube
+    )  # what the query says of a table is read though a Status is none
     return Reply(200, json.encode(_gone(resource, outcome["metadata"])))
 
 
@@ -64,7 +70,7 @@ async def delete_entry(
 async def _attempt(
     store: Store, resource: Resource, entry: Entry, options: DeleteOptions, request: Request | None
 ) -> JsonObject | Entry | bytes:
-    guards = resource.guards()
+    preconditions = resource.preconditions()
     obj = await resource.read(entry)
     meta = obj["metadata"]
     resource.check_preconditions(meta, options)
@@ -78,7 +84,7 @@ async def _attempt(
     wanted = resource.policy_finalizers(finalizers, options)
     if not wanted:
         if not options.dry_run:
-            await store.cache.delete(entry.key, expected=entry.revision, guards=guards)
+            await store.cache.delete(entry.key, expected=entry.revision, preconditions=preconditions)
         return obj
     _set_finalizers(meta, wanted, finalizers)
     mark(meta)
@@ -95,7 +101,7 @@ async def _mark(
         return entry
     if options.dry_run:
         return value
-    revision = await store.cache.put(entry.key, value, expected=entry.revision, guards=resource.guards())
+    revision = await store.cache.put(entry.key, value, expected=entry.revision, preconditions=resource.preconditions())
     written = Entry(entry.key, value, revision)
     if plain:
         resource.renderings.keep_plain(written, parts)
@@ -126,7 +132,7 @@ def _gone(resource: Resource, meta: JsonObject) -> JsonObject:
 
 async def delete_collection(store: Store, resource: Resource, request: Request) -> Reply:
     """Delete what a list selects, and answer that list as it was."""
-    chosen = listing.as_page(await listing.options_of(store, resource, request))
+    chosen = listing.with_exact_match(await listing.parse_options(store, resource, request))
     options = delete_options(request, store.kube)
     entries, meta = await listing.select(store, resource, request, chosen)
     await resource.look_ahead(entries)
@@ -136,4 +142,4 @@ async def delete_collection(store: Store, resource: Resource, request: Request) 
         except Refusal as refusal:
             if refusal.status.get("reason") != "NotFound":
                 raise
-    return Reply(200, await forms.many(resource.main, request, entries, meta))
+    return Reply(200, await response_formats.render_list(resource.main, request, entries, meta))

@@ -17,7 +17,7 @@ from crdkit.ownership.types import Type
 from crdkit.registry.options import COMPLETING, WriteOptions
 from crdkit.registry.owners import Owners
 from crdkit.registry.request import Request
-from crdkit.registry.tables import Table
+from crdkit.registry.tables.table import Table
 from crdkit.scheme.decode_errors import DecodeError, converter_message
 from crdkit.storage.types import Entry
 

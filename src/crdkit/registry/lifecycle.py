@@ -9,7 +9,7 @@ from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
 from crdkit.registry.resource import Resource
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import Guard
+from crdkit.storage.types import Precondition
 
 PREFIX: Final = NAMESPACE.prefix
 _ABOUT: Final = GroupResource("", "namespaces")
@@ -22,10 +22,10 @@ class NamespaceLifecycle:
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
-        self._open: dict[str, Guard] = {}
+        self._open: dict[str, Precondition] = {}
         """The state in which a namespace was found open, by its name."""
 
-    def admit(self, resource: Resource, namespace: str, name: str) -> list[Guard]:
+    def admit(self, resource: Resource, namespace: str, name: str) -> list[Precondition]:
         """Let an object be created in a namespace, and give what must still stand when it is. Raises a `Refusal` (404, 403)."""
         entry = self._cache.get(PREFIX + namespace)
         if entry is None:
@@ -37,7 +37,7 @@ class NamespaceLifecycle:
                 raise self._terminating(resource, namespace, name)
             if len(self._open) >= _MOST_NAMESPACES:
                 self._open.clear()
-            known = self._open[namespace] = Guard(entry.key, entry.revision)
+            known = self._open[namespace] = Precondition(entry.key, entry.revision)
         return [known]
 
     def _terminating(self, resource: Resource, namespace: str, name: str) -> Refusal:

@@ -17,12 +17,12 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
-from crdkit.registry.columns import age
 from crdkit.registry.definitionresource import check_plain_preconditions
 from crdkit.registry.deleteoptions import DeleteOptions
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.owners import SERVER
-from crdkit.registry.tables import AGE, NAME, Column, Table
+from crdkit.registry.tables.printer_columns import age
+from crdkit.registry.tables.table import AGE, NAME, Column, Table
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict

@@ -19,7 +19,7 @@ from crdkit.registry.rendering import text_of_content
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
-from crdkit.storage.types import Guard
+from crdkit.storage.types import Precondition
 
 if TYPE_CHECKING:
     from crdkit.schema.survey import Survey
@@ -32,7 +32,7 @@ class Made(NamedTuple):
     before: bytes
     after: bytes
     is_exact: bool
-    guards: list[Guard]
+    preconditions: list[Precondition]
 
     def answer(self, revision: int) -> bytes:
         """The object with a revision; with none, if that is 0."""
@@ -64,9 +64,9 @@ def make_quickly(
         return None
     name: str = meta["name"]
     resource.check_open(name, request.verb)
-    guards = resource.guards()
+    preconditions = resource.preconditions()
     if namespace:
-        guards += store.namespaces.admit(resource, namespace, name)
+        preconditions += store.namespaces.admit(resource, namespace, name)
     found, now = broken_by_new(resource, obj), time.now()
     if found:
         raise invalid(resource.main.told_as(obj), name, found, store.kube)
@@ -84,7 +84,7 @@ def make_quickly(
     after = b',"uid":"%b"}%b' % (uids.new_uid().encode(), content)
     if is_too_large(len(before) + len(after)):
         return None
-    return Made(resource.key(namespace, name), before, after, is_exact, guards)
+    return Made(resource.key(namespace, name), before, after, is_exact, preconditions)
 
 
 def _text_before_uid(head: bytes, meta: JsonObject, owners: bytes, namespace: str, now: str) -> bytes:

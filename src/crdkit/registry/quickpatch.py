@@ -62,7 +62,7 @@ async def patch_quickly(
         or (owners := endpoint.owners.in_text(pieces.owners)) is None
     ):
         return None
-    guards = resource.guards()
+    preconditions = resource.preconditions()
     old: JsonObject = json.decode_exact(pieces.text_without_owners())
     meta = old["metadata"]
     if "deletionTimestamp" in meta or len(meta.get("ownerReferences") or ()) > 1:
@@ -81,7 +81,7 @@ async def patch_quickly(
         if (written := _written(made, old, pieces, resource.stored_head, applied=kind == APPLY_PATCH)) is not None:
             value, cut = written
             try:
-                revision = await store.cache.put(entry.key, value, expected=entry.revision, guards=guards)
+                revision = await store.cache.put(entry.key, value, expected=entry.revision, preconditions=preconditions)
             except Conflict as lost:
                 if lost.key != entry.key:
                     raise Stale from lost

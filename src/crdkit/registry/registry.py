@@ -13,18 +13,20 @@ from crdkit.conversion.strategies import Strategies
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry import create, deletion, listing, patch, reading, update, watching
+from crdkit.registry import create, deletion, patch, update
 from crdkit.registry.builtinresources import builtin_resources
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.definitionchores import DefinitionChores
 from crdkit.registry.definitionindex import DefinitionIndex
 from crdkit.registry.definitionresource import DefinitionResource
+from crdkit.registry.encoding.cache_sweeper import Forgetting
+from crdkit.registry.encoding.list_cache import ListCache
+from crdkit.registry.encoding.watch_events import Room
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.forgetting import Forgetting
+from crdkit.registry.handlers import get, listing, watch
+from crdkit.registry.handlers.list_options import FORM_BEFORE_OPTIONS, list_options
 from crdkit.registry.initialroles import create_initial_roles
 from crdkit.registry.lifecycle import NamespaceLifecycle
-from crdkit.registry.listoptions import FORM_BEFORE_OPTIONS, list_options
-from crdkit.registry.listtexts import ListTexts
 from crdkit.registry.namespaces import create_initial_namespaces
 from crdkit.registry.options import write_options
 from crdkit.registry.paramrights import ParamRights
@@ -32,7 +34,6 @@ from crdkit.registry.params import Params
 from crdkit.registry.request import Reply, Request, WatchReply
 from crdkit.registry.resource import Resource, Stale
 from crdkit.registry.reviewresource import ReviewResource
-from crdkit.registry.sharedlines import Room
 from crdkit.registry.store import Store
 from crdkit.scheme.kinds import BuiltinKind, kinds
 from crdkit.scheme.runtime_config import RuntimeConfig
@@ -67,7 +68,7 @@ class Registry:
         self.definitions = DefinitionIndex(cache, kube, conversion)
         gate = gate or Gate()
         admission = Admission(cache, kube, conversion.caller, gate.authorizer, source=Params(cache, self._find_kind))
-        self.store = Store(cache, kube, NamespaceLifecycle(cache), ListTexts(), Room(), admission, gate=gate)
+        self.store = Store(cache, kube, NamespaceLifecycle(cache), ListCache(), Room(), admission, gate=gate)
         rights = ParamRights(gate.authorizer, cache, self._find_kind)
         builtin = builtin_resources(kube, gate, apis or RuntimeConfig(), controllers=controllers, rights=rights)
         self._builtin = {(resource.group, resource.version, resource.plural): resource for resource in builtin}
@@ -179,7 +180,7 @@ class Registry:
         if request.verb == "update":
             write_options(request, self.store.kube)
         elif request.verb == "deletecollection" and resource is not None:
-            await listing.options_of(self.store, resource, request)
+            await listing.parse_options(self.store, resource, request)
 
     async def _handle(self, request: Request) -> Reply | WatchReply:
         resource = self.find(request.group, request.version, request.resource)
@@ -238,11 +239,11 @@ EndpointVerb = Callable[[Store, Endpoint, Request], Awaitable[Reply]]
 ResourceVerb = Callable[[Store, Resource, Request], Awaitable[Reply | WatchReply]]
 
 _CHANGES: Final[dict[str, EndpointVerb]] = {"update": update.update, "patch": patch.patch}
-_ENDPOINT_VERBS: Final[dict[str, EndpointVerb]] = {"get": reading.get, **_CHANGES}
+_ENDPOINT_VERBS: Final[dict[str, EndpointVerb]] = {"get": get.get, **_CHANGES}
 _RESOURCE_VERBS: Final[dict[str, ResourceVerb]] = {
     "create": create.create,
     "list": listing.list_,
-    "watch": watching.watch,
+    "watch": watch.watch,
     "delete": deletion.delete,
     "deletecollection": deletion.delete_collection,
 }

@@ -9,7 +9,7 @@ from urllib.parse import parse_qs
 
 from crdkit.access.user import ANONYMOUS, User
 from crdkit.meta.records import record
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 
 
 class Query(dict[str, Sequence[str]]):
@@ -74,7 +74,7 @@ class Reply:
     """An answer: compact JSON, in the form asked for."""
 
     code: int
-    body: bytes | Pieces
+    body: bytes | ChunkedBody
 
 
 @record(frozen=False)

@@ -17,14 +17,14 @@ from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.deleteoptions import DeleteOptions, with_policy
-from crdkit.registry.labels import KnownLabels
+from crdkit.registry.encoding.label_cache import LabelCache
+from crdkit.registry.encoding.watch_events import LinesByForm
 from crdkit.registry.patches.strategicpatch import METADATA_KEYS, MergeKeys
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
 from crdkit.registry.rendering import Items, Known, Parts, Renderings, Style
 from crdkit.registry.request import Request
-from crdkit.registry.sharedlines import LinesByForm
-from crdkit.storage.types import ABSENT, Entry, Guard, Revision
-from crdkit.storage.watching import Subscription
+from crdkit.storage.subscription import Subscription
+from crdkit.storage.types import ABSENT, Entry, Precondition, Revision
 
 if TYPE_CHECKING:
     from crdkit.registry.endpoint import Endpoint
@@ -90,7 +90,7 @@ class Resource(ABC):
         self.stored_head = self.style.head(self.stored_api_version, kind)
         self.renderings = Renderings(self.stored_head, self.style.head(self.api_version, kind))
         self.item_head = self.style.item_head(self.api_version, kind)
-        self.labels = KnownLabels()
+        self.labels = LabelCache()
         self.lines = LinesByForm()
         self.watches: set[Subscription] = set()
         self.retired = False
@@ -164,9 +164,11 @@ class Resource(ABC):
         """An object of this version as it is stored, after its head; equal objects give equal parts."""
         return self.style.parts(obj)
 
-    def store_new(self, cache: Cache, key: str, value: bytes, guards: Sequence[Guard]) -> Awaitable[Revision]:
+    def store_new(
+        self, cache: Cache, key: str, value: bytes, preconditions: Sequence[Precondition]
+    ) -> Awaitable[Revision]:
         """Store a new object. Raises `Conflict`."""
-        return cache.put(key, value, expected=ABSENT, guards=guards)
+        return cache.put(key, value, expected=ABSENT, preconditions=preconditions)
 
     def items(self, entries: Sequence[Entry], shown: Sequence[Known]) -> Items:
         """Entries as they stand in a list."""
@@ -254,7 +256,7 @@ class Resource(ABC):
             else found
         )
 
-    def guards(self) -> list[Guard]:
+    def preconditions(self) -> list[Precondition]:
         """What must still stand when a write of this resource commits. Raises `Stale` if it does not already."""
         return []
 

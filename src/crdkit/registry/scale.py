@@ -22,12 +22,12 @@ from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.ownership.scaling import ScaleFieldManager, ScaleOwners
 from crdkit.ownership.types import Type
 from crdkit.registry import bodies, fieldvalidation, scalefields
-from crdkit.registry.columns import custom_table
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.owners import Owners, OwnersOfParts, set_owners
 from crdkit.registry.request import Request
 from crdkit.registry.scalefields import AccessError
+from crdkit.registry.tables.printer_columns import custom_table
 from crdkit.scheme.decode_errors import DecodeError, converter_message
 from crdkit.storage.types import Entry
 

@@ -8,9 +8,9 @@ from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.encoding.list_cache import ListCache
+from crdkit.registry.encoding.watch_events import Room
 from crdkit.registry.lifecycle import NamespaceLifecycle
-from crdkit.registry.listtexts import ListTexts
-from crdkit.registry.sharedlines import Room
 from crdkit.storage.cache import Cache
 
 
@@ -21,7 +21,7 @@ class Store:
     cache: Cache
     kube: KubeVersion
     namespaces: NamespaceLifecycle
-    lists: ListTexts
+    lists: ListCache
     lines: Room
     admission: Admission
     gate: Gate = field(default_factory=Gate)

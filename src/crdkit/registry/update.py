@@ -13,12 +13,13 @@ from crdkit.meta.status import conflict, invalid, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.ownership.manager import keep_times
-from crdkit.registry import deletion, forms, metadata
+from crdkit.registry import deletion, metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied
 from crdkit.registry.checking import check_change, with_rules
 from crdkit.registry.comparison import changes_between, is_reordered
 from crdkit.registry.create import create_missing
+from crdkit.registry.encoding import response_formats
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.limits import check_size, is_too_large
 from crdkit.registry.options import WriteOptions, write_options
@@ -128,7 +129,7 @@ class _Update:
 
     async def _attempt(self, entry: Entry) -> Reply:
         endpoint, request = self.endpoint, self.request
-        resource, guards = endpoint.resource, endpoint.resource.guards()
+        resource, preconditions = endpoint.resource, endpoint.resource.preconditions()
         self._long = not resource.waits and (is_long(entry.value) or is_long(request.body))
         self._sound = resource.renderings.is_sound(entry)
         old = resource.read_plain(entry) if self._sound and not self._long else await self._done(resource.read(entry))
@@ -136,18 +137,18 @@ class _Update:
         parts, value = await self._written(new)
         if deletion.is_due(new["metadata"], old["metadata"]) and resource.may_be_deleted_by_update(new):
             if not self.options.dry_run:
-                await self.store.cache.delete(entry.key, expected=entry.revision, guards=guards)
-            return Reply(200, await forms.unstored(endpoint, request, value, entry.revision))
+                await self.store.cache.delete(entry.key, expected=entry.revision, preconditions=preconditions)
+            return Reply(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
         stored = self.applied.as_stored(new) if self.applied is not None and resource.is_stored_version else new
         if stored is new and await self._is_as_it_was(value, entry):
-            return Reply(200, await forms.one(endpoint, request, entry))
+            return Reply(200, await response_formats.render_entry(endpoint, request, entry))
         if self.options.dry_run:
-            return Reply(200, await forms.unstored(endpoint, request, value, entry.revision))
+            return Reply(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
         if stored is not new:
             value = resource.stored_head + (await self._done(resource.dump(stored))).text()
             self._plain = self._sound = False
         check_size(value)
-        revision = await self.store.cache.put(entry.key, value, expected=entry.revision, guards=guards)
+        revision = await self.store.cache.put(entry.key, value, expected=entry.revision, preconditions=preconditions)
         return await self._answer(
             Entry(entry.key, value, revision), parts, sound=self._sound and "managedFields" in new["metadata"]
         )
@@ -175,7 +176,7 @@ class _Update:
             renderings.keep_plain(written, parts, sound=sound)
         if self._sound and not self.request.form.kind:
             return Reply(200, renderings.join(parts, written.revision))
-        return Reply(200, await forms.one(self.endpoint, self.request, written))
+        return Reply(200, await response_formats.render_entry(self.endpoint, self.request, written))
 
     async def _done(self, work: Coroutine[Any, Any, T]) -> T:
         """What comes of a part of the work, which goes on beside other requests if it may take long."""

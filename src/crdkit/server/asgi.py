@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Coroutine, MutableMapping
 from typing import Any, Final, Protocol
 from urllib.parse import quote
 
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server import target
 from crdkit.server.message import BODY_LIMIT, TEXT, Headers, Incoming, Outgoing, Stream
 from crdkit.server.underway import Outcome, Underway
@@ -36,7 +36,7 @@ async def serve(application: Answerer, scope: Scope, receive: Receive, send: Sen
         outgoing = await _answer(application, scope, receive)
         with_body = scope["method"] != "HEAD"
         body = outgoing.body
-        if isinstance(body, bytes | Pieces):
+        if isinstance(body, bytes | ChunkedBody):
             await _send(outgoing, body, send, with_body=with_body)
         else:
             await _until_left(_stream(outgoing, body, send, with_body=with_body), receive)
@@ -81,7 +81,7 @@ async def _read(receive: Receive) -> bytes | None:
             return b"".join(parts)
 
 
-async def _send(outgoing: Outgoing, body: bytes | Pieces, send: Send, *, with_body: bool) -> None:
+async def _send(outgoing: Outgoing, body: bytes | ChunkedBody, send: Send, *, with_body: bool) -> None:
     headers = [*_headers(outgoing), (b"content-length", str(len(body)).encode())]
     await send({"type": "http.response.start", "status": outgoing.code, "headers": headers})
     if isinstance(body, bytes):

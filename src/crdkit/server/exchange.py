@@ -11,7 +11,7 @@ from crdkit.access.user import User
 from crdkit.meta import json
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Reply
 from crdkit.server import negotiation, rendering, warnings
 from crdkit.server.message import JSON, NO_CACHE, TEXT, Answer, Incoming, Outgoing
@@ -98,17 +98,17 @@ class Exchange:
         return lines.encode("utf-8", "surrogateescape")
 
     async def objects(
-        self, code: int, body: bytes | Pieces, media: negotiation.Media, more: Iterable[tuple[str, str]] = ()
+        self, code: int, body: bytes | ChunkedBody, media: negotiation.Media, more: Iterable[tuple[str, str]] = ()
     ) -> Outgoing:
         """An answer that came as compact JSON, in the media type agreed on."""
         pretty = negotiation.wants_indentation(self.incoming.query, media, self.user_agent)
-        if isinstance(body, Pieces) and media.type == JSON and not pretty:
+        if isinstance(body, ChunkedBody) and media.type == JSON and not pretty:
             return await self.whole(code, body.followed_by(b"\n"), media.type, more=more)
-        document = body.joined() if isinstance(body, Pieces) else body
+        document = body.joined() if isinstance(body, ChunkedBody) else body
         rendered = await rendering.render(document, media.type, pretty=pretty)
         return await self.whole(code, rendered, media.type, more=more)
 
-    def plain_object(self, body: bytes | Pieces, code: int = 200) -> Outgoing | None:
+    def plain_object(self, body: bytes | ChunkedBody, code: int = 200) -> Outgoing | None:
         """An object that came as compact JSON, as it stands; None if there is more to be done to it."""
         if not isinstance(body, bytes) or len(body) > negotiation.COMPRESS_OVER:
             return None
@@ -166,7 +166,7 @@ class Exchange:
     async def whole(
         self,
         code: int,
-        body: bytes | Pieces,
+        body: bytes | ChunkedBody,
         content_type: str,
         cache_control: str = NO_CACHE,
         more: Iterable[tuple[str, str]] = (),

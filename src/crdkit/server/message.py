@@ -7,7 +7,7 @@ from typing import Final, Protocol
 
 from crdkit.access.user import User
 from crdkit.meta.records import record
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 
 JSON: Final = "application/json"
@@ -89,7 +89,7 @@ class Outgoing:
 
     code: int
     head: bytes
-    body: bytes | Pieces | Stream
+    body: bytes | ChunkedBody | Stream
 
 
 @record(frozen=False)

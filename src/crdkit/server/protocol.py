@@ -18,7 +18,7 @@ import httptools
 
 from crdkit.access import certificates
 from crdkit.access.user import User
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server import descriptors, knownheads, target
 from crdkit.server.connections import (
     BODY_SECONDS,
@@ -305,7 +305,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
             outgoing = await answering
             keep_alive = keep_alive and not self._connections.draining
             body = outgoing.body
-            if isinstance(body, bytes | Pieces):
+            if isinstance(body, bytes | ChunkedBody):
                 await self._sending.whole(outgoing, body, head_only=head_only, keep_alive=keep_alive)
             else:
                 keep_alive = await self._sending.stream(outgoing, body, head_only=head_only, keep_alive=keep_alive)

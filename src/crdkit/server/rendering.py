@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.meta import json
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server.message import PROTOBUF, YAML
 
 _tokens = re.compile(rb'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s{}\[\],:"]+').findall
@@ -72,7 +72,7 @@ def _line(depth: int) -> bytes:
     return b"\n" + b"  " * depth
 
 
-async def compress(body: bytes | Pieces) -> bytes:
+async def compress(body: bytes | ChunkedBody) -> bytes:
     """The body as gzip, quickly rather than tightly."""
     return await offload(_gzip, (body,) if isinstance(body, bytes) else body)
 

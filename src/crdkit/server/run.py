@@ -18,8 +18,8 @@ from crdkit.access.gate import Gate
 from crdkit.access.rbac import RbacAuthorizer
 from crdkit.access.roles import Roles
 from crdkit.access.user import MASTERS, User
-from crdkit.controllers.namespaces import GRACE
-from crdkit.controllers.running import Controller
+from crdkit.controllers.manager import Controller
+from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.offload import offload, offload_if
 from crdkit.meta.records import record
@@ -77,7 +77,7 @@ class Settings:
     tokens: Mapping[str, User] = field(default_factory=dict)
     kube: KubeVersion = DEFAULT
     controllers: bool = True
-    namespace_grace: float = GRACE
+    namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     client_authorities: Path | None = None
     """Certificates by which clients may show who they are must be of these authorities."""

@@ -7,7 +7,7 @@ import http
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server.message import Outgoing, Stream
 
 if TYPE_CHECKING:
@@ -58,13 +58,13 @@ class Sending:
         told = b"Content-Length: %d\r\n\r\n" if keep_alive else b"Content-Length: %d\r\nConnection: close\r\n\r\n"
         return STATUS_LINES.get(code) or status_line(code), outgoing.head, self._connections.date, told % length
 
-    async def whole(self, outgoing: Outgoing, body: bytes | Pieces, *, head_only: bool, keep_alive: bool) -> None:
+    async def whole(self, outgoing: Outgoing, body: bytes | ChunkedBody, *, head_only: bool, keep_alive: bool) -> None:
         if self._transport.is_closing():
             return
         head = b"".join(self.head(outgoing, len(body), keep_alive=keep_alive))
         if head_only or not body:
             self._transport.write(head)
-        elif isinstance(body, Pieces):
+        elif isinstance(body, ChunkedBody):
             self._transport.write(head)
             await self._pieces(body)
         elif len(body) <= PIECE:

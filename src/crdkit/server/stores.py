@@ -10,11 +10,11 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from crdkit.controllers.running import Controller, Controllers
+from crdkit.controllers.manager import Controller, ControllerManager
 from crdkit.registry.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.fencing import fence
-from crdkit.storage.types import Driver, Guard, OwnDriver, SharedDriver
+from crdkit.storage.types import Driver, LocalDriver, Precondition, SharedDriver
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -24,7 +24,9 @@ if TYPE_CHECKING:
     from crdkit.storage.etcd.settings import EtcdSettings
 
 
-async def open_store(directory: Path | None, etcd: EtcdSettings | None, kube: KubeVersion) -> OwnDriver | SharedDriver:
+async def open_store(
+    directory: Path | None, etcd: EtcdSettings | None, kube: KubeVersion
+) -> LocalDriver | SharedDriver:
     """The store in an etcd or in a directory, or else in memory; only what is used is loaded. Raises `StorageError`."""
     if etcd is not None:
         from crdkit.resources.stored_values import StoredValueDecoder  # noqa: PLC0415
@@ -52,21 +54,21 @@ async def visited(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver
 
 def controllers_of(registry: Registry, driver: Driver, *, grace: float) -> Controller:
     """The controllers: of a store that several servers have, one at a time runs them."""
-    make = partial(Controllers, registry, grace=grace)
+    make = partial(ControllerManager, registry, grace=grace)
     return HeldControllers(make, registry.cache, driver) if isinstance(driver, SharedDriver) else make()
 
 
 class HeldControllers:
     """Controllers that run while this server holds the key for them; each of their writes is refused once it does not."""
 
-    def __init__(self, make: Callable[[], Controllers], cache: Cache, driver: SharedDriver) -> None:
-        from crdkit.storage.etcd.leadership import Leadership  # noqa: PLC0415 (loaded with its driver)
+    def __init__(self, make: Callable[[], ControllerManager], cache: Cache, driver: SharedDriver) -> None:
+        from crdkit.storage.etcd.leader_election import LeaderElector  # noqa: PLC0415 (loaded with its driver)
 
         self._make, self._cache = make, cache
-        self._running: Controllers | None = None
+        self._running: ControllerManager | None = None
         etcd: EtcdDriver = driver  # type: ignore[assignment]  # the one shared driver that there is
-        begin: Callable[[Guard], Awaitable[None]] = self._begin
-        self._leadership = Leadership(etcd, f"{socket.gethostname()}:{os.getpid()}", begin=begin, end=self._end)
+        begin: Callable[[Precondition], Awaitable[None]] = self._begin
+        self._leadership = LeaderElector(etcd, f"{socket.gethostname()}:{os.getpid()}", begin=begin, end=self._end)
 
     async def start(self) -> None:
         self._leadership.start()
@@ -74,7 +76,7 @@ class HeldControllers:
     async def stop(self) -> None:
         await self._leadership.stop()
 
-    async def _begin(self, guard: Guard) -> None:
+    async def _begin(self, guard: Precondition) -> None:
         await self._cache.catch_up()
         with fence(guard):
             self._running = self._make()

@@ -15,8 +15,8 @@ from typing import Final
 
 from crdkit.storage.errors import Corrupted, StorageError, UnknownFormat
 from crdkit.storage.lock import DirectoryLock
-from crdkit.storage.sqlite import connections, tables
-from crdkit.storage.types import ABSENT, GENESIS, Conflict, Driver, Entry, Revision
+from crdkit.storage.sqlite import connections, queries
+from crdkit.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
 
 AHEAD: Final = 1_000_000
 """A restored store goes on so many revisions later, so that no client takes its state for one it has seen already."""
@@ -42,7 +42,7 @@ def back_up_directory(directory: Path, file: Path) -> int:
         connection.backup(copy)
         copy.execute("PRAGMA journal_mode = DELETE")
         _check(copy, source)
-        return len(tables.standing(copy))
+        return len(queries.standing(copy))
 
 
 async def back_up(driver: Driver, file: Path) -> int:
@@ -54,12 +54,12 @@ async def back_up(driver: Driver, file: Path) -> int:
 
 def _write(entries: list[Entry], newest: Revision, file: Path) -> None:
     with _written_at_once(file) as unfinished, _created(unfinished) as connection:
-        tables.lay_out(connection)
+        queries.lay_out(connection)
         connection.execute("BEGIN")
         for revision, entry in _numbered(entries):
-            connection.execute(tables.insertion(1), (revision, entry.key, ABSENT, False, entry.value))
+            connection.execute(queries.insertion(1), (revision, entry.key, ABSENT, False, entry.value))
             newest = max(newest, revision)
-        connection.execute("UPDATE compaction SET revision = ?", (max(newest, GENESIS),))
+        connection.execute("UPDATE compaction SET revision = ?", (max(newest, INITIAL_REVISION),))
         connection.execute("COMMIT")
 
 
@@ -82,9 +82,9 @@ def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
             raise NotEmpty(f"there is a store in {directory} with objects already")
         with _written_at_once(target) as unfinished, _created(unfinished) as copy:
             backup.backup(copy)
-            newest = max(tables.newest(copy), _newest_of(target))
-            tables.compact(copy, Revision(newest + AHEAD))
-            count = len(tables.standing(copy))
+            newest = max(queries.newest(copy), _newest_of(target))
+            queries.compact(copy, Revision(newest + AHEAD))
+            count = len(queries.standing(copy))
             _remove_logs(target)
         return count
 
@@ -104,12 +104,12 @@ def _locked(directory: Path) -> Iterator[None]:
 def _newest_of(path: Path) -> Revision:
     """Where the store that is replaced stands, if that can be told."""
     if not path.exists():
-        return GENESIS
+        return INITIAL_REVISION
     try:
         with _opened(path) as connection:
-            return tables.newest(connection)
+            return queries.newest(connection)
     except StorageError:
-        return GENESIS
+        return INITIAL_REVISION
 
 
 def _remove_logs(path: Path) -> None:
@@ -156,7 +156,7 @@ async def _set(
 
 def _read(file: Path) -> list[Entry]:
     with _opened_backup(file) as connection:
-        return tables.read(connection, "", None, "", 0).entries
+        return queries.read(connection, "", None, "", 0).entries
 
 
 # Files
@@ -210,8 +210,8 @@ def _opened_backup(file: Path) -> Iterator[sqlite3.Connection]:
         found = _format(connection)
         if not found:
             raise StorageError(f"{file} is no backup of crdkit")
-        if found > tables.FORMAT:
-            raise UnknownFormat(f"{file} has format {found}: this crdkit reads up to {tables.FORMAT}, use a newer one")
+        if found > queries.FORMAT:
+            raise UnknownFormat(f"{file} has format {found}: this crdkit reads up to {queries.FORMAT}, use a newer one")
         _check(connection, file)
         yield connection
 
@@ -230,9 +230,9 @@ def _format(connection: sqlite3.Connection) -> int:
         if error.sqlite_errorcode == sqlite3.SQLITE_NOTADB:
             return 0
         raise
-    return found if ours or found > tables.FORMAT else 0
+    return found if ours or found > queries.FORMAT else 0
 
 
 def _check(connection: sqlite3.Connection, path: Path) -> None:
-    if (damage := tables.damage(connection)) is not None:
+    if (damage := queries.damage(connection)) is not None:
         raise Corrupted(f"{path} is damaged: {damage}")

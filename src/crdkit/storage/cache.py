@@ -16,8 +16,9 @@ from crdkit.storage import fencing, history
 from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
 from crdkit.storage.history import History
 from crdkit.storage.keys import PrefixMap
-from crdkit.storage.newest import Newest
-from crdkit.storage.runs import SortedRuns, Stretch
+from crdkit.storage.revision_poller import RevisionPoller
+from crdkit.storage.sorted_chunks import ChunkSlice, SortedChunks
+from crdkit.storage.subscription import DEFAULT_BUFFER_LIMIT, BufferLimit, Subscription, Watchers
 from crdkit.storage.types import (
     ABSENT,
     Change,
@@ -27,17 +28,16 @@ from crdkit.storage.types import (
     Event,
     EventKind,
     FutureRevision,
-    OwnDriver,
+    LocalDriver,
     Page,
     Revision,
     SharedDriver,
 )
-from crdkit.storage.watching import DEFAULT_OWED, Owed, Subscription, Watchers
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from crdkit.storage.types import Guard
+    from crdkit.storage.types import Precondition
 
 RESTORED_COUNT: Final = 1_000
 RESTORED_SIZE: Final = 4 * 1024 * 1024
@@ -64,21 +64,25 @@ class Cache:
     """
 
     def __init__(
-        self, driver: OwnDriver | SharedDriver, *, history_count: int = history.COUNT, history_size: int = history.SIZE
+        self,
+        driver: LocalDriver | SharedDriver,
+        *,
+        history_count: int = history.COUNT,
+        history_size: int = history.SIZE,
     ) -> None:
         self._driver = driver
         self._shared: SharedDriver | None
-        self._own: OwnDriver | None
+        self._own: LocalDriver | None
         self._shared, self._own = (driver, None) if isinstance(driver, SharedDriver) else (None, driver)
         self.shared: Final = self._shared is not None
         """Whether others write to the same store."""
         self._live = False
-        self._newest = Newest(driver.revision)
+        self._newest = RevisionPoller(driver.revision)
         self._history_bounds = history_count, history_size
         self._history = History(ABSENT)
         self._revision = ABSENT
         self._entries: dict[str, Entry] = {}
-        self._sorted: SortedRuns[Entry] = SortedRuns()
+        self._sorted: SortedChunks[Entry] = SortedChunks()
         self._watchers = Watchers()
         self._callbacks: PrefixMap[Callable[[Event], object]] = PrefixMap()
         self._waiting: list[tuple[Revision, int, asyncio.Future[None]]] = []  # a heap of who waits for a revision
@@ -90,14 +94,14 @@ class Cache:
         """Load the state and the newest history, and follow the driver from there."""
         early: list[Change] = []
         if self._own is not None:
-            self._own.inform(early.append)
+            self._own.set_listener(early.append)
         page = await self._driver.read("")
         count, size = self._history_bounds
         oldest, events = await self._driver.recent(count=min(count, RESTORED_COUNT), size=min(size, RESTORED_SIZE))
         known = [event for event in events if event.revision <= page.revision]
         self._history = History(min(oldest, page.revision), known, count=count, size=size)
         self._entries = {entry.key: entry for entry in page.entries}
-        self._sorted = SortedRuns(page.entries)
+        self._sorted = SortedChunks(page.entries)
         self._revision = page.revision
         self._live = True
         if self._shared is not None:
@@ -106,7 +110,7 @@ class Cache:
             for change in early:
                 if change.revision > page.revision:
                     self._be_told(change)
-            self._own.inform(self._be_told)
+            self._own.set_listener(self._be_told)
 
     async def close(self) -> None:
         """End all subscriptions, and close the driver."""
@@ -141,14 +145,14 @@ class Cache:
 
     def list(self, prefix: str, *, after: str = "", limit: int = 0) -> Page:
         """List the keys that begin with ``prefix`` and come after the key ``after``; at most ``limit`` of them, if it is not 0."""
-        stretches, remaining = self._sorted.stretches(prefix, after, limit)
+        slices, remaining = self._sorted.slices(prefix, after, limit)
         return Page(
-            [entry for stretch in stretches for entry in stretch.entries], self._revision, remaining > 0, remaining
+            [entry for stretch in slices for entry in stretch.entries], self._revision, remaining > 0, remaining
         )
 
-    def stretches(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[Stretch[Entry]], int]:
+    def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice[Entry]], int]:
         """The same as stretches of what is sorted here, good until the next await, and how many entries the limit left out."""
-        return self._sorted.stretches(prefix, after, limit)
+        return self._sorted.slices(prefix, after, limit)
 
     async def list_at(self, prefix: str, *, at: Revision, after: str = "", limit: int = 0) -> Page:
         """List an earlier state. Raises `Compacted` or `FutureRevision` where it is not to be had."""
@@ -169,12 +173,14 @@ class Cache:
         remaining = count - len(entries)
         return Page(entries, at, remaining > 0, remaining)
 
-    async def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def put(
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Revision:
         """Write, as `Driver.put` does, and see it here."""
         # An encoder's buffer may be several times larger than its text; a copy has the size it needs.
         kept = bytes(memoryview(value))
         try:
-            revision = await self._driver.put(key, kept, expected=expected, guards=fencing.fenced(guards))
+            revision = await self._driver.put(key, kept, expected=expected, preconditions=fencing.fenced(preconditions))
         except Conflict as conflict:
             await self._see(conflict)
             raise
@@ -183,23 +189,25 @@ class Cache:
         return revision
 
     async def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:
         """Write one after the other, as `OwnDriver.put_in_turn` does, and see all of it here; not for a `shared` store."""
         assert self._own is not None
         kept = [bytes(memoryview(value)) for value in values]
         try:
-            first = await self._own.put_in_turn(key, kept, expected=expected, guards=fencing.fenced(guards))
+            first = await self._own.put_in_turn(
+                key, kept, expected=expected, preconditions=fencing.fenced(preconditions)
+            )
         except Conflict as conflict:
             await self._see(conflict)
             raise
-        await self.reached(Revision(first + len(kept) - 1))
+        await self.wait_for_revision(Revision(first + len(kept) - 1))
         return first
 
-    async def delete(self, key: str, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
         """Delete, as `Driver.delete` does, and see it here."""
         try:
-            revision = await self._driver.delete(key, expected=expected, guards=fencing.fenced(guards))
+            revision = await self._driver.delete(key, expected=expected, preconditions=fencing.fenced(preconditions))
         except Conflict as conflict:
             await self._see(conflict)
             raise
@@ -220,17 +228,17 @@ class Cache:
         if self._revision >= revision:
             return
         if self._shared is None:
-            await self.reached(revision)
+            await self.wait_for_revision(revision)
             return
         try:
             async with asyncio.timeout(VISIBLE_SECONDS):
-                await self.reached(revision)
+                await self.wait_for_revision(revision)
         except TimeoutError as error:
             raise Unavailable(
                 f"the store's changes up to revision {revision} have not come: it stands at {self._revision}"
             ) from error
 
-    async def reached(self, revision: Revision) -> None:
+    async def wait_for_revision(self, revision: Revision) -> None:
         """Wait until the state read here is at least that of ``revision``. Raises what has stopped the cache, if it has."""
         if self._revision >= revision:
             return
@@ -241,7 +249,9 @@ class Cache:
         heappush(self._waiting, (revision, self._tickets, future))
         await future
 
-    def watch(self, prefix: str, *, after: Revision | None = None, owed: Owed = DEFAULT_OWED) -> Subscription:
+    def watch(
+        self, prefix: str, *, after: Revision | None = None, owed: BufferLimit = DEFAULT_BUFFER_LIMIT
+    ) -> Subscription:
         """Subscribe to the events under a prefix that come after a revision (None: from now on).
 
         Raises `Compacted` where the history does not reach back, and `FutureRevision` beyond its end.

@@ -8,9 +8,9 @@ from contextvars import ContextVar, copy_context
 from typing import Final
 
 from crdkit.storage.errors import StorageError
-from crdkit.storage.types import Conflict, Event, Guard
+from crdkit.storage.types import Conflict, Event, Precondition
 
-_fence: Final[ContextVar[Guard | None]] = ContextVar("fence", default=None)
+_fence: Final[ContextVar[Precondition | None]] = ContextVar("fence", default=None)
 
 
 class FenceLost(StorageError):
@@ -21,7 +21,7 @@ class FenceLost(StorageError):
 
 
 @contextmanager
-def fence(guard: Guard) -> Iterator[None]:
+def fence(guard: Precondition) -> Iterator[None]:
     """Have what is begun within write only while the guard holds; the writes raise `FenceLost` when it does not."""
     token = _fence.set(guard)
     try:
@@ -30,10 +30,10 @@ def fence(guard: Guard) -> Iterator[None]:
         _fence.reset(token)
 
 
-def fenced(guards: Sequence[Guard]) -> Sequence[Guard]:
+def fenced(preconditions: Sequence[Precondition]) -> Sequence[Precondition]:
     """The guards of a write, the fence among them."""
     guard = _fence.get()
-    return guards if guard is None else (*guards, guard)
+    return preconditions if guard is None else (*preconditions, guard)
 
 
 def check(conflict: Conflict) -> None:

@@ -8,10 +8,10 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
 from crdkit.storage.errors import StorageClosed
-from crdkit.storage.retention import DEFAULT_RETENTION, Horizon, Retention
+from crdkit.storage.retention import DEFAULT_RETENTION, CompactionSchedule, Retention
 from crdkit.storage.types import (
     ABSENT,
-    GENESIS,
+    INITIAL_REVISION,
     Change,
     Compacted,
     Conflict,
@@ -27,7 +27,7 @@ from crdkit.storage.types import (
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from crdkit.storage.types import Guard
+    from crdkit.storage.types import Precondition
 
 LOG_SIZE: Final = 8 * 1024 * 1024
 """Bytes of history, however new: what is on a disk elsewhere takes room from everything else here."""
@@ -49,13 +49,13 @@ class MemoryDriver:
         size: int = LOG_SIZE,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        self._compacted = GENESIS
+        self._compacted = INITIAL_REVISION
         self._room, self._part = size, size // SHARE
         self._log: list[Change] = []  # one for each revision after the compacted one
         self._newest_of: dict[str, Change] = {}
         self._earlier: dict[str, list[Change]] = {}  # of a key that has been written again, oldest first
         self._told: Callable[[Change], object] | None = None
-        self._horizon = Horizon(retention, clock=clock)
+        self._horizon = CompactionSchedule(retention, clock=clock)
         self._closed = False
 
     async def get(self, key: str, *, at: Revision | None = None) -> Entry | None:
@@ -69,22 +69,24 @@ class MemoryDriver:
         remaining = max(len(entries) - limit, 0) if limit else 0
         return Page(entries[:limit] if limit else entries, revision, more=remaining > 0, remaining=remaining)
 
-    async def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
-        return self._commit(key, value, expected, guards)
+    async def put(
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Revision:
+        return self._commit(key, value, expected, preconditions)
 
     async def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:
-        first = newest = self._commit(key, values[0], expected, guards)
+        first = newest = self._commit(key, values[0], expected, preconditions)
         for value in values[1:]:
             newest = self._commit(key, value, newest, ())
         return first
 
-    async def delete(self, key: str, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
         require_present(expected)
-        return self._commit(key, None, expected, guards)
+        return self._commit(key, None, expected, preconditions)
 
-    def inform(self, told: Callable[[Change], object]) -> None:
+    def set_listener(self, told: Callable[[Change], object]) -> None:
         self._told = told
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
@@ -138,11 +140,13 @@ class MemoryDriver:
             change = earlier[place - 1]
         return None if change.value is None else Entry(key, change.value, change.revision)
 
-    def _commit(self, key: str, value: bytes | None, expected: Revision, guards: Sequence[Guard]) -> Revision:
+    def _commit(
+        self, key: str, value: bytes | None, expected: Revision, preconditions: Sequence[Precondition]
+    ) -> Revision:
         if self._closed:
             raise StorageClosed
         self._compare(key, expected)
-        for guard in guards:
+        for guard in preconditions:
             self._compare(guard.key, guard.revision)
         change = Change(key, value, Revision(self._newest + 1))
         self._log.append(change)

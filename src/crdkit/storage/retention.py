@@ -27,7 +27,7 @@ class Retention:
 DEFAULT_RETENTION: Final = Retention()
 
 
-class Horizon:
+class CompactionSchedule:
     """Remembers which revision was the newest when, and so tells up to where history may be forgotten."""
 
     def __init__(

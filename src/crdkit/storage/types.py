@@ -18,7 +18,7 @@ Revision = NewType("Revision", int)
 ABSENT: Final = Revision(0)
 """The revision of what is not there: ``expected=ABSENT`` creates."""
 
-GENESIS: Final = Revision(100)
+INITIAL_REVISION: Final = Revision(100)
 """The revision of an empty store. Above 1, since clients use ``resourceVersion=1`` for one that is too old."""
 
 
@@ -46,7 +46,7 @@ class Change:
 
 
 @record
-class Step:
+class ChangeBatch:
     """What has happened up to ``revision`` since the step before: all of it, be it nothing of ours."""
 
     changes: list[Change]
@@ -66,7 +66,7 @@ class Event:
 
 
 @record
-class Guard:
+class Precondition:
     """A condition of a write: ``key`` stands at ``revision`` (`ABSENT`: is not there) when it commits."""
 
     key: str
@@ -109,7 +109,7 @@ class FutureRevision(Exception):
         self.current = current
 
 
-class Overrun(Exception):
+class WatchOverflow(Exception):
     """A watcher took its events too slowly: more wait than it may be owed, and it must list again."""
 
 
@@ -132,11 +132,15 @@ class Driver(Protocol):
         """Read the keys that begin with ``prefix`` and come after the key ``after``; at most ``limit`` of them, if it is not 0."""
         ...
 
-    def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Awaitable[Revision]:
+    def put(
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Awaitable[Revision]:
         """Raise `Conflict` unless the key stands at ``expected`` (`ABSENT`: no entry) and every guard holds."""
         ...
 
-    def delete(self, key: str, *, expected: Revision, guards: Sequence[Guard] = ()) -> Awaitable[Revision]:
+    def delete(
+        self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Awaitable[Revision]:
         """Raise `Conflict` unless the key stands at ``expected``, which is not `ABSENT`, and every guard holds."""
         ...
 
@@ -159,15 +163,15 @@ class Driver(Protocol):
 
 
 @runtime_checkable
-class OwnDriver(Driver, Protocol):
+class LocalDriver(Driver, Protocol):
     """A store that nobody else writes to: a change can be told where it is made, with no watch between."""
 
-    def inform(self, told: Callable[[Change], object]) -> None:
+    def set_listener(self, told: Callable[[Change], object]) -> None:
         """Call ``told`` for each change from now on, in order and before its write is answered; it does not raise. There is one at a time."""
         ...
 
     def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Awaitable[Revision]:
         """Put values one after the other, all of them or none, and give the revision of the first; those of the others follow it.
 
@@ -183,7 +187,7 @@ class SharedDriver(Driver, Protocol):
     ``revision`` tells the newest at the time that it is asked for, whoever wrote it. Transactions of others may change several keys.
     """
 
-    def follow(self, *, after: Revision) -> AsyncIterator[Step]:
+    def follow(self, *, after: Revision) -> AsyncIterator[ChangeBatch]:
         """Tell every change later than ``after``, and how far all is told. Raises `Compacted` where the history does not reach back.
 
         Raises `FutureRevision` where the store has been set back to an earlier state.

@@ -16,7 +16,7 @@ from crdkit.access.user import User
 from crdkit.meta import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.pieces import Pieces
+from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 from crdkit.scheme.kinds import kinds
 from crdkit.server import target
@@ -190,7 +190,7 @@ class Server:
 
     async def _answer(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
         outgoing = await self._server.application.answer(Incoming(method, path, query, headers, content))
-        body = outgoing.body.joined() if isinstance(outgoing.body, Pieces) else outgoing.body
+        body = outgoing.body.joined() if isinstance(outgoing.body, ChunkedBody) else outgoing.body
         if not isinstance(body, bytes):
             await body.aclose()
             msg = f"{path} is a watch: open it by a client"

@@ -115,12 +115,12 @@ class Client:
         )
         return answer
 
-    async def watch(self, request: bytes) -> AsyncGenerator[messages.WatchAnswer]:
+    async def watch(self, request: bytes) -> AsyncGenerator[messages.WatchResponse]:
         """Open a watch. Raises `Unavailable` when it breaks off; ends when the client is closed."""
         async for answer in self._stream(_WATCH, request):
             yield messages.read_watch(answer)
 
-    async def keep_alive(self, request: bytes, *, seconds: float) -> messages.LeaseAnswer:
+    async def keep_alive(self, request: bytes, *, seconds: float) -> messages.LeaseResponse:
         """Keep a lease. Raises a `StorageError`."""
         async with contextlib.aclosing(self._stream(_LEASE_KEEP_ALIVE, request, seconds)) as stream:
             async for answer in stream:
@@ -223,7 +223,7 @@ def _channel(endpoint: Endpoint, credentials: grpc.ChannelCredentials | None) ->
 
 def _credentials(settings: EtcdSettings) -> grpc.ChannelCredentials | None:
     """How TLS is spoken. Raises `StorageError` for files that cannot be read."""
-    files: Sequence[Path | None] = (settings.authorities, settings.key, settings.certificate)
+    files: Sequence[Path | None] = (settings.ca_file, settings.key, settings.certificate)
     if not any(files):
         return None
     try:

@@ -14,11 +14,12 @@ from crdkit.storage.etcd import messages
 from crdkit.storage.etcd.client import Client, OutOfRange
 from crdkit.storage.etcd.messages import KeyValue, Range
 from crdkit.storage.etcd.settings import ROOT, EtcdSettings
-from crdkit.storage.retention import DEFAULT_RETENTION, INTERVAL, Horizon, Retention
+from crdkit.storage.retention import DEFAULT_RETENTION, INTERVAL, CompactionSchedule, Retention
 from crdkit.storage.types import (
     ABSENT,
-    GENESIS,
+    INITIAL_REVISION,
     Change,
+    ChangeBatch,
     Compacted,
     Conflict,
     Entry,
@@ -27,14 +28,13 @@ from crdkit.storage.types import (
     FutureRevision,
     Page,
     Revision,
-    Step,
     require_present,
 )
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
 
-    from crdkit.storage.types import Guard
+    from crdkit.storage.types import Precondition
 
 logger = logging.getLogger(__name__)
 
@@ -83,7 +83,7 @@ class EtcdDriver:
     ``above`` is how every key begins above the driver, where etcd's begin with the settings' root.
     """
 
-    def __init__(self, settings: EtcdSettings, forms: Forms, horizon: Horizon, *, above: str = ROOT) -> None:
+    def __init__(self, settings: EtcdSettings, forms: Forms, horizon: CompactionSchedule, *, above: str = ROOT) -> None:
         self.client = Client(settings)
         self._forms = forms
         self._horizon = horizon
@@ -105,7 +105,7 @@ class EtcdDriver:
         clock: Callable[[], float] = time.monotonic,
     ) -> EtcdDriver:
         """Connect. Raises `StorageError` where no member answers."""
-        driver = cls(settings, forms or AsTheyAre(), Horizon(retention, clock=clock), above=above)
+        driver = cls(settings, forms or AsTheyAre(), CompactionSchedule(retention, clock=clock), above=above)
         try:
             await driver._begin()
         except BaseException:
@@ -138,11 +138,11 @@ class EtcdDriver:
                 return
 
     async def _count_up(self, newest: Revision) -> None:
-        """Bring a new etcd to `GENESIS`."""
-        if newest >= GENESIS:
+        """Bring a new etcd to `INITIAL_REVISION`."""
+        if newest >= INITIAL_REVISION:
             return
         bump = messages.txn((), messages.put(_FIRST, b""))
-        await asyncio.gather(*(self.client.call(calls.TXN, bump) for _ in range(newest, GENESIS - 1)))
+        await asyncio.gather(*(self.client.call(calls.TXN, bump) for _ in range(newest, INITIAL_REVISION - 1)))
         await self.client.call(calls.TXN, messages.txn((), messages.delete(_FIRST)))
         await self.compact(await self.revision())
 
@@ -170,12 +170,14 @@ class EtcdDriver:
         directory = last[: last.find(b"/", len(self._inside)) + 1]
         return directory + b"\xff" if directory else last
 
-    async def put(self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
-        return await self._commit(key, value, expected, guards)
+    async def put(
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> Revision:
+        return await self._commit(key, value, expected, preconditions)
 
-    async def delete(self, key: str, *, expected: Revision, guards: Sequence[Guard] = ()) -> Revision:
+    async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
         require_present(expected)
-        return await self._commit(key, None, expected, guards)
+        return await self._commit(key, None, expected, preconditions)
 
     async def claim(self, key: str, value: bytes, *, lease: int) -> Revision:
         """Create an entry that goes when the lease ends. Raises `Conflict` where it is there."""
@@ -279,7 +281,7 @@ class EtcdDriver:
 
     # Reading and writing
 
-    async def _range(self, keys: Range, at: Revision | None, limit: int = 0) -> messages.RangeAnswer:
+    async def _range(self, keys: Range, at: Revision | None, limit: int = 0) -> messages.RangeResponse:
         if at is not None and at <= 0:
             raise Compacted(await self._oldest())
         request = messages.range_(keys, revision=at or 0, limit=limit)
@@ -299,12 +301,21 @@ class EtcdDriver:
         raise StorageClosed
 
     async def _commit(
-        self, key: str, value: bytes | None, expected: Revision, guards: Sequence[Guard], *, lease: int = 0
+        self,
+        key: str,
+        value: bytes | None,
+        expected: Revision,
+        preconditions: Sequence[Precondition],
+        *,
+        lease: int = 0,
     ) -> Revision:
         if self._closed:
             raise StorageClosed
         stored = self._stored(key)
-        compared = [(stored, int(expected)), *((self._stored(guard.key), int(guard.revision)) for guard in guards)]
+        compared = [
+            (stored, int(expected)),
+            *((self._stored(guard.key), int(guard.revision)) for guard in preconditions),
+        ]
         operation = messages.delete(stored) if value is None else messages.put(stored, value, lease=lease)
         body, first = await self.client.call(calls.TXN, messages.txn(compared, operation))
         answer = messages.read_txn(body)
@@ -319,7 +330,7 @@ class EtcdDriver:
             raise Unavailable(
                 f"etcd has not answered the first attempt to write {key}, which others have written since"
             )
-        raise self._conflict([key, *(guard.key for guard in guards)], compared, answer.found)
+        raise self._conflict([key, *(guard.key for guard in preconditions)], compared, answer.found)
 
     def _conflict(self, keys: list[str], compared: list[tuple[bytes, int]], found: list[KeyValue | None]) -> Conflict:
         for key, (_, wanted), standing in zip(keys, compared, found, strict=True):
@@ -332,7 +343,7 @@ class EtcdDriver:
 
     # Watching
 
-    async def follow(self, *, after: Revision) -> AsyncGenerator[Step]:
+    async def follow(self, *, after: Revision) -> AsyncGenerator[ChangeBatch]:
         """What happens later than ``after``, whatever happens to the connection. Raises `Compacted` and `FutureRevision`."""
         while not self._closed:
             # All keys, others' too: so every revision is heard of, and it is known up to where there is nothing of ours.
@@ -344,7 +355,7 @@ class EtcdDriver:
                         await self._check(answer, after)
                         if events := [event for event in answer.events if event.entry.revision > after]:
                             after = Revision(events[-1].entry.revision)
-                            yield Step(
+                            yield ChangeBatch(
                                 [change for event in events if (change := self._change(event)) is not None], after
                             )
             except Unavailable as error:
@@ -352,7 +363,7 @@ class EtcdDriver:
                     logger.warning("a watch broke off, and is opened again: %s", error)
                     await asyncio.sleep(RESUME)
 
-    async def _check(self, answer: messages.WatchAnswer, after: Revision) -> None:
+    async def _check(self, answer: messages.WatchResponse, after: Revision) -> None:
         """Whether a watch that begins after a revision goes on. Raises what ended it."""
         if answer.compacted:
             raise Compacted(Revision(answer.compacted))

@@ -44,7 +44,7 @@ class KeyValue:
 
 
 @record(frozen=False)
-class RangeAnswer:
+class RangeResponse:
     """``count`` counts all keys of the range, whatever the limit."""
 
     revision: int = 0
@@ -53,7 +53,7 @@ class RangeAnswer:
 
 
 @record(frozen=False)
-class TxnAnswer:
+class TxnResponse:
     revision: int = 0
     succeeded: bool = False
     found: list[KeyValue | None] = field(default_factory=list)
@@ -68,7 +68,7 @@ class WatchEvent:
 
 
 @record(frozen=False)
-class WatchAnswer:
+class WatchResponse:
     revision: int = 0
     created: bool = False
     canceled: bool = False
@@ -78,7 +78,7 @@ class WatchAnswer:
 
 
 @record(frozen=False)
-class LeaseAnswer:
+class LeaseResponse:
     id: int = 0
     seconds: int = 0
 
@@ -135,8 +135,8 @@ def authenticate(name: str, password: str) -> bytes:
 # Answers
 
 
-def read_range(data: bytes | memoryview) -> RangeAnswer:
-    answer = RangeAnswer()
+def read_range(data: bytes | memoryview) -> RangeResponse:
+    answer = RangeResponse()
     for number, _, content in iter_fields(memoryview(data), "RangeResponse"):
         if number == 1:
             answer.revision = _revision(content)
@@ -147,8 +147,8 @@ def read_range(data: bytes | memoryview) -> RangeAnswer:
     return answer
 
 
-def read_txn(data: bytes) -> TxnAnswer:
-    answer = TxnAnswer()
+def read_txn(data: bytes) -> TxnResponse:
+    answer = TxnResponse()
     for number, _, content in iter_fields(memoryview(data), "TxnResponse"):
         if number == 1:
             answer.revision = _revision(content)
@@ -166,8 +166,8 @@ def _found(operation: memoryview) -> Iterable[KeyValue | None]:
             yield entries[0] if entries else None
 
 
-def read_watch(data: bytes) -> WatchAnswer:
-    answer = WatchAnswer()
+def read_watch(data: bytes) -> WatchResponse:
+    answer = WatchResponse()
     for number, _, content in iter_fields(memoryview(data), "WatchResponse"):
         if number == 1:
             answer.revision = _revision(content)
@@ -196,8 +196,8 @@ def _event(data: memoryview) -> WatchEvent:
     return event
 
 
-def read_lease(data: bytes) -> LeaseAnswer:
-    answer = LeaseAnswer()
+def read_lease(data: bytes) -> LeaseResponse:
+    answer = LeaseResponse()
     for number, _, content in iter_fields(memoryview(data), "LeaseResponse"):
         if number == 2:
             answer.id = content

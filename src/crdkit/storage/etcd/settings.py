@@ -45,7 +45,7 @@ class EtcdSettings:
 
     endpoints: tuple[Endpoint, ...]
     root: str = ROOT
-    authorities: Path | None = None
+    ca_file: Path | None = None
     """Certificates that the members' are signed by, if not those that the system trusts."""
     certificate: Path | None = None
     key: Path | None = None

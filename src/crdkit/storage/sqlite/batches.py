@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
-from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Guard, Revision
+from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Precondition, Revision
 
 COUNT: Final = 200
 SIZE: Final = 8 * 1024 * 1024
@@ -20,7 +20,7 @@ class Write:
     value: bytes | None
     """None deletes."""
     expected: Revision
-    guards: Sequence[Guard]
+    preconditions: Sequence[Precondition]
     reply: asyncio.Future[Revision]
     later: Sequence[bytes] = ()
     """What is put next, value by value."""
@@ -60,7 +60,7 @@ class Batch:
         if found != write.expected:
             self._refusals.append(_Refusal(write.reply, key, found))
             return
-        for guard in write.guards:
+        for guard in write.preconditions:
             if standing.get(guard.key, ABSENT) != guard.revision:
                 self._refusals.append(_Refusal(write.reply, guard.key, standing.get(guard.key, ABSENT)))
                 return

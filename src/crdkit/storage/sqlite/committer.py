@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from queue import SimpleQueue
 
-from crdkit.storage.sqlite import tables
+from crdkit.storage.sqlite import queries
 from crdkit.storage.sqlite.batches import Batch
 from crdkit.storage.sqlite.connections import storage_error
 from crdkit.storage.types import Revision
@@ -70,5 +70,5 @@ class Committer:
 
     def _commit(self, batch: Batch) -> dict[Revision, bytes]:
         if batch.row_values:
-            self._connection.execute(tables.insertion(len(batch.changes)), batch.row_values)
-        return {revision: tables.value_of(self._connection, revision) for revision in batch.unread()}
+            self._connection.execute(queries.insertion(len(batch.changes)), batch.row_values)
+        return {revision: queries.value_of(self._connection, revision) for revision in batch.unread()}

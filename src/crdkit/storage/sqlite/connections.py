@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from crdkit.storage.errors import Corrupted, DiskFull, ReadOnly, StorageError, UnknownFormat
-from crdkit.storage.sqlite import tables
+from crdkit.storage.sqlite import queries
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -45,13 +45,13 @@ def create(path: Path) -> sqlite3.Connection:
         try:
             connection.execute("PRAGMA journal_mode = WAL")
             connection.execute(f"PRAGMA busy_timeout = {PATIENCE}")
-            found = tables.lay_out(connection)
+            found = queries.lay_out(connection)
         except BaseException:
             connection.close()
             raise
-    if found > tables.FORMAT:
+    if found > queries.FORMAT:
         connection.close()
-        raise UnknownFormat(f"{path} has format {found}: this crdkit reads up to {tables.FORMAT}, use a newer one")
+        raise UnknownFormat(f"{path} has format {found}: this crdkit reads up to {queries.FORMAT}, use a newer one")
     return connection
 
 

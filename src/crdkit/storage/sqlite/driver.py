@@ -15,13 +15,13 @@ from typing import TYPE_CHECKING, Final, cast
 
 from crdkit.storage.errors import Corrupted, StorageClosed, StorageError
 from crdkit.storage.lock import DirectoryLock
-from crdkit.storage.retention import DEFAULT_RETENTION, INTERVAL, Horizon, Retention
-from crdkit.storage.sqlite import connections, tables
+from crdkit.storage.retention import DEFAULT_RETENTION, INTERVAL, CompactionSchedule, Retention
+from crdkit.storage.sqlite import connections, queries
 from crdkit.storage.sqlite.batches import Batch, Write
-from crdkit.storage.sqlite.checking import Check
 from crdkit.storage.sqlite.committer import Committer, Job
+from crdkit.storage.sqlite.integrity import Check
 from crdkit.storage.sqlite.readers import Readers
-from crdkit.storage.types import Change, Entry, Event, FutureRevision, Guard, Page, Revision, require_present
+from crdkit.storage.types import Change, Entry, Event, FutureRevision, Page, Precondition, Revision, require_present
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -48,7 +48,7 @@ class SqliteDriver:
     """
 
     def __init__(
-        self, path: Path, lock: DirectoryLock, connection: sqlite3.Connection, state: Page, horizon: Horizon
+        self, path: Path, lock: DirectoryLock, connection: sqlite3.Connection, state: Page, horizon: CompactionSchedule
     ) -> None:
         self._loop = asyncio.get_running_loop()
         # Whoever opens a store reads all of it first, and the keys, of which there may be many, are there once.
@@ -61,7 +61,7 @@ class SqliteDriver:
         self._committer = Committer(connection, path, self._hand_over)
         self._committing = False
         self._waiting: deque[Write | Job] = deque()
-        self._revision = tables.newest(connection)
+        self._revision = queries.newest(connection)
         self._readers = Readers(path)
         self._keeper = ThreadPoolExecutor(1, thread_name_prefix="crdkit-checkpoint")
         self._keeping: sqlite3.Connection | None = None
@@ -85,40 +85,42 @@ class SqliteDriver:
         lock, connection, state = await asyncio.to_thread(_prepare, directory)
         try:
             with connections.translated(path):
-                return cls(path, lock, connection, state, Horizon(retention, clock=clock))
+                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock))
         except BaseException:
             connection.close()
             lock.release()
             raise
 
     async def get(self, key: str, *, at: Revision | None = None) -> Entry | None:
-        return await self._readers.run(lambda connection: tables.get(connection, key, at))
+        return await self._readers.run(lambda connection: queries.get(connection, key, at))
 
     async def read(self, prefix: str, *, at: Revision | None = None, after: str = "", limit: int = 0) -> Page:
         state, self._state = self._state, None
         if state is not None and not prefix and at is None and not after and not limit and not self._closed:
             return state
-        return await self._readers.run(lambda connection: tables.read(connection, prefix, at, after, limit))
+        return await self._readers.run(lambda connection: queries.read(connection, prefix, at, after, limit))
 
     def put(
-        self, key: str, value: bytes, *, expected: Revision, guards: Sequence[Guard] = ()
+        self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> asyncio.Future[Revision]:
-        return self._submit(key, value, expected, guards)
+        return self._submit(key, value, expected, preconditions)
 
     def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, guards: Sequence[Guard] = ()
+        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> asyncio.Future[Revision]:
-        return self._submit(key, values[0], expected, guards, values[1:])
+        return self._submit(key, values[0], expected, preconditions, values[1:])
 
-    def delete(self, key: str, *, expected: Revision, guards: Sequence[Guard] = ()) -> asyncio.Future[Revision]:
+    def delete(
+        self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()
+    ) -> asyncio.Future[Revision]:
         require_present(expected)
-        return self._submit(key, None, expected, guards)
+        return self._submit(key, None, expected, preconditions)
 
-    def inform(self, told: Callable[[Change], object]) -> None:
+    def set_listener(self, told: Callable[[Change], object]) -> None:
         self._told = told
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
-        return await self._readers.run(lambda connection: tables.recent(connection, count, size))
+        return await self._readers.run(lambda connection: queries.recent(connection, count, size))
 
     async def revision(self) -> Revision:
         return self._revision
@@ -126,10 +128,10 @@ class SqliteDriver:
     async def compact(self, before: Revision) -> None:
         if before > self._revision:
             raise FutureRevision(self._revision)
-        oldest = await self._readers.run(tables.compacted)
+        oldest = await self._readers.run(queries.compacted)
         while oldest < before:
             oldest = Revision(min(oldest + COMPACTION_STEP, before))
-            await self._job(functools.partial(tables.compact, upto=oldest))
+            await self._job(functools.partial(queries.compact, upto=oldest))
 
     async def close(self) -> None:
         if self._closed:
@@ -156,14 +158,19 @@ class SqliteDriver:
         self._lock.release()
 
     def _submit(
-        self, key: str, value: bytes | None, expected: Revision, guards: Sequence[Guard], later: Sequence[bytes] = ()
+        self,
+        key: str,
+        value: bytes | None,
+        expected: Revision,
+        preconditions: Sequence[Precondition],
+        later: Sequence[bytes] = (),
     ) -> asyncio.Future[Revision]:
         if self._closed:
             raise StorageClosed
         if self._damage is not None:
             raise self._damage
         reply: asyncio.Future[Revision] = self._loop.create_future()
-        self._wait(Write(key, value, expected, guards, reply, later))
+        self._wait(Write(key, value, expected, preconditions, reply, later))
         return reply
 
     def _job(self, work: Callable[[sqlite3.Connection], object], *, last: bool = False) -> asyncio.Future[object]:
@@ -246,7 +253,7 @@ class SqliteDriver:
         with connections.translated(self._path):
             if self._keeping is None:
                 self._keeping = connections.connect(self._path)
-            tables.checkpoint(self._keeping, mode)
+            queries.checkpoint(self._keeping, mode)
 
     async def _look_after(self) -> None:
         while True:
@@ -283,7 +290,7 @@ def _prepare(directory: Path) -> tuple[DirectoryLock, sqlite3.Connection, Page]:
         connection = connections.create(directory / connections.NAME)
         try:
             with connections.translated(directory / connections.NAME):
-                return lock, connection, tables.read(connection, "", None, "", 0)
+                return lock, connection, queries.read(connection, "", None, "", 0)
         except BaseException:
             connection.close()
             raise

@@ -1,0 +1,1 @@
+"""Server-side printing: the Table responses that kubectl displays."""
