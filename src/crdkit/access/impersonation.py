@@ -15,6 +15,7 @@ from crdkit.access.actions import Action, ResourceAction
 from crdkit.access.authorization import Authorizer, refuse
 from crdkit.access.user import ANONYMOUS, AUTHENTICATED, UNAUTHENTICATED, User
 from crdkit.meta import golang
+from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request
 from crdkit.meta.version import KubeVersion
 
@@ -24,8 +25,6 @@ UID: Final = "impersonate-uid"
 EXTRA: Final = "impersonate-extra-"
 SERVICE_ACCOUNT: Final = "system:serviceaccount:"
 NODE: Final = "system:node:"
-CONSTRAINED: Final = KubeVersion(1, 35)
-"""From here on constrained ways of impersonating are asked for first."""
 _AUTHENTICATION: Final = "authentication.k8s.io"
 
 
@@ -74,7 +73,7 @@ def _wanted(headers: Sequence[tuple[str, str]]) -> User:
 
 def _ways(wanted: User, kube: KubeVersion) -> Iterator[_Way]:
     """The ways that a user can be impersonated in, in the order in which they are tried."""
-    if kube >= CONSTRAINED:
+    if kube.has(Feature.CONSTRAINED_IMPERSONATION):
         alone = not wanted.groups and not wanted.uid and not wanted.extra
         node, account = wanted.name.startswith(NODE), _service_account(wanted.name) is not None
         if alone and node:
@@ -141,7 +140,7 @@ def _service_account(name: str) -> tuple[str, str] | None:
 
 def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | PlainRefusal:
     """The words for headers that name no user: Go values as Go prints them."""
-    if kube >= CONSTRAINED:
+    if kube.has(Feature.CONSTRAINED_IMPERSONATION):
         groups = golang.strings(list(wanted.groups) or None).go
         extra = ", ".join(
             f"{golang.quote(key)}:{golang.strings(list(values)).go}" for key, values in sorted(wanted.extra.items())

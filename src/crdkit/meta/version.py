@@ -1,12 +1,14 @@
-"""The Kubernetes version whose behaviour is served: a value that every room looks its differences up from."""
+"""The Kubernetes releases that crdkit can emulate."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from crdkit.meta.features import Feature
+
 
 class KubeVersion(NamedTuple):
-    """A Kubernetes minor version, ordered: ``KubeVersion(1, 33) < KubeVersion(1, 36)``."""
+    """A Kubernetes minor release. Use `has` instead of comparing versions."""
 
     major: int
     minor: int
@@ -14,15 +16,23 @@ class KubeVersion(NamedTuple):
     def __str__(self) -> str:
         return f"{self.major}.{self.minor}"
 
+    def has(self, feature: Feature) -> bool:
+        """Return whether this release has the feature."""
+        return self >= feature.since
+
+    @property
+    def previous(self) -> KubeVersion:
+        """The preceding minor release, to which a cluster must be able to roll back."""
+        return KubeVersion(self.major, self.minor - 1)
+
     @classmethod
     def parse(cls, text: str) -> KubeVersion:
-        """Read ``"1.36"``. Raises `ValueError`, naming what is supported, for any other text or version."""
+        """Parse a version such as ``"1.36"``. Raises `ValueError` unless it is supported."""
         for version in SUPPORTED:
             if text == str(version):
                 return version
-        known = ", ".join(str(version) for version in SUPPORTED)
-        msg = f"unsupported Kubernetes version {text!r}: supported versions are {known}"
-        raise ValueError(msg)
+        supported = ", ".join(str(version) for version in SUPPORTED)
+        raise ValueError(f"unsupported Kubernetes version {text!r}: supported versions are {supported}")
 
 
 V1_33: Final = KubeVersion(1, 33)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_36, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.schema import formats
 from crdkit.schema.differences import differences
 
-WARNED_SINCE: Final = V1_36
 NUMBER_FORMATS: Final = {"integer": frozenset(("int32", "int64")), "number": frozenset(("float", "double"))}
 _TEXT_TYPES: Final = ("", "string")
 
@@ -20,7 +20,7 @@ def unrecognized_formats(schema: JsonObject, *, kube: KubeVersion) -> list[str]:
 
     ``schema`` is a decoded openAPIV3Schema. Which type a format stands on counts: ``date`` is known for texts only.
     """
-    if kube < WARNED_SINCE:
+    if not kube.has(Feature.UNKNOWN_FORMAT_WARNINGS):
         return []
     found = (node["format"] for node in _nodes(schema) if node.get("format") and not is_known_format(node, kube))
     return list(dict.fromkeys(found))

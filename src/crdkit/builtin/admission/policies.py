@@ -12,6 +12,7 @@ from crdkit.builtin.admission.configuring import configuring
 from crdkit.builtin.conditions import check_conditions
 from crdkit.meta import errors, golang, names
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -27,8 +28,6 @@ _NOT_FOUND_ACTIONS: Final = ("Deny", "Allow")
 _PATCH_FIELDS: Final[Mapping[str, str]] = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
 _MOST_ANNOTATIONS: Final = 20
 _LONGEST_ANNOTATION: Final = 5 * 1024
-_NEW_WORDS: Final = KubeVersion(1, 34)
-"""From here on messages do not begin with the name of their field."""
 _IDENTIFIER: Final = re.compile("[_a-zA-Z][_a-zA-Z0-9]*", re.ASCII)
 _RESERVED: Final = frozenset(
     (
@@ -173,7 +172,7 @@ def _check_variables(spec: JsonObject, checking: _Checking) -> Iterator[FieldErr
         elif not _IDENTIFIER.fullmatch(name) or name in _RESERVED:
             why = (
                 "must be a valid CEL identifier"
-                if checking.kube >= _NEW_WORDS
+                if checking.kube.has(Feature.SHORT_ERROR_DETAILS)
                 else "name is not a valid CEL identifier"
             )
             yield errors.invalid(at / "name", name, why)
@@ -188,7 +187,7 @@ def _check_validation(validation: JsonObject, at: FieldPath, checking: _Checking
     compilation, params = checking.compilation, checking.params
     expression, message = validation["expression"], validation.get("message", "")
     message_expression = validation.get("messageExpression", "")
-    who = "" if checking.kube >= _NEW_WORDS else "message "
+    who = "" if checking.kube.has(Feature.SHORT_ERROR_DETAILS) else "message "
     if not expression.strip():
         yield errors.required(at / "expression", "expression is not specified")
     elif wrong := compilation.check_condition_of_policy(expression, params=params):

@@ -12,6 +12,7 @@ from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
 from crdkit.cel.openapi.raw import Data, Preserved, same
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 
@@ -22,8 +23,6 @@ _GO_TYPES: Final = {
     bool: "bool", int: "int64", float: "float64", str: "string", dict: "map[string]interface {}", list: "[]interface {}",
 }  # fmt: skip
 _STRING: Final[JsonObject] = {"type": "string"}
-NULLS_DIFFER_UNTIL: Final = KubeVersion(1, 33)
-"""Up to this version an object with a null property differs from every object, itself included."""
 
 
 def with_resource_fields(schema: JsonObject) -> JsonObject:
@@ -214,7 +213,7 @@ class Shape:
     def __init__(self, properties: JsonObject, kube: KubeVersion) -> None:
         self._kube = kube
         self._schemas = properties
-        self.nulls_differ = kube <= NULLS_DIFFER_UNTIL
+        self.nulls_differ = not kube.has(Feature.CEL_NULL_PROPERTY_EQUALITY)
         self.fields: dict[str, tuple[str, Read]] = {}
         self.readers: dict[str, Read] = {}
 

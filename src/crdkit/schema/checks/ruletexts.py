@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.meta import golang
 from crdkit.meta.errors import FieldError, invalid, not_supported, required
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -16,8 +17,6 @@ from crdkit.schema.structural import NotStructural, build
 
 REASONS: Final = ("FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired")
 
-_SHORT_DETAILS: Final = KubeVersion(1, 34)
-"""From here on a detail does not repeat the name of the field."""
 _LINE_BREAK: Final = re.compile(r"[\n\r]")
 
 
@@ -42,7 +41,7 @@ def _text(rule: JsonObject | None, name: str) -> str:
 
 
 def _detail(field: str, text: str, kube: KubeVersion) -> str:
-    return text if kube >= _SHORT_DETAILS else f"{field} {text}"
+    return text if kube.has(Feature.SHORT_ERROR_DETAILS) else f"{field} {text}"
 
 
 def _check_rule_and_message(rule: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

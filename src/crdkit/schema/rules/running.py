@@ -12,6 +12,7 @@ from crdkit.cel.program import DEFAULT_LIMIT, Program
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.meta import errors, golang
 from crdkit.meta.errors import OMITTED, FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import Impatient
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
@@ -23,8 +24,6 @@ from crdkit.schema.rules.plans import Plan, Rule
 
 logger = logging.getLogger(__name__)
 
-VALUES_TOLD: Final = KubeVersion(1, 34)
-"""From here on a failure tells the value, before its type."""
 _LONGEST_MESSAGE: Final = 5 * 1024
 """In bytes."""
 _TYPE_FIELDS: Final = frozenset(("apiVersion", "kind"))
@@ -194,7 +193,13 @@ class Run:
                 raise Stopped from error
         if detail is None:
             detail = _trimmed(rule.text["message"]) if rule.text.get("message") else f"failed rule: {_named(rule.text)}"
-        value = type_ if self._kube < VALUES_TOLD else OMITTED if type_ in _CONTAINERS else subject.value
+        value = (
+            type_
+            if not self._kube.has(Feature.RULE_ERRORS_SHOW_VALUE)
+            else OMITTED
+            if type_ in _CONTAINERS
+            else subject.value
+        )
         self._add(_error(rule.text.get("reason"), at, value, detail), rule, subject)
 
     def _message(self, program: Program, rule: Rule, subject: Subject) -> str | None:

@@ -1,0 +1,69 @@
+"""Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
+
+No other module compares versions. To support a new release, add it to `crdkit.meta.version` and add its changes here.
+"""
+
+from __future__ import annotations
+
+import enum
+
+
+class Feature(enum.Enum):
+    """A behaviour of kube-apiserver, with the release that introduced it and a description."""
+
+    # Error messages
+    JSON_ERROR_VALUES = "1.34", "Field errors show null and composite values as JSON instead of Go syntax."
+    SINGULAR_LIMIT_UNITS = "1.34", 'A limit of one reads "1 byte" or "1 item".'
+    SHORT_ERROR_DETAILS = "1.34", "Error details do not repeat the field name or the error type."
+    LABEL_LENGTH_IN_BYTES = "1.34", 'Label length errors say "bytes" instead of "characters".'
+    LABEL_KEY_WORDING = "1.34", 'Errors say "a valid label key" instead of "a qualified name".'
+    NESTED_DECODE_ERROR_PATHS = "1.34", "JSON type errors include the path inside types with a custom decoder."
+    RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
+    SCALE_SCHEME_LOCATIONS = "1.36", "Scale decoding errors cite the Go source lines of release 1.36."
+
+    # CRDs and schemas
+    CRD_OBSERVED_GENERATION = "1.35", "A CRD's status and conditions have observedGeneration."
+    NAME_FORMATS = "1.34", "The string formats k8s-short-name and k8s-long-name are validated."
+    TYPED_FORMATS = "1.34", "A format applies only to its own type, and numbers must fit their format."
+    SYMMETRIC_INTEGER_TOLERANCE = "1.34", "The tolerance for floats that count as integers applies on both sides."
+    STRUCTURAL_DOCUMENTATION = "1.34", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
+    UNKNOWN_FORMAT_WARNINGS = "1.36", "Writing a CRD with an unrecognized format returns a warning."
+    TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
+
+    # CEL
+    CEL_SEMVER = "1.33", "The semver library is available."
+    CEL_LIST_EXTENSIONS = "1.34", "The extended list library is available."
+    CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
+    CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
+    STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
+
+    # Requests
+    OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
+    WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
+    EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
+    BAD_DELETE_OPTIONS_ARE_400 = "1.34", "An undecodable DeleteOptions body is 400 instead of 500."
+    NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
+    JSON_PATCH_REJECTS_SCALAR_ROOT = (
+        "1.34",
+        "Replacing the whole document with a scalar fails instead of being ignored.",
+    )
+    NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
+    SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
+
+    # Server-side apply
+    PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
+    STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."
+    STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
+    CRD_STATUS_TRACKS_METADATA = "1.36", "Writers of a CRD's /status own the metadata fields that they change."
+    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply stays empty instead of becoming null."
+
+    # Admission and authorization
+    IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
+    CONSTRAINED_IMPERSONATION = "1.35", "The constrained impersonation verbs are tried before the legacy verb."
+    STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
+    MUTATING_ADMISSION_POLICY = "1.36", "MutatingAdmissionPolicy and its binding are served."
+    STORAGE_VERSION_MIGRATION = "1.36", "StorageVersionMigration can be served."
+
+    def __init__(self, release: str, description: str) -> None:
+        self.since = tuple(map(int, release.split(".")))
+        self.description = description
