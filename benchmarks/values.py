@@ -12,11 +12,11 @@ from typing import Any
 from benchmarks import parcels
 from benchmarks.rows import Row, microseconds
 from crdkit.definitions.definition import Definition
-from crdkit.meta import json
+from crdkit.gocompat import json
+from crdkit.managedfields import kinds
+from crdkit.managedfields.manager import FieldManager
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
-from crdkit.ownership import kinds
-from crdkit.ownership.manager import FieldManager
 from crdkit.registry.definitionresource import read_definition
 from crdkit.registry.rendering import Style
 from crdkit.schema.compiled import CompiledSchema

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.access.roles import Roles
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import ABSENT

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from crdkit.admission import review
-from crdkit.meta import jsonpatch
 from crdkit.meta.offload import SMALL_JSON
+from crdkit.patch import json_patch
 from tests.admission.conftest import Admitting
 from tests.admission.doubles import add, allow, configuration, patch, trace, webhook
 from tests.registry.conftest import MERGE, kiln
@@ -243,7 +243,7 @@ async def test_managers_that_a_webhook_spoils_become_what_they_were(api: Admitti
 
 
 async def test_a_long_answer_is_read_and_done_in_a_thread(api: Admitting, monkeypatch: pytest.MonkeyPatch) -> None:
-    reviews, patches = threads_of(monkeypatch, review, "read_document"), threads_of(monkeypatch, jsonpatch, "patched")
+    reviews, patches = threads_of(monkeypatch, review, "read_document"), threads_of(monkeypatch, json_patch, "patched")
     for name, glaze in (("a", "red"), ("b", "r" * SMALL_JSON)):
         api.hooks.responses["/check"] = patch(add("/spec", {"glaze": glaze}))
         if name == "a":

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.cel.netaddresses import Address, parse_address, parse_network
-from crdkit.meta.gonetip import AddressError
+from crdkit.gocompat.netip import AddressError
 
 
 @given(st.ip_addresses(v=4))

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.meta.changes import REMOVED, WRITTEN, Changes, Places, are_real, changes_of, same
-from crdkit.registry.patches.mergepatch import merged, merged_into
+from crdkit.patch.merge_patch import merged, merged_into
 
 NAMES = st.sampled_from(("a", "b", "c"))
 SCALARS = st.sampled_from((None, True, False, 0, 1, 1.0, 2, "", "x"))

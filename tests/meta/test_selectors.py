@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta import fieldselectors, labelselectors
-from crdkit.meta.labelselectors import SelectorError
+from crdkit.meta import field_selectors, label_selectors
+from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.version import V1_36
 
 LABELS = {"tier": "web", "size": "3", "empty": ""}
@@ -33,7 +33,7 @@ LABELS = {"tier": "web", "size": "3", "empty": ""}
     ],
 )
 def test_a_label_selector_selects(text: str, selected: bool) -> None:
-    assert labelselectors.parse(text, V1_36).matches(LABELS) is selected
+    assert label_selectors.parse(text, V1_36).matches(LABELS) is selected
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def test_a_label_selector_selects(text: str, selected: bool) -> None:
 )
 def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
     with pytest.raises(SelectorError) as told:
-        labelselectors.parse(text, V1_36)
+        label_selectors.parse(text, V1_36)
     assert str(told.value) == message
 
 
@@ -73,7 +73,7 @@ def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
 )
 def test_a_field_selector_selects(text: str, selected: bool) -> None:
     fields = {"a": "1", "b": "", "c": "x,y=z"}
-    assert fieldselectors.parse(text).matches(fields.__getitem__) is selected
+    assert field_selectors.parse(text).matches(fields.__getitem__) is selected
 
 
 @pytest.mark.parametrize(
@@ -87,5 +87,5 @@ def test_a_field_selector_selects(text: str, selected: bool) -> None:
 )
 def test_a_broken_field_selector_is_told(text: str, message: str) -> None:
     with pytest.raises(SelectorError) as told:
-        fieldselectors.parse(text)
+        field_selectors.parse(text)
     assert str(told.value) == message

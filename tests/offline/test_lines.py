@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta import yaml
+from crdkit.gocompat import yaml
 from crdkit.offline import lines
 
 TEXT = b"""kind: A

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from crdkit.definitions import decoding
-from crdkit.meta import yaml
+from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.definition import Definition, judge_definition
 from crdkit.offline.verdict import Verdict

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta.json import JsonError
+from crdkit.gocompat.json import JsonError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.registry import bodies
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.registry.registry import Registry
 from crdkit.storage.cache import Cache

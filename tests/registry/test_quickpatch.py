@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.registry import patch
 from crdkit.registry.customendpoint import CustomEndpoint

@@ -7,7 +7,7 @@ from typing import Any
 
 from hypothesis import assume, given, settings
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_36
 from crdkit.schema.checks import check_schema

@@ -8,10 +8,10 @@ from typing import Any
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
+from crdkit.managedfields import type_converter
+from crdkit.managedfields.typed.merge import merge_object
 from crdkit.meta.changes import changes_of
 from crdkit.meta.version import V1_36
-from crdkit.ownership import typebuilding
-from crdkit.ownership.merging import merge_object
 from crdkit.schema.compiled import _MANY_CHANGES, CompiledSchema
 from tests.schema.strategies import JSON, NAMES, ROOTS, extras, values
 from tests.schema.test_against_reference import has_sound_defaults, text
@@ -136,7 +136,7 @@ def test_items_that_keep_their_places_are_judged_one_by_one(live: list[Any], app
     compiled = ready({"type": "object", "properties": {"ports": PORTS}})
     old = sound(compiled, {"ports": live})
     assert old is not None
-    type_ = typebuilding.of_structural(compiled.structural, V1_36)
+    type_ = type_converter.of_structural(compiled.structural, V1_36)
     new, differs = merge_object(type_, old, {**HEAD, "ports": copy.deepcopy(applied)})
     assert bool(differs) is (text(new) != text(old))
     expected = copy.deepcopy(new)

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema import compiled, source, survey
 from crdkit.schema.compiled import CompiledSchema

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta import gobase64, gotime
+from crdkit.gocompat import rfc3339, std_base64
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.scheme.decode_errors import DecodeError
@@ -77,8 +77,8 @@ def test_times():
     ],
 )
 def test_what_is_no_time(text, error):
-    with pytest.raises(gotime.TimeError) as refused:
-        gotime.canonical(text)
+    with pytest.raises(rfc3339.TimeError) as refused:
+        rfc3339.canonical(text)
     assert str(refused.value) == error
 
 
@@ -87,8 +87,8 @@ def test_what_is_no_time(text, error):
     [("!", 0), ("ab!c", 2), ("abc", 0), ("abcdabc", 4), ("ab=c", 2), ("=", 0), ("ab==x", 4), ("ab=", 3)],
 )
 def test_where_base64_goes_wrong(text, position):
-    with pytest.raises(gobase64.CorruptInput) as refused:
-        gobase64.decode(text)
+    with pytest.raises(std_base64.CorruptInput) as refused:
+        std_base64.decode(text)
     assert str(refused.value) == f"illegal base64 data at input byte {position}"
 
 

@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.builtin.protobuf.meta import META
+from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import ProtobufError
-from crdkit.meta import json
 from crdkit.meta.goprotobuf import DEEPEST, MessageTable
 from crdkit.scheme.kinds import KINDS
 from crdkit.scheme.protobuf import envelope

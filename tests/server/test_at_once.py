@@ -9,7 +9,7 @@ import pytest
 from crdkit.access.authentication import Authenticator
 from crdkit.access.authorization import AlwaysAllow
 from crdkit.access.user import User
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import DEFAULT
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Query

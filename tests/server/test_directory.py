@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_36

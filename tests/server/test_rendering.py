@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from crdkit.meta import json as go_json
+from crdkit.gocompat import json as go_json
 from crdkit.server import durations, rendering, warnings
 
 VALUES = st.recursive(

@@ -12,7 +12,7 @@ from crdkit.access.authentication import Authenticator
 from crdkit.access.rbac import RbacAuthorizer
 from crdkit.access.roles import Roles
 from crdkit.access.user import User
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import DEFAULT
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import NO_QUERY, Query

@@ -31,7 +31,7 @@ from crdkit.cel.types import (
     wrapper_of,
 )  # fmt: skip
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value, find, make_map, type_of
-from crdkit.meta.golang import format_float
+from crdkit.gocompat.fmt import format_float
 
 Tagged = dict[str, Any]
 _NAMED = {

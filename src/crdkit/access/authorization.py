@@ -8,7 +8,7 @@ from typing import Final, Protocol
 from crdkit.access.actions import Action
 from crdkit.access.rules import EVERYTHING, Rule
 from crdkit.access.user import User
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, Refusal, failure, forbidden
 

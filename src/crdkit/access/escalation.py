@@ -10,7 +10,7 @@ from crdkit.access.authorization import Authorizer
 from crdkit.access.roles import RoleMissing, Roles
 from crdkit.access.rules import EVERYTHING, Rule
 from crdkit.access.user import MASTERS, User
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
 from crdkit.meta.types import JsonObject
 

@@ -14,7 +14,7 @@ from urllib.parse import unquote
 from crdkit.access.actions import Action, ResourceAction
 from crdkit.access.authorization import Authorizer, refuse
 from crdkit.access.user import ANONYMOUS, AUTHENTICATED, UNAUTHENTICATED, User
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request
 from crdkit.meta.version import KubeVersion
@@ -141,12 +141,12 @@ def _service_account(name: str) -> tuple[str, str] | None:
 def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | PlainRefusal:
     """The words for headers that name no user: Go values as Go prints them."""
     if kube.has(Feature.CONSTRAINED_IMPERSONATION):
-        groups = golang.strings(list(wanted.groups) or None).go
+        groups = fmt.strings(list(wanted.groups) or None).go
         extra = ", ".join(
-            f"{golang.quote(key)}:{golang.strings(list(values)).go}" for key, values in sorted(wanted.extra.items())
+            f"{fmt.quote(key)}:{fmt.strings(list(values)).go}" for key, values in sorted(wanted.extra.items())
         )
         shown_extra = "map[string][]string" + (f"{{{extra.replace('[]string', '')}}}" if extra else "(nil)")
-        shown = f'&user.DefaultInfo{{Name:"", UID:{golang.quote(wanted.uid)}, Groups:{groups}, Extra:{shown_extra}}}'
+        shown = f'&user.DefaultInfo{{Name:"", UID:{fmt.quote(wanted.uid)}, Groups:{groups}, Extra:{shown_extra}}}'
         return bad_request(f"requested {shown} without impersonating a user name")
     references = [f"{{Group  {group}    }}" for group in wanted.groups]
     references += [
@@ -156,7 +156,7 @@ def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | 
     ]
     references += [f"{{UID  {wanted.uid}  {_AUTHENTICATION}/v1  }}"] if wanted.uid else []
     why = f"requested [{' '.join(references)}] without impersonating a user"
-    return PlainRefusal(500, f"Internal Server Error: {golang.quote(action.path)}: {why}\n")
+    return PlainRefusal(500, f"Internal Server Error: {fmt.quote(action.path)}: {why}\n")
 
 
 class _Constrained:

@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 from crdkit.access.actions import Action
 from crdkit.access.rules import Rule, allows
 from crdkit.access.user import User
-from crdkit.meta import json
-from crdkit.meta.golang import quote
+from crdkit.gocompat import json
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, ROLE, ROLE_BINDING, BuiltinKind

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.access.actions import Action
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.types import JsonObject
 
 ALL: Final = "*"

@@ -7,10 +7,10 @@ from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
 from crdkit.access.user import User
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.ownership.types import Type
 
 CREATE: Final = "CREATE"
 UPDATE: Final = "UPDATE"

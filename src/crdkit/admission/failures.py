@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.status import Refusal, bad_request, internal_error
 from crdkit.meta.types import JsonObject
 

@@ -16,15 +16,16 @@ from crdkit.admission.review import JSON_PATCH, Verdict
 from crdkit.admission.versioned import Changing
 from crdkit.admission.webhook import Webhook
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta import json, jsonpatch
-from crdkit.meta.copying import copied
-from crdkit.meta.golang import quote
-from crdkit.meta.json import JsonError
-from crdkit.meta.jsonpatch import NoPatch, PatchFailed
+from crdkit.gocompat import json
+from crdkit.gocompat.fmt import quote
+from crdkit.gocompat.json import JsonError
 from crdkit.meta.offload import is_long, offload_if
 from crdkit.meta.status import internal_error, unknown
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import KubeVersion
+from crdkit.patch import json_patch
+from crdkit.patch.json_patch import NoPatch, PatchFailed
 from crdkit.webhooks.caller import Caller
 
 UNDECODABLE_MAY_BE_IGNORED: Final = KubeVersion(1, 34)
@@ -101,10 +102,10 @@ class MutatingWebhooks:
         if verdict.patch_type != JSON_PATCH:
             raise CallingFailed(webhook.name, f"unsupported patch type {quote(verdict.patch_type)}")
         try:
-            after = await offload_if(long, jsonpatch.patched, copied(before), operations, self._kube)
+            after = await offload_if(long, json_patch.patched, copied(before), operations, self._kube)
         except PatchFailed as error:
             raise internal_error(str(error)) from error
-        is_other = changing.is_retyped_by_patch or not jsonpatch.equal(before, after)
+        is_other = changing.is_retyped_by_patch or not json_patch.equal(before, after)
         changing.replace(changing.attributes.target.complete(after))
         return is_other
 
@@ -112,7 +113,7 @@ class MutatingWebhooks:
         if not verdict.patch:
             return []
         try:
-            return jsonpatch.operations_of(json.decode(verdict.patch))
+            return json_patch.operations_of(json.decode(verdict.patch))
         except (JsonError, NoPatch) as error:
             if self._kube < UNDECODABLE_MAY_BE_IGNORED:
                 raise internal_error(str(error)) from error

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.admission.attributes import DELETE, Attributes
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.status import GroupResource, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE

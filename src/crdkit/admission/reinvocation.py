@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import field
 
-from crdkit.meta.copying import copied
-from crdkit.meta.jsonpatch import equal
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
+from crdkit.patch.json_patch import equal
 
 
 @record(frozen=False)

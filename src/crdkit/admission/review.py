@@ -9,8 +9,8 @@ from typing import Final
 
 from crdkit.access.user import User
 from crdkit.admission.attributes import Attributes, Variant
-from crdkit.meta import json
-from crdkit.meta.golang import quote
+from crdkit.gocompat import json
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject

@@ -7,7 +7,8 @@ from typing import Final
 
 from crdkit.builtin.behaviour import Behaviour
 from crdkit.builtin.common_fields import CORE, HEAD
-from crdkit.meta import errors, golang, names, objectmeta
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
@@ -177,7 +178,7 @@ _REFERENCE: Final = {
 }
 
 
-def _reference(value: JsonObject) -> golang.Typed:
+def _reference(value: JsonObject) -> fmt.Typed:
     """A reference as the real server holds it in memory."""
     return _struct("core.ObjectReference", {go: value.get(field, "") for field, go in _REFERENCE.items()})
 
@@ -186,18 +187,18 @@ def _pointer(value: JsonObject | None) -> Json:
     if value is None:
         return None
     told = _reference(value)
-    return golang.Typed(told.value, f"&{told.go}")
+    return fmt.Typed(told.value, f"&{told.go}")
 
 
-def _source(value: JsonObject | None) -> golang.Typed:
+def _source(value: JsonObject | None) -> fmt.Typed:
     given = value or {}
     return _struct("core.EventSource", {"Component": given.get("component", ""), "Host": given.get("host", "")})
 
 
-def _struct(kind: str, fields: dict[str, str]) -> golang.Typed:
-    return golang.Typed(
-        golang.Ordered(fields),
-        f"{kind}{{{', '.join(f'{name}:{golang.quote(value)}' for name, value in fields.items())}}}",
+def _struct(kind: str, fields: dict[str, str]) -> fmt.Typed:
+    return fmt.Typed(
+        fmt.Ordered(fields),
+        f"{kind}{{{', '.join(f'{name}:{fmt.quote(value)}' for name, value in fields.items())}}}",
     )
 
 
@@ -206,7 +207,7 @@ def _text(value: Json) -> Json:
 
 
 def _time(value: Json) -> Json:
-    return golang.Typed(None, "null") if value is None else value
+    return fmt.Typed(None, "null") if value is None else value
 
 
 def _count(value: Json) -> Json:

@@ -9,7 +9,8 @@ from typing import Final
 from crdkit.builtin.behaviour import CORE_RULES, Behaviour
 from crdkit.builtin.common_fields import HEAD, META
 from crdkit.builtin.conditions import check_conditions
-from crdkit.meta import errors, golang, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
@@ -102,11 +103,11 @@ def _contradictions(new: JsonObject, old: JsonObject) -> Iterator[str]:
         yield "Failed condition cannot be set to false once it is true"
 
 
-def _in_order(conditions: list[JsonObject] | None) -> list[golang.Ordered] | None:
+def _in_order(conditions: list[JsonObject] | None) -> list[fmt.Ordered] | None:
     if conditions is None:
         return None
     return [
-        golang.Ordered({field: condition[field] for field in _CONDITION_ORDER if field in condition})
+        fmt.Ordered({field: condition[field] for field in _CONDITION_ORDER if field in condition})
         for condition in conditions
     ]
 

@@ -8,7 +8,8 @@ from typing import Final
 from crdkit.builtin import label_selectors
 from crdkit.builtin.behaviour import CORE_RULES, Behaviour, Check
 from crdkit.builtin.common_fields import HEAD, META
-from crdkit.meta import errors, golang, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT, FieldPath
@@ -76,11 +77,11 @@ def _check_rule(rule: JsonObject, at: FieldPath, *, namespaced: bool) -> Iterato
     if urls := rule.get("nonResourceURLs"):
         if namespaced:
             yield errors.invalid(
-                at / "nonResourceURLs", golang.strings(urls), "namespaced rules cannot apply to non-resource URLs"
+                at / "nonResourceURLs", fmt.strings(urls), "namespaced rules cannot apply to non-resource URLs"
             )
         if rule.get("apiGroups") or rule.get("resources") or rule.get("resourceNames"):
             why = "rules cannot apply to both regular resources and non-resource URLs"
-            yield errors.invalid(at / "nonResourceURLs", golang.strings(urls), why)
+            yield errors.invalid(at / "nonResourceURLs", fmt.strings(urls), why)
         return
     if not rule.get("apiGroups"):
         yield errors.required(at / "apiGroups", "resource rules must supply at least one api group")
@@ -135,9 +136,9 @@ def check_binding_change(new: JsonObject, old: JsonObject, kube: KubeVersion) ->
     role = new["roleRef"]
     if role != old["roleRef"]:
         fields = {"APIGroup": role["apiGroup"], "Kind": role["kind"], "Name": role["name"]}
-        shown = ", ".join(f"{field}:{golang.quote(value)}" for field, value in fields.items())
+        shown = ", ".join(f"{field}:{fmt.quote(value)}" for field, value in fields.items())
         yield errors.invalid(
-            "roleRef", golang.Typed(golang.Ordered(fields), f"rbac.RoleRef{{{shown}}}"), "cannot change roleRef"
+            "roleRef", fmt.Typed(fmt.Ordered(fields), f"rbac.RoleRef{{{shown}}}"), "cannot change roleRef"
         )
 
 

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.builtin.common_fields import HEAD, META
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT, FieldPath
@@ -191,15 +192,15 @@ def _check_metadata(review: JsonObject, kube: KubeVersion) -> Iterator[FieldErro
         yield errors.invalid("metadata", _metadata_value(review["metadata"]), "must be empty")
 
 
-def _path_value(path: JsonObject) -> golang.Typed:
+def _path_value(path: JsonObject) -> fmt.Typed:
     fields = {"Path": path.get("path", ""), "Verb": path.get("verb", "")}
-    shown = ", ".join(f"{name}:{golang.quote(value)}" for name, value in fields.items())
-    return golang.Typed(golang.Ordered(fields), f"authorization.NonResourceAttributes{{{shown}}}")
+    shown = ", ".join(f"{name}:{fmt.quote(value)}" for name, value in fields.items())
+    return fmt.Typed(fmt.Ordered(fields), f"authorization.NonResourceAttributes{{{shown}}}")
 
 
-def _nothing() -> golang.Typed:
-    return golang.Typed(None, '"null"')
+def _nothing() -> fmt.Typed:
+    return fmt.Typed(None, '"null"')
 
 
-def _metadata_value(metadata: JsonObject) -> golang.Typed:
-    return golang.Typed(metadata, f"v1.ObjectMeta{{Name:{golang.quote(metadata.get('name', ''))}}}")
+def _metadata_value(metadata: JsonObject) -> fmt.Typed:
+    return fmt.Typed(metadata, f"v1.ObjectMeta{{Name:{fmt.quote(metadata.get('name', ''))}}}")

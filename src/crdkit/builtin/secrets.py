@@ -10,10 +10,11 @@ from crdkit.builtin import keypairs
 from crdkit.builtin.behaviour import CORE_RULES, Behaviour
 from crdkit.builtin.common_fields import HEAD, META
 from crdkit.builtin.configmaps import SIZE_LIMIT, bytes_size, check_immutable
-from crdkit.meta import errors, json, names
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
-from crdkit.meta.json import JsonError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MISSING, Duration, ListValue, MapValue, Optional, Timestamp, Uint, Value, type_of
-from crdkit.meta.golang import format_float
+from crdkit.gocompat.fmt import format_float
 
 _KEYS: Final = (str, int, Uint, bool, float)
 _GO_NAMES: Final = {

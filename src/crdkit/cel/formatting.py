@@ -17,7 +17,7 @@ from crdkit.cel.standard.durations import print_duration
 from crdkit.cel.standard.timestamps import print_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, find, type_of
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 
 _REMEMBERED: Final = 256

@@ -7,9 +7,9 @@ from typing import ClassVar, Final
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, opaque
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta import gonetip
-from crdkit.meta.golang import quote
-from crdkit.meta.gonetip import AddressError
+from crdkit.gocompat import netip
+from crdkit.gocompat.fmt import quote
+from crdkit.gocompat.netip import AddressError
 
 IP: Final = opaque("net.IP")
 CIDR: Final = opaque("net.CIDR")
@@ -144,7 +144,7 @@ def _longest_zeros(groups: list[int]) -> tuple[int, int]:
 def parse_address(text: str) -> Address:
     """Read an address without a zone that is not IPv4 written as IPv6. Raises `AddressError`."""
     try:
-        number, bits, zone = gonetip.parse_address(text)
+        number, bits, zone = netip.parse_address(text)
     except AddressError as error:
         msg = f"IP Address {quote(text)} parse error during conversion from string: {error}"
         raise AddressError(msg) from error
@@ -157,7 +157,7 @@ def parse_address(text: str) -> Address:
 def parse_network(text: str) -> Network:
     """Read ``address/length``. Raises `AddressError`."""
     try:
-        (number, bits, _), length = gonetip.parse_prefix(text)
+        (number, bits, _), length = netip.parse_prefix(text)
     except AddressError as error:
         msg = f"network address parse error during conversion from string: {error}"
         raise AddressError(msg) from error

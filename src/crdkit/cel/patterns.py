@@ -9,7 +9,7 @@ import re2
 from re2 import _re2
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.meta import goregexp
+from crdkit.gocompat import regexp
 
 Span: TypeAlias = tuple[int, int]
 
@@ -17,7 +17,7 @@ _REMEMBERED: Final = 1024
 _NOWHERE: Final = (-1, -1)
 _OPTIONS: Final = re2.Options()
 _OPTIONS.log_errors = False
-_OPTIONS.max_mem = goregexp.PROGRAM_BYTES
+_OPTIONS.max_mem = regexp.PROGRAM_BYTES
 _OPTIONS.never_capture = True  # groups are of no account for a match, and cost
 
 
@@ -69,6 +69,6 @@ def _width(encoded: bytes, position: int) -> int:
 @lru_cache(maxsize=_REMEMBERED)
 def compile_pattern(pattern: str) -> Pattern:
     """Compile a pattern. Raises `EvaluationError` with Go's text."""
-    if fault := goregexp.fault_of(pattern):
+    if fault := regexp.fault_of(pattern):
         raise EvaluationError(fault)
     return Pattern(pattern)

@@ -8,7 +8,7 @@ from typing import ClassVar, Final, TypeAlias
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
 
 SEMVER: Final = object_type("kubernetes.Semver")
 

@@ -59,7 +59,7 @@ def cel(
     """
     from crdkit.cel.errors import CelError  # noqa: PLC0415 (--help loads no language)
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.meta import json  # noqa: PLC0415
+    from crdkit.gocompat import json  # noqa: PLC0415
     from crdkit.offline import expressions  # noqa: PLC0415
 
     place, kind = (None, "") if schema is None else _place(schema, version)
@@ -105,7 +105,7 @@ def _place(schema: tuple[str, str], version: str | None) -> tuple[Place, str]:
 def _value(file: str | None, place: Place | None, kind: str) -> Json:
     """The value in a file; of a whole object, the part that is meant."""
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.meta import yaml  # noqa: PLC0415
+    from crdkit.gocompat import yaml  # noqa: PLC0415
     from crdkit.offline import documents  # noqa: PLC0415
     from crdkit.offline.expressions import NoSuchPlace, part_of  # noqa: PLC0415
 

@@ -45,7 +45,7 @@ def convert(
     import asyncio  # noqa: PLC0415 (--help loads nothing)
 
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.meta import yamlwriter  # noqa: PLC0415
+    from crdkit.gocompat import yaml_writer  # noqa: PLC0415
     from crdkit.offline.conversions import Unusable, convert_all  # noqa: PLC0415
     from crdkit.webhooks.services import ServiceResolver  # noqa: PLC0415
 
@@ -66,7 +66,7 @@ def convert(
         if isinstance(result, str):
             click.echo(result, err=True)
         else:
-            click.echo(separator + yamlwriter.encode(result).decode(), nl=False)
+            click.echo(separator + yaml_writer.encode(result).decode(), nl=False)
             separator = "---\n"
     sys.exit(1 if any(isinstance(result, str) for result in results) else 0)
 

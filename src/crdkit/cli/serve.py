@@ -222,7 +222,7 @@ def _trouble(error: OSError, host: str, port: int) -> str:
 
 
 def _announce(address: Address, settings: Settings, ready_file: Path | None, *, as_json: bool) -> None:
-    from crdkit.meta import json  # noqa: PLC0415 (loaded with the server)
+    from crdkit.gocompat import json  # noqa: PLC0415 (loaded with the server)
 
     line = json.encode({"url": address.url, "token": address.token, "kubeconfig": str(address.kubeconfig)}).decode()
     click.echo(line if as_json else _greeting(address, settings))

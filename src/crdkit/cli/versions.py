@@ -30,7 +30,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     Exits with 2 if that is no audit log.
     """
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.meta import json  # noqa: PLC0415 (--help loads no server)
+    from crdkit.gocompat import json  # noqa: PLC0415 (--help loads no server)
     from crdkit.server.askers import askers, lines_of  # noqa: PLC0415
 
     plural, dot, group = name.partition(".")

@@ -14,7 +14,8 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.builtin.namespaces import FINALIZER
-from crdkit.meta import json, time
+from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from crdkit.builtin import label_selectors
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.registry.registry import Registry
 from crdkit.scheme.kinds import CLUSTER_ROLE

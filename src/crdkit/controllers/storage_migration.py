@@ -16,7 +16,8 @@ from crdkit.builtin import migrations
 from crdkit.builtin.migrations import FAILED, RUNNING, SUCCEEDED
 from crdkit.definitions import migrating
 from crdkit.definitions.conditions import Condition, with_conditions
-from crdkit.meta import json, time
+from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.types import JsonObject
 from crdkit.registry.owners import CONTROLLERS

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from crdkit.meta.durations import Durations
+from crdkit.meta.histogram import Durations
 
 DEFINITION_BOUNDS: Final = tuple(0.001 * 2**power for power in range(15))
 CALL_BOUNDS: Final = (0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 45.0, 60.0)

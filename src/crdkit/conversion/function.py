@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.conversion.objects import accepted
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 

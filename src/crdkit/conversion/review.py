@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.conversion.texts import Text, marks_of_owners, shorten
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -91,7 +91,7 @@ class Answered:
         if answer is None:
             raise BadReview("no response provided")
         if self._version != "v1beta1" and answer["uid"] != uid:
-            raise BadReview(f"expected response.uid={golang.quote(uid)}, got {golang.quote(answer['uid'])}")
+            raise BadReview(f"expected response.uid={fmt.quote(uid)}, got {fmt.quote(answer['uid'])}")
         result = answer["result"]
         if (status := result.get("status", "")) != "Success":
             raise BadReview(result.get("message") or f"response.result.status was '{status}', not 'Success'")

@@ -13,7 +13,7 @@ from crdkit.conversion.converter import ConversionFailed, Converted, failed
 from crdkit.conversion.objects import accepted
 from crdkit.conversion.review import Answered, BadReview
 from crdkit.conversion.texts import Text
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.offload import offload_if
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid

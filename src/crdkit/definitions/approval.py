@@ -6,7 +6,7 @@ import enum
 from typing import Final, NamedTuple
 
 from crdkit.definitions.conditions import Condition
-from crdkit.meta import golang, gourl
+from crdkit.gocompat import fmt, net_url
 from crdkit.meta.types import JsonObject
 
 ANNOTATION: Final = "api-approved.kubernetes.io"
@@ -39,7 +39,7 @@ def approval_of(metadata: JsonObject) -> Approval:
     if not annotation:
         return Approval(ApprovalState.MISSING, f'protected groups must have approval annotation "{ANNOTATION}", {_SEE}')
     if annotation.startswith("unapproved"):
-        return Approval(ApprovalState.BYPASSED, f"not approved: {golang.quote(annotation)}")
+        return Approval(ApprovalState.BYPASSED, f"not approved: {fmt.quote(annotation)}")
     if _is_url(annotation):
         return Approval(ApprovalState.APPROVED, f"approved in {annotation}")
     text = f'protected groups must have approval annotation "{ANNOTATION}" with either a URL or a reason starting with "unapproved", {_SEE}'
@@ -48,8 +48,8 @@ def approval_of(metadata: JsonObject) -> Approval:
 
 def _is_url(text: str) -> bool:
     try:
-        url = gourl.parse_request_uri(text)
-    except gourl.UrlError:
+        url = net_url.parse_request_uri(text)
+    except net_url.UrlError:
         return False
     return bool(url.host and url.scheme)
 

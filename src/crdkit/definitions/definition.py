@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from crdkit.definitions import versions
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.meta import golang
-from crdkit.meta.golang import Rendered
+from crdkit.gocompat import fmt
+from crdkit.gocompat.fmt import Rendered
 from crdkit.meta.types import Json, JsonObject
 from crdkit.schema.gotypes import ADDRESS, schema_struct
 
@@ -81,14 +81,12 @@ def _selectable(field: JsonObject) -> Rendered:
 
 
 def _plain(value: Json) -> Rendered:
-    return Rendered(golang.to_json(value), golang.go_syntax(value))
+    return Rendered(fmt.to_json(value), fmt.go_syntax(value))
 
 
 def _text_pointer(value: str | None) -> Rendered:
     return (
-        Rendered("null", "(*string)(nil)")
-        if value is None
-        else Rendered(golang.to_json(value), f"(*string)({ADDRESS})")
+        Rendered("null", "(*string)(nil)") if value is None else Rendered(fmt.to_json(value), f"(*string)({ADDRESS})")
     )
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from crdkit.definitions.conditions import Condition, find, says, with_conditions
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.types import JsonObject
 from crdkit.schema.equality import same
 
@@ -67,7 +67,7 @@ def judge(wanted: JsonObject, held: JsonObject, taken: Taken) -> Verdict:
 
 
 def _conflict(reason: str, names: list[str]) -> Condition:
-    texts = list(dict.fromkeys(f"{golang.quote(name)} is already in use" for name in names))
+    texts = list(dict.fromkeys(f"{fmt.quote(name)} is already in use" for name in names))
     return Condition("NamesAccepted", "False", reason, texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]")
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.definitions.schemas import schemas_of
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
@@ -27,4 +27,4 @@ def _formats(definition: JsonObject, kube: KubeVersion) -> list[str]:
 
 
 def _warning(name: str) -> str:
-    return f"unrecognized format {golang.quote(name)}"
+    return f"unrecognized format {fmt.quote(name)}"

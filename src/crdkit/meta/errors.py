@@ -6,7 +6,7 @@ import enum
 from collections.abc import Iterable, Sequence
 from typing import Any, Final
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -74,12 +74,12 @@ def value_text(value: Any, kube: KubeVersion) -> str:
     if isinstance(value, int):
         return str(value)
     if isinstance(value, float):
-        return golang.format_float(value)
+        return fmt.format_float(value)
     if isinstance(value, str):
-        return golang.quote(value)
+        return fmt.quote(value)
     if kube >= JSON_VALUES:
-        return golang.to_json(value)
-    return '"null"' if value is None else golang.go_syntax(value)
+        return fmt.to_json(value)
+    return '"null"' if value is None else fmt.go_syntax(value)
 
 
 def aggregate(errors: Iterable[FieldError], kube: KubeVersion = V1_36) -> str:
@@ -111,7 +111,7 @@ def type_invalid(at: FieldPath | str, value: Any, detail: str) -> FieldError:
 
 def not_supported(at: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
     """The supported values are told quoted, in the order given."""
-    detail = "supported values: " + ", ".join(golang.quote(item) for item in supported) if supported else ""
+    detail = "supported values: " + ", ".join(fmt.quote(item) for item in supported) if supported else ""
     return FieldError(ErrorKind.NOT_SUPPORTED, _place(at), value, detail)
 
 

@@ -6,12 +6,12 @@ import base64
 from collections.abc import Mapping
 from typing import Final
 
-from crdkit.meta import gotime
-from crdkit.meta.copying import copied
-from crdkit.meta.gobase64 import CorruptInput
-from crdkit.meta.gobase64 import decode as decode_base64
-from crdkit.meta.gonumbers import canonical, whole
+from crdkit.gocompat import rfc3339
+from crdkit.gocompat.numeric import canonical, whole
+from crdkit.gocompat.std_base64 import CorruptInput
+from crdkit.gocompat.std_base64 import decode as decode_base64
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import copied
 from crdkit.scheme.decode_errors import DecodeError, Decoding, Kind
 
 _WITH_EXPONENT: Final = 1e21
@@ -120,8 +120,8 @@ class Time(Kind):
             return None
         text = run.nested(STRING, value)
         try:
-            return gotime.canonical(text, self._layout)
-        except gotime.TimeError as error:
+            return rfc3339.canonical(text, self._layout)
+        except rfc3339.TimeError as error:
             raise DecodeError(str(error)) from error
 
     def is_empty(self, value: Json) -> bool:
@@ -205,6 +205,6 @@ BUILT_IN: Final[Mapping[str, Kind]] = {
     "[]byte": Bytes("[]uint8"),
     "any": Free("interface {}"),
     "FieldsV1": RawObject("v1.FieldsV1"),
-    "Time": Time("v1.Time", gotime.LAYOUT),
-    "MicroTime": Time("v1.MicroTime", gotime.MICRO_LAYOUT),
+    "Time": Time("v1.Time", rfc3339.LAYOUT),
+    "MicroTime": Time("v1.MicroTime", rfc3339.MICRO_LAYOUT),
 }

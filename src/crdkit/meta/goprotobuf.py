@@ -20,9 +20,9 @@ from datetime import UTC, datetime, timedelta
 from functools import cached_property
 from typing import Final
 
+from crdkit.gocompat import json, rfc3339
+from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.protobuf_wire import FIXED_64, LENGTH, VARINT, Payload, ProtobufError, int32, iter_fields, signed
-from crdkit.meta import gotime, json
-from crdkit.meta.json import JsonError
 from crdkit.meta.protobuf import encode_varint
 from crdkit.meta.types import Json, JsonObject
 
@@ -134,7 +134,7 @@ class _Time(Codec):
     zero = b""
 
     def __init__(self, layout: str) -> None:
-        self._micro = layout == gotime.MICRO_LAYOUT
+        self._micro = layout == rfc3339.MICRO_LAYOUT
         self._layout = layout
 
     def write(self, value: Json) -> bytes:
@@ -288,8 +288,8 @@ _BUILT_IN: Final[Mapping[str, Codec]] = {
     "float64": _Float(),
     "[]byte": _Bytes(),
     "json": _JsonText(),
-    "Time": _Time(gotime.LAYOUT),
-    "MicroTime": _Time(gotime.MICRO_LAYOUT),
+    "Time": _Time(rfc3339.LAYOUT),
+    "MicroTime": _Time(rfc3339.MICRO_LAYOUT),
 }
 
 

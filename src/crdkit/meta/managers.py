@@ -6,7 +6,8 @@ import functools
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
@@ -18,7 +19,7 @@ _SUBRESOURCE_LIMIT: Final = 256
 @functools.lru_cache(maxsize=256)
 def is_short(name: str) -> bool:
     """Whether there is nothing wrong with the name of a manager, or of a subresource. A no may be wrong of the latter."""
-    return len(name.encode()) <= _LIMIT and all(map(golang.is_print, name))
+    return len(name.encode()) <= _LIMIT and all(map(fmt.is_print, name))
 
 
 def check_name(name: str, at: FieldPath | str, kube: KubeVersion) -> Iterator[FieldError]:
@@ -29,7 +30,7 @@ def check_name(name: str, at: FieldPath | str, kube: KubeVersion) -> Iterator[Fi
         yield errors.too_long(at, _LIMIT, kube)
     position = 0
     for char in name:
-        if not golang.is_print(char):
+        if not fmt.is_print(char):
             yield errors.invalid(at, name, f"invalid character {_unicode(char)} (at position {position})")
         position += len(char.encode("utf-8", "replace"))
 

@@ -7,7 +7,8 @@ import itertools
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang, managers, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, managers, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -116,7 +117,7 @@ def keeps_valid(new: JsonObject, old: JsonObject, changed: Iterable[str]) -> boo
 def _immutable_value(metadata: JsonObject, field: str) -> object:
     value = metadata.get(field)
     if field == "deletionTimestamp" and value is not None:
-        return golang.Typed(value, str(value))  # 1.33 prints times without quotes
+        return fmt.Typed(value, str(value))  # 1.33 prints times without quotes
     return "" if value is None and field in ("name", "namespace", "uid") else value
 
 
@@ -242,17 +243,17 @@ def _address() -> str:
     return f"0xc{next(_addresses):09x}"
 
 
-def _owner_value(owner: JsonObject) -> golang.Typed:
+def _owner_value(owner: JsonObject) -> fmt.Typed:
     plain = {field: owner.get(field) or "" for field in _OWNER_FIELDS}
     flags = {field: owner[field] for field in _OWNER_FLAGS if owner.get(field) is not None}
-    fields = [f"{_GO_NAMES[field]}:{golang.quote(plain[field])}" for field in _OWNER_FIELDS]
+    fields = [f"{_GO_NAMES[field]}:{fmt.quote(plain[field])}" for field in _OWNER_FIELDS]
     fields += [f"{_GO_NAMES[field]}:(*bool)({_address() if field in flags else 'nil'})" for field in _OWNER_FLAGS]
-    return golang.Typed(golang.Ordered({**plain, **flags}), "v1.OwnerReference{" + ", ".join(fields) + "}")
+    return fmt.Typed(fmt.Ordered({**plain, **flags}), "v1.OwnerReference{" + ", ".join(fields) + "}")
 
 
-def _owners_value(owners: list[JsonObject]) -> golang.Typed:
+def _owners_value(owners: list[JsonObject]) -> fmt.Typed:
     values = [_owner_value(owner) for owner in owners]
-    return golang.Typed(values, "[]v1.OwnerReference{" + ", ".join(value.go for value in values) + "}")
+    return fmt.Typed(values, "[]v1.OwnerReference{" + ", ".join(value.go for value in values) + "}")
 
 
 def check_finalizers(finalizers: list[str], at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -260,7 +261,7 @@ def check_finalizers(finalizers: list[str], at: FieldPath, kube: KubeVersion) ->
         yield from (errors.invalid(at, finalizer, message) for message in names.label_key(finalizer, kube))
     if ORPHAN in finalizers and FOREGROUND_DELETION in finalizers:
         detail = f"finalizer {ORPHAN} and {FOREGROUND_DELETION} cannot be both set"
-        yield errors.invalid(at, golang.strings(finalizers), detail)
+        yield errors.invalid(at, fmt.strings(finalizers), detail)
 
 
 def check_standard_finalizers(finalizers: list[str], at: FieldPath) -> Iterator[FieldError]:
@@ -279,7 +280,7 @@ def check_no_new_finalizers(new: list[str], old: list[str], at: FieldPath) -> It
     if extra := sorted(set(new) - set(old)):
         detail = (
             "no new finalizers can be added if the object is being deleted, found new finalizers "
-            + golang.strings(extra).go
+            + fmt.strings(extra).go
         )
         yield errors.forbidden(at, detail)
 
@@ -311,7 +312,7 @@ def finalizer_warnings(finalizers: list[str], old: list[str]) -> list[str]:
             continue
         wish = "including a path (/) " if "." in finalizer else ""
         told.append(
-            f"metadata.finalizers: {golang.quote(finalizer)}: prefer a domain-qualified finalizer name {wish}"
+            f"metadata.finalizers: {fmt.quote(finalizer)}: prefer a domain-qualified finalizer name {wish}"
             "to avoid accidental conflicts with other finalizer writers"
         )
     return told

@@ -5,8 +5,8 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Mapping
 
+from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import FIXED_64, LENGTH, VARINT
-from crdkit.meta import json
 from crdkit.meta.types import Json, JsonObject
 
 Encoder = Callable[[Json], bytes]

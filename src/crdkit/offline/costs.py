@@ -9,11 +9,11 @@ from typing import Final
 
 from crdkit.definitions import decoding
 from crdkit.definitions.decoding import DecodeError
-from crdkit.meta import json
-from crdkit.meta.copying import copied
+from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.checking import Input
 from crdkit.offline.definition import is_definition

@@ -14,8 +14,8 @@ from crdkit.conversion.none import NoneConverter
 from crdkit.definitions import decoding, status
 from crdkit.definitions.definition import Definition as StoredDefinition
 from crdkit.meta import time
-from crdkit.meta.copying import copied
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import converting, documents
 from crdkit.offline.judging import FieldValidation, Judging

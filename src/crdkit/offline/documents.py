@@ -11,11 +11,11 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, Final
 
-from crdkit.meta import json, yaml
-from crdkit.meta.json import JsonError
+from crdkit.gocompat import json, yaml
+from crdkit.gocompat.json import JsonError
+from crdkit.gocompat.yaml import YamlError
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.yaml import YamlError
 from crdkit.offline import lines
 
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})

@@ -14,7 +14,7 @@ from crdkit.cel.standard.durations import print_duration
 from crdkit.cel.standard.timestamps import print_timestamp
 from crdkit.cel.types import DYN, Type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -157,16 +157,16 @@ def printed(value: Value) -> str:
     if value is None:
         return "null"
     if isinstance(value, str):
-        return golang.quote(value)
+        return fmt.quote(value)
     if isinstance(value, Uint):
         return f"{int(value)}u"
     if isinstance(value, int):
         return str(value)
     if isinstance(value, float):
-        text = golang.format_float(value)
+        text = fmt.format_float(value)
         return f"{text}.0" if text.lstrip("-").isdigit() else text
     if isinstance(value, bytes):
-        return "b" + golang.quote(value.decode("latin-1"))
+        return "b" + fmt.quote(value.decode("latin-1"))
     if isinstance(value, LISTS):
         return "[" + ", ".join(_attempts(value)) + "]"
     if isinstance(value, MAPS):
@@ -176,9 +176,9 @@ def printed(value: Value) -> str:
 
 def _printed_other(value: Value) -> str:
     if isinstance(value, Timestamp):
-        return f"timestamp({golang.quote(print_timestamp(value))})"
+        return f"timestamp({fmt.quote(print_timestamp(value))})"
     if isinstance(value, Duration):
-        return f"duration({golang.quote(print_duration(value))})"
+        return f"duration({fmt.quote(print_duration(value))})"
     if isinstance(value, Optional):
         return "optional.none()" if value is NONE else f"optional.of({printed(value.value)})"
     return f"error({value})" if isinstance(value, CelError) else str(value)

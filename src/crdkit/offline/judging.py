@@ -6,7 +6,7 @@ import enum
 from dataclasses import field
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.errors import FieldError
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, Refusal, invalid

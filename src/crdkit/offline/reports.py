@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 from xml.sax.saxutils import escape, quoteattr
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.offline.findings import Finding, Report, Severity, Subject
 
 

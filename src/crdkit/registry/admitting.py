@@ -7,11 +7,11 @@ from dataclasses import replace
 from typing import Final, TypeAlias
 
 from crdkit.admission.attributes import CREATE, DELETE, UPDATE, Attributes, Kind, Target, Variant
+from crdkit.managedfields import entries
+from crdkit.managedfields.entries import InvalidManagers
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import Json, JsonObject
-from crdkit.ownership import entries
-from crdkit.ownership.entries import InvalidManagers
-from crdkit.ownership.types import Type
 from crdkit.registry import metadata
 from crdkit.registry.deleteoptions import DeleteOptions
 from crdkit.registry.endpoint import Endpoint, Undecodable

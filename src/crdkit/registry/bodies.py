@@ -5,8 +5,8 @@ from __future__ import annotations
 import threading
 from typing import Final, Protocol
 
-from crdkit.meta import json
-from crdkit.meta.json import JsonError, NumberError
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError, NumberError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, bad_request
@@ -110,7 +110,7 @@ def patch_value(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
 
 def _patch_now(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
     if request.content_type.endswith(_APPLY):
-        from crdkit.meta import yaml  # noqa: PLC0415
+        from crdkit.gocompat import yaml  # noqa: PLC0415
 
         value, duplicates = yaml.decode(request.body)
         return value, duplicates if strict else []
@@ -134,7 +134,7 @@ def _handed_out(read: _Reader, request: Request, *, strict: bool) -> tuple[Json,
 
 def _decode_now(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
     if is_yaml(request.content_type):
-        from crdkit.meta import yaml  # noqa: PLC0415 (its library is not needed before somebody sends YAML)
+        from crdkit.gocompat import yaml  # noqa: PLC0415 (its library is not needed before somebody sends YAML)
 
         try:
             value, duplicates = yaml.decode(request.body)

@@ -5,17 +5,17 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.builtin.registered import REGISTERED
-from crdkit.meta import json
+from crdkit.gocompat import json
+from crdkit.managedfields import kinds as owned_kinds
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.gostruct import Decoded, StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.ownership import kinds as owned_kinds
-from crdkit.ownership.manager import FieldManager
-from crdkit.ownership.types import Type
+from crdkit.patch.strategic_merge import MergeKeys
 from crdkit.registry import bodies, fieldvalidation
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
-from crdkit.registry.patches.strategicpatch import MergeKeys
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
@@ -81,9 +81,9 @@ class BuiltinResource(Resource):
 def builtin_type(kind: BuiltinKind, kube: KubeVersion) -> Type:
     """How objects of a kind are merged."""
     from crdkit.builtin.schemas.tables import type_name  # noqa: PLC0415 (likewise)
-    from crdkit.ownership import typebuilding  # noqa: PLC0415 (most servers merge no objects of built-in kinds)
+    from crdkit.managedfields import type_converter  # noqa: PLC0415 (most servers merge no objects of built-in kinds)
 
-    return typebuilding.of_builtin(type_name(kind), kube)
+    return type_converter.of_builtin(type_name(kind), kube)
 
 
 class BuiltinEndpoint(Endpoint):

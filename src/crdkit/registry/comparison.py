@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.changes import Changes, changes_of, same
 from crdkit.meta.types import JsonObject
 

@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.access.actions import ResourceAction
 from crdkit.access.authorization import require
-from crdkit.meta import gonumbers, json
-from crdkit.meta.copying import copied
+from crdkit.gocompat import json, numeric
 from crdkit.meta.offload import aside, is_long, offload, offload_if
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, already_exists, invalid
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.registry import metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied
@@ -181,7 +181,7 @@ class _Creation:
         )
         if dry_run:
             # Only the store would refuse or replace a revision that is given.
-            revision = Revision(gonumbers.of_digits(claimed)) if claimed and claimed.isdecimal() else ABSENT
+            revision = Revision(numeric.of_digits(claimed)) if claimed and claimed.isdecimal() else ABSENT
             if plain and not request.form.kind:
                 return Reply(201, resource.renderings.join(parts, revision))
             return Reply(

@@ -7,15 +7,15 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 
 from crdkit.admission.attributes import Kind, Place, Variant
 from crdkit.definitions.definition import without_schema
+from crdkit.managedfields import kinds
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta import objectmeta
 from crdkit.meta.changes import Changes, are_real
-from crdkit.meta.copying import copied
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import JsonObject
-from crdkit.ownership import kinds
-from crdkit.ownership.manager import FieldManager
-from crdkit.ownership.types import Type
+from crdkit.meta.values import copied
 from crdkit.registry import bodies, fieldvalidation, scalefields
 from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.endpoint import Endpoint, Undecodable
@@ -127,9 +127,9 @@ class CustomEndpoint(Endpoint):
         version = self.resource.definition.version(api_version.rpartition("/")[2])
         if version is None:
             return None
-        from crdkit.ownership import typebuilding  # noqa: PLC0415 (not all servers merge objects)
+        from crdkit.managedfields import type_converter  # noqa: PLC0415 (not all servers merge objects)
 
-        return typebuilding.of_structural(version.compiled.structural, self.resource.kube)
+        return type_converter.of_structural(version.compiled.structural, self.resource.kube)
 
     def fill(self, view: JsonObject) -> None:
         """An applied null stays, to be judged."""

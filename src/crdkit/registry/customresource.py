@@ -9,16 +9,17 @@ from typing import TYPE_CHECKING, Final
 from crdkit.conversion.converter import ConversionFailed, Converter
 from crdkit.conversion.none import NoneConverter
 from crdkit.definitions.definition import Definition, DefinitionVersion
-from crdkit.meta import errors, golang, json, names, objectmeta
+from crdkit.gocompat import fmt, json
+from crdkit.gocompat.fmt import quote
+from crdkit.managedfields import versions
+from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
-from crdkit.meta.golang import quote
 from crdkit.meta.offload import Impatient
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import Refusal, failure, forbidden, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.ownership import versions
 from crdkit.registry import scalefields
 from crdkit.registry.customendpoint import CustomEndpoint, StatusEndpoint
 from crdkit.registry.endpoint import Endpoint
@@ -251,7 +252,7 @@ class CustomResource(Resource):
             found = path.find(obj) if path else []
         except LookupFailed:
             return ""
-        return golang.to_text(found[0]) if found and found[0] is not None else ""
+        return fmt.to_text(found[0]) if found and found[0] is not None else ""
 
     # Writing
 

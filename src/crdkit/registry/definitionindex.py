@@ -12,7 +12,7 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.strategies import Strategies
 from crdkit.definitions.bundles import has_valid_bundle
 from crdkit.definitions.definition import Definition
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.changes import same
 from crdkit.meta.status import internal_error
 from crdkit.meta.version import KubeVersion

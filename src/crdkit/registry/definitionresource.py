@@ -10,16 +10,17 @@ from typing import TYPE_CHECKING, Final, Protocol
 from crdkit.definitions import decoding, defaulting, preparing, status, warnings
 from crdkit.definitions.decoding import DecodeError
 from crdkit.definitions.schemas import nodes, schemas_of
-from crdkit.meta import json, time
-from crdkit.meta.copying import copied
+from crdkit.gocompat import json
+from crdkit.managedfields import kinds
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
+from crdkit.meta import time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.offload import is_long, offload_if
 from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import KubeVersion
-from crdkit.ownership import kinds
-from crdkit.ownership.manager import FieldManager
-from crdkit.ownership.types import Type
 from crdkit.registry import bodies, fieldvalidation
 from crdkit.registry.builtinresource import builtin_type
 from crdkit.registry.deleteoptions import DeleteOptions

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.meta import json, time
+from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.status import Refusal, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.registry import metadata

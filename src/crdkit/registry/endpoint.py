@@ -8,12 +8,12 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from crdkit.admission.attributes import Kind, Place, Target, Variant
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.ownership.manager import FieldManager
-from crdkit.ownership.types import Type
 from crdkit.registry.options import COMPLETING, WriteOptions
 from crdkit.registry.owners import Owners
 from crdkit.registry.request import Request

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.builtin import events
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from crdkit.conversion.converter import ConversionFailed, TextConverter
 from crdkit.conversion.metadata import CHANGEABLE
 from crdkit.conversion.texts import Text, take_fields
-from crdkit.meta import json
-from crdkit.meta.json import JsonError
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
 from crdkit.meta.status import unknown
 from crdkit.meta.types import JsonObject
 from crdkit.registry.rendering import Parts

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
 from crdkit.registry.resource import Resource
 from crdkit.scheme.kinds import NAMESPACE

@@ -5,7 +5,8 @@ from __future__ import annotations
 import random
 from typing import Final
 
-from crdkit.meta import errors, golang, gonumbers, json, time, uids
+from crdkit.gocompat import fmt, json, numeric
+from crdkit.meta import errors, time, uids
 from crdkit.meta.changes import Changes
 from crdkit.meta.status import GroupResource, bad_request, conflict, invalid, unknown
 from crdkit.meta.types import JsonObject
@@ -91,17 +92,17 @@ def check_path(name: str) -> None:
         if name in UNNAMABLE
         else ";".join(f"may not contain '{char}'" for char in "/%" if char in name)
     )
-    raise bad_request(f"Name parameter invalid: {golang.quote(name)}: {why}")
+    raise bad_request(f"Name parameter invalid: {fmt.quote(name)}: {why}")
 
 
 def parse_revision(text: str) -> int:
     """A resourceVersion as a number. Raises `ValueError` with Go's text."""
     if not text.isascii() or not text.isdigit():
-        msg = f"strconv.ParseUint: parsing {golang.quote(text)}: invalid syntax"
+        msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: invalid syntax"
         raise ValueError(msg)
-    value = gonumbers.of_digits(text)
+    value = numeric.of_digits(text)
     if value >= _UINT64:
-        msg = f"strconv.ParseUint: parsing {golang.quote(text)}: value out of range"
+        msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: value out of range"
         raise ValueError(msg)
     return value
 
@@ -141,7 +142,7 @@ def names_no_revision(metadata: JsonObject) -> bool:
 def check_revision(metadata: JsonObject, revision: int, about: GroupResource, name: str, kube: KubeVersion) -> None:
     """An update names the resourceVersion that it is based on, and that is the stored one. Raises a `Refusal`."""
     if names_no_revision(metadata):
-        value = golang.Typed(0, "0x0")
+        value = fmt.Typed(0, "0x0")
         raise invalid(
             about, name, [errors.invalid("metadata.resourceVersion", value, "must be specified for an update")], kube
         )

@@ -7,7 +7,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.meta import errors, golang, gonumbers, managers
+from crdkit.gocompat import fmt, numeric
+from crdkit.meta import errors, managers
 from crdkit.meta.errors import FieldError
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid
@@ -77,7 +78,7 @@ def _check_force(force: bool | None) -> list[FieldError]:
 def check_dry_run(values: Sequence[str]) -> list[FieldError]:
     if all(value == "All" for value in values):
         return []
-    return [errors.not_supported("dryRun", golang.strings(list(values)), ["All"])]
+    return [errors.not_supported("dryRun", fmt.strings(list(values)), ["All"])]
 
 
 def _check_field_validation(value: str) -> list[FieldError]:
@@ -97,8 +98,8 @@ def integer(query: Query, name: str) -> int | None:
     if text is None:
         return None
     if not _INTEGER.match(text):
-        raise bad_request(f"strconv.ParseInt: parsing {golang.quote(text)}: invalid syntax")
-    value = gonumbers.of_digits(text)
+        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: invalid syntax")
+    value = numeric.of_digits(text)
     if not -_INT64 <= value < _INT64:
-        raise bad_request(f"strconv.ParseInt: parsing {golang.quote(text)}: value out of range")
+        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: value out of range")
     return value

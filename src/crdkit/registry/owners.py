@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.manager_names import manager_name
+from crdkit.managedfields.outcomes import OwnersText
+from crdkit.managedfields.ownertexts import Applied
 from crdkit.meta import time
 from crdkit.meta.changes import Changed, Changes
 from crdkit.meta.types import JsonObject
-from crdkit.ownership.agents import manager_name
-from crdkit.ownership.manager import FieldManager
-from crdkit.ownership.outcomes import OwnersText
-from crdkit.ownership.ownertexts import Applied
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.request import Request
 

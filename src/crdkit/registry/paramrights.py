@@ -8,7 +8,8 @@ from typing import Final
 from crdkit.access.actions import ResourceAction
 from crdkit.access.authorization import Authorizer
 from crdkit.access.user import MASTERS, User
-from crdkit.meta import errors, json
+from crdkit.gocompat import json
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import field
 
 from crdkit.meta.changes import Changed
-from crdkit.meta.copying import copied
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, bad_request, conflict, unknown
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.registry import fieldvalidation, metadata
 from crdkit.registry.asapplied import AsApplied
 from crdkit.registry.bodies import json_sort, patch_value
@@ -137,7 +137,7 @@ class _Application:
 
     def _configuration(self) -> JsonObject:
         """The body, read anew: each caller may change his. Raises a `Refusal` (400)."""
-        from crdkit.meta.yaml import YamlError  # noqa: PLC0415 (its library is not needed before somebody applies)
+        from crdkit.gocompat.yaml import YamlError  # noqa: PLC0415 (its library is not needed before somebody applies)
 
         try:
             value, self._duplicates = patch_value(self.request, strict=self.options.field_validation != IGNORE)

@@ -6,21 +6,22 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple, Protocol
 
-from crdkit.meta import errors, golang, jsonpatch
+from crdkit.gocompat import fmt
+from crdkit.gocompat.json import JsonError
+from crdkit.meta import errors
 from crdkit.meta.changes import WRITTEN, Changed, Changes
-from crdkit.meta.copying import copied
-from crdkit.meta.json import JsonError
-from crdkit.meta.jsonpatch import NoPatch, PatchFailed
 from crdkit.meta.status import GroupResource, Refusal, bad_request, failure, invalid, unknown
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import KubeVersion
+from crdkit.patch import duplicate_fields, json_patch, merge_patch, raw_json, strategic_merge
+from crdkit.patch.json_patch import NoPatch, PatchFailed
+from crdkit.patch.strategic_merge import BadPatch, MalformedPatch, MergeKeys
 from crdkit.registry import fieldvalidation
 from crdkit.registry.bodies import json_sort, patch_value
 from crdkit.registry.comparison import changes_between
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
-from crdkit.registry.patches import mergepatch, patchedtext, repetition, strategicpatch
-from crdkit.registry.patches.strategicpatch import BadPatch, MalformedPatch, MergeKeys
 from crdkit.registry.patchtypes import JSON_PATCH, STRATEGIC_PATCH
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
@@ -135,16 +136,16 @@ def _read_merge(request: Request, options: WriteOptions, *, typed: bool) -> _Rea
         raise bad_request(
             f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go value of type map[string]interface {{}}"
         )
-    shown = partial(patchedtext.of_merge, request.body, value, typed=typed)
+    shown = partial(raw_json.of_merge, request.body, value, typed=typed)
     return _Reading(partial(_merged, value), problems, shown, follow=partial(_merged_into, value))
 
 
 def _merged(patch: JsonObject, view: JsonObject) -> JsonObject:
-    return mergepatch.merged(view, patch)
+    return merge_patch.merged(view, patch)
 
 
 def _merged_into(patch: JsonObject, view: JsonObject) -> tuple[JsonObject, Changes]:
-    return mergepatch.merged_into(view, patch)
+    return merge_patch.merged_into(view, patch)
 
 
 def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersion, typed: bool) -> _Reading:
@@ -158,17 +159,17 @@ def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersi
     def run(view: JsonObject) -> JsonObject:
         given = [operation or {} for operation in operations]
         try:
-            patchedtext.check_tests(request.body, given, copied(view))
-            return jsonpatch.patched(copied(view), given, kube)
+            raw_json.check_tests(request.body, given, copied(view))
+            return json_patch.patched(copied(view), given, kube)
         except PatchFailed as error:
             message = "the server rejected our request due to an error in our request"
             raise Refusal(failure(422, "Invalid", message, {})) from error
 
     def shown(view: JsonObject) -> str:
-        return patchedtext.of_operations(request.body, operations, copied(view), run(view), typed=typed)
+        return raw_json.of_operations(request.body, operations, copied(view), run(view), typed=typed)
 
     duplicates = [problem.removeprefix(_IN_PATCH) for problem in problems]
-    return _Reading(run, problems, shown, lambda patched: repetition.repeated(patched, operations, duplicates))
+    return _Reading(run, problems, shown, lambda patched: duplicate_fields.repeated(patched, operations, duplicates))
 
 
 def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) -> _Reading:
@@ -184,7 +185,7 @@ def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) ->
         patch.clear()
         patch.update(copied(value or {}))
         try:
-            merged = strategicpatch.merged(view, patch, keys)
+            merged = strategic_merge.merged(view, patch, keys)
         except MalformedPatch as error:
             raise bad_request(str(error)) from error
         except BadPatch as error:
@@ -197,7 +198,7 @@ def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) ->
 
     def shown(view: JsonObject) -> str:
         run(view)
-        return golang.to_text(patch)
+        return fmt.to_text(patch)
 
     return _Reading(run, problems, shown)
 
@@ -212,7 +213,7 @@ def _decode(request: Request, options: WriteOptions) -> tuple[Json, list[str]]:
 def _plain_operations(request: Request) -> tuple[list[JsonObject], list[str]]:
     """The operations of a patch that nobody wants to know more of; refused in the words of the library that applies them."""
     try:
-        return jsonpatch.operations_of(patch_value(request, strict=False)[0]), []
+        return json_patch.operations_of(patch_value(request, strict=False)[0]), []
     except (JsonError, NoPatch) as error:
         raise bad_request(str(error)) from error
 

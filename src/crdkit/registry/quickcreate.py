@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from crdkit.meta import json, time, uids
+from crdkit.gocompat import json
+from crdkit.meta import time, uids
 from crdkit.meta.objectmeta import is_common
 from crdkit.meta.status import invalid
 from crdkit.meta.types import JsonObject

@@ -8,19 +8,19 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from crdkit.meta import json
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
+from crdkit.managedfields.outcomes import OwnersText
 from crdkit.meta.changes import Changes
-from crdkit.meta.json import JsonError
 from crdkit.meta.offload import is_long
 from crdkit.meta.types import JsonObject
-from crdkit.ownership.outcomes import OwnersText
+from crdkit.patch import merge_patch
 from crdkit.registry.bodies import patch_value
 from crdkit.registry.checking import with_rules
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.limits import is_too_large
 from crdkit.registry.options import IGNORE, WriteOptions
 from crdkit.registry.owners import owner_of
-from crdkit.registry.patches import mergepatch
 from crdkit.registry.patchtypes import APPLY_PATCH, MERGE_PATCH
 from crdkit.registry.rendering import NULL, Pieces, text_before_owners, text_of_content
 from crdkit.registry.request import Reply, Request
@@ -108,7 +108,7 @@ def _merged(
     metadata = patch.get("metadata")
     if metadata is not None and (metadata.__class__ is not dict or "managedFields" in metadata):
         return None
-    new, changes = mergepatch.merged_into(old, patch)
+    new, changes = merge_patch.merged_into(old, patch)
     if changes and not endpoint.settle(new, old, changes, applied=False):
         return None
     text = endpoint.owners.follow_text(owners, new, old, changes, owner_of(request, options))
@@ -118,7 +118,7 @@ def _merged(
 def _applied(
     endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject, owners: OwnersText
 ) -> _Made | None:
-    from crdkit.meta import yaml  # noqa: PLC0415 (its library is not needed before somebody applies)
+    from crdkit.gocompat import yaml  # noqa: PLC0415 (its library is not needed before somebody applies)
 
     config = yaml.decode_json(request.body)
     if config is None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.storage.types import Entry

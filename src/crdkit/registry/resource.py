@@ -9,17 +9,18 @@ from collections.abc import Awaitable, Sequence
 from typing import TYPE_CHECKING, Final
 
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta import json, names, objectmeta
+from crdkit.gocompat import json
+from crdkit.meta import names, objectmeta
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.patch.strategic_merge import METADATA_KEYS, MergeKeys
 from crdkit.registry.deleteoptions import DeleteOptions, with_policy
 from crdkit.registry.encoding.label_cache import LabelCache
 from crdkit.registry.encoding.watch_events import LinesByForm
-from crdkit.registry.patches.strategicpatch import METADATA_KEYS, MergeKeys
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
 from crdkit.registry.rendering import Items, Known, Parts, Renderings, Style
 from crdkit.registry.request import Request

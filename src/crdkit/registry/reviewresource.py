@@ -11,7 +11,8 @@ from crdkit.access.gate import Gate
 from crdkit.access.rules import Rule
 from crdkit.access.user import User
 from crdkit.builtin import reviews
-from crdkit.meta import json, time
+from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource, bad_request, invalid
 from crdkit.meta.types import JsonObject

@@ -12,15 +12,15 @@ from crdkit.builtin.schemas.autoscaling import V1 as AUTOSCALING
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.definitions.definition import AGE, Scale
 from crdkit.definitions.definition import Column as PrinterColumn
-from crdkit.meta import json
+from crdkit.gocompat import json
+from crdkit.managedfields.scale import ScaleFieldManager, ScaleOwners
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.status import Refusal, bad_request, internal_error, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.ownership.scaling import ScaleFieldManager, ScaleOwners
-from crdkit.ownership.types import Type
 from crdkit.registry import bodies, fieldvalidation, scalefields
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
@@ -207,9 +207,9 @@ class ScaleEndpoint(Endpoint):
         return view
 
     def type_in(self, api_version: str) -> Type | None:
-        from crdkit.ownership import typebuilding  # noqa: PLC0415 (Scales are hardly ever merged)
+        from crdkit.managedfields import type_converter  # noqa: PLC0415 (Scales are hardly ever merged)
 
-        return typebuilding.of_builtin(f"{AUTOSCALING}Scale", self.resource.kube)
+        return type_converter.of_builtin(f"{AUTOSCALING}Scale", self.resource.kube)
 
     @cached_property
     def owners(self) -> Owners:

@@ -8,7 +8,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from crdkit.definitions.definition import Scale
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import Json, JsonObject
@@ -83,7 +84,7 @@ def put(obj: JsonObject, path: str, value: Json) -> JsonObject:
 
 def _wrong(names: Sequence[str], value: Json, wanted: str) -> AccessError:
     return AccessError(
-        f".{'.'.join(names)} accessor error: {golang.to_text(value)} is of the type {_go_type(value)}, expected {wanted}"
+        f".{'.'.join(names)} accessor error: {fmt.to_text(value)} is of the type {_go_type(value)}, expected {wanted}"
     )
 
 

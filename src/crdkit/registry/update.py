@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from typing import Any, Final, Protocol, TypeVar
 
+from crdkit.managedfields.manager import keep_times
 from crdkit.meta.changes import Changed, Changes
-from crdkit.meta.copying import copied
 from crdkit.meta.offload import aside, is_long, offload, offload_if
 from crdkit.meta.records import record
 from crdkit.meta.status import conflict, invalid, not_found
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import copied
 from crdkit.meta.version import KubeVersion
-from crdkit.ownership.manager import keep_times
 from crdkit.registry import deletion, metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied

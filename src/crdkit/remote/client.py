@@ -9,7 +9,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.remote.kubeconfig import Access
 

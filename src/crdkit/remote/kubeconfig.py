@@ -11,10 +11,10 @@ from dataclasses import field
 from pathlib import Path
 from typing import Final
 
-from crdkit.meta import yaml
+from crdkit.gocompat import yaml
+from crdkit.gocompat.yaml import YamlError
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.yaml import YamlError
 
 _SECTIONS: Final = {"clusters": "cluster", "users": "user", "contexts": "context"}
 """The lists of a kubeconfig, and what their entries hold beside a name."""

@@ -11,9 +11,9 @@ from typing import Final
 
 from crdkit.access.gate import Gate
 from crdkit.definitions import decoding, v1beta1
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.protobuf_wire import ProtobufError
-from crdkit.meta import json
-from crdkit.meta.json import JsonError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.builtinresource import BuiltinResource

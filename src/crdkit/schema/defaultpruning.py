@@ -8,8 +8,8 @@ from __future__ import annotations
 import dataclasses
 from typing import Final, TypeAlias
 
-from crdkit.meta.copying import copied
 from crdkit.meta.types import Json
+from crdkit.meta.values import copied
 from crdkit.schema.pruning import prune
 from crdkit.schema.structural import Structural
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from typing import Final, TypeAlias
 
-from crdkit.meta.textformats import is_base64, is_date, is_date_time, is_uuid
+from crdkit.gocompat.strfmt import is_base64, is_date, is_date_time, is_uuid
 from crdkit.schema import addresses, mail
 from crdkit.schema.patterns import search
 

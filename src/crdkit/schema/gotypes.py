@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from crdkit.meta import golang
-from crdkit.meta.golang import Rendered
+from crdkit.gocompat import fmt
+from crdkit.gocompat.fmt import Rendered
 from crdkit.meta.types import Json, JsonObject
 
 ADDRESS: Final = "0xc000000000"
@@ -73,7 +73,7 @@ def _nil(go_type: str) -> Rendered:
 
 
 def _plain(value: Json) -> Rendered:
-    return Rendered(golang.to_json(value), golang.go_syntax(value))
+    return Rendered(fmt.to_json(value), fmt.go_syntax(value))
 
 
 def _free(value: Json) -> Rendered:
@@ -82,7 +82,7 @@ def _free(value: Json) -> Rendered:
 
 def _number(value: Json) -> Rendered:
     number = float(value)
-    return Rendered(golang.json_float(number), f"(*float64)({ADDRESS})")
+    return Rendered(fmt.json_float(number), f"(*float64)({ADDRESS})")
 
 
 def _pointer(name: str, render: Render) -> Render:
@@ -108,8 +108,8 @@ def _map(go_type: str, render: Render) -> Render:
     def map_(values: Json) -> Rendered:
         items = [(name, render(values[name])) for name in sorted(values)]
         return Rendered(
-            "{" + ",".join(f"{golang.json_string(name)}:{item.json}" for name, item in items) + "}",
-            f"{go_type}{{{', '.join(f'{golang.quote(name)}:{item.go}' for name, item in items)}}}",
+            "{" + ",".join(f"{fmt.json_string(name)}:{item.json}" for name, item in items) + "}",
+            f"{go_type}{{{', '.join(f'{fmt.quote(name)}:{item.go}' for name, item in items)}}}",
         )
 
     return map_

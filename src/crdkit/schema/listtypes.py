@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
@@ -56,7 +57,7 @@ def repeated(items: Sequence[Json]) -> list[int]:
     indexes = []
     for index, item in enumerate(items):
         compound = isinstance(item, dict | list)
-        identity = (type(item), golang.to_json(item)) if compound else (type(item), item)
+        identity = (type(item), fmt.to_json(item)) if compound else (type(item), item)
         times = seen[identity] = seen.get(identity, 0) + 1
         if times == 2:
             indexes.append(index)

@@ -6,7 +6,7 @@ import functools
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from crdkit.meta import golang, gotime
+from crdkit.gocompat import fmt, rfc3339
 from crdkit.meta.changes import REMOVED, Changes
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.types import Json, JsonObject
@@ -69,7 +69,7 @@ def _rewritten(value: Json) -> Json:
     if isinstance(value, list):
         return [_rewritten(item) for item in value]
     if isinstance(value, float):
-        text = golang.json_float(value)
+        text = fmt.json_float(value)
         return int(text) if text.lstrip("-").isdigit() else value
     return value
 
@@ -143,8 +143,8 @@ def _is_time(value: Json) -> bool:
 @functools.lru_cache(maxsize=_CACHED_TIMES)
 def _is_canonical(text: str) -> bool:
     try:
-        return gotime.canonical(text) == text
-    except gotime.TimeError:
+        return rfc3339.canonical(text) == text
+    except rfc3339.TimeError:
         return False
 
 

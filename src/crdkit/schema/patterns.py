@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 import re2
 from re2 import _re2
 
-from crdkit.meta.goregexp import PROGRAM_BYTES
+from crdkit.gocompat.regexp import PROGRAM_BYTES
 
 Matcher: TypeAlias = Callable[[str], bool]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, TypeAlias
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
 from crdkit.schema.equality import same
 from crdkit.schema.structural import Structural
@@ -117,6 +117,6 @@ _KEY_TEXTS: Final[dict[type, _KeyText]] = {
     bool: lambda value: "true" if value else "false",
     float: lambda value: f"{value:f}",
     int: str,
-    str: golang.quote,
+    str: fmt.quote,
 }
 """How the parts of a key of several fields are told apart."""

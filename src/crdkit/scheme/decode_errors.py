@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.types import Json
 from crdkit.meta.version import KubeVersion
 
@@ -143,7 +143,7 @@ class Decoding:
         return "".join((*map(_step_text, self.place), f".{name}")).removeprefix(".")
 
     def _text(self, sort: str, name: str) -> str:
-        return f"{sort} field {golang.quote(self._below(name))}"
+        return f"{sort} field {fmt.quote(self._below(name))}"
 
     def _note(self, problem: str, path: str) -> None:
         if len(self.problems) < _MOST_PROBLEMS:

@@ -7,7 +7,7 @@ import time
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.server.exchange import Exchange
 from crdkit.server.linewriter import LineWriter
 from crdkit.server.observing import group_resource

@@ -15,7 +15,7 @@ from typing import Final
 from crdkit.access.authentication import Authenticator
 from crdkit.access.authorization import Authorizer, refuse
 from crdkit.access.user import User
-from crdkit.meta.nesting import MOST_LEVELS
+from crdkit.gocompat.nesting import MOST_LEVELS
 from crdkit.meta.offload import SMALL_YAML
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, internal_error
 from crdkit.registry import bodies

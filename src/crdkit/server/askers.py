@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.meta import json
-from crdkit.meta.json import JsonError
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.server.linewriter import earlier

@@ -12,7 +12,7 @@ from typing import Final
 from urllib.parse import quote, urlencode
 
 from crdkit.access.user import User
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.server.exchange import Exchange
 from crdkit.server.linewriter import LineWriter, TurningFile

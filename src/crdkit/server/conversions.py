@@ -9,7 +9,7 @@ from prometheus_client.core import CounterMetricFamily, HistogramMetricFamily
 from prometheus_client.metrics_core import Metric
 
 from crdkit.conversion.calls import CALL_BOUNDS, DEFINITION_BOUNDS, Key
-from crdkit.meta.durations import Durations, cumulative
+from crdkit.meta.histogram import Durations, cumulative
 
 _DEFINITION: Final = ("crd_name", "from_version", "to_version", "succeeded")
 _OUTCOME: Final = ("result", "failure_type")

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from hashlib import sha512
 from typing import Final, NamedTuple
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.offload import SMALL_YAML, offload
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import Final
 
 from crdkit.access.user import User
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody

@@ -9,7 +9,7 @@ from prometheus_client import CollectorRegistry, GCCollector, ProcessCollector, 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily
 from prometheus_client.metrics_core import Metric
 
-from crdkit.meta.durations import Durations, cumulative
+from crdkit.meta.histogram import Durations, cumulative
 from crdkit.meta.offload import offload
 from crdkit.registry.registry import Registry
 from crdkit.server import conversions

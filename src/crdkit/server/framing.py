@@ -6,7 +6,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
 from typing import Final, cast
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.scheme.protobuf import envelope
 from crdkit.server.message import PROTOBUF
 

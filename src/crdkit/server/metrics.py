@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from crdkit.meta.durations import Durations
+from crdkit.meta.histogram import Durations
 from crdkit.server.exchange import Exchange
 from crdkit.server.requestinfo import RequestInfo
 

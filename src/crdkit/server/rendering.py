@@ -7,7 +7,7 @@ import zlib
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server.message import PROTOBUF, YAML
@@ -31,9 +31,9 @@ async def render(document: bytes, media_type: str, *, pretty: bool) -> bytes:
 
 
 def to_yaml(document: bytes) -> bytes:
-    from crdkit.meta import yamlwriter  # noqa: PLC0415 (a YAML library is not needed before somebody asks for YAML)
+    from crdkit.gocompat import yaml_writer  # noqa: PLC0415 (a YAML library is not needed before somebody asks for YAML)
 
-    return yamlwriter.encode(json.decode(document))
+    return yaml_writer.encode(json.decode(document))
 
 
 def to_protobuf(document: bytes) -> bytes:

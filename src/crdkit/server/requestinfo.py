@@ -6,9 +6,9 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from crdkit.meta import fieldselectors
-from crdkit.meta.golang import quote
-from crdkit.meta.labelselectors import SelectorError
+from crdkit.gocompat.fmt import quote
+from crdkit.meta import field_selectors
+from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.records import record
 from crdkit.meta.status import PlainRefusal
 from crdkit.registry.metadata import UNNAMABLE
@@ -113,7 +113,7 @@ def _selected_name(query: Query) -> str:
     if not selector or "metadata.name" not in selector:
         return ""
     try:
-        name = fieldselectors.parse(selector).exact("metadata.name")
+        name = field_selectors.parse(selector).exact("metadata.name")
     except SelectorError:
         return ""
     return name if name and name not in {".", ".."} and "/" not in name and "%" not in name else ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.registry import Registry

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.offload import offload
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

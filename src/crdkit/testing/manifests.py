@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
-from crdkit.meta import json, yaml
+from crdkit.gocompat import json, yaml
 
 Manifest: TypeAlias = "str | Path | Mapping[str, Any] | Iterable[Manifest]"
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})

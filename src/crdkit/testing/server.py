@@ -13,7 +13,7 @@ from types import TracebackType
 from typing import Any, Final, NamedTuple, Self, TypeVar
 
 from crdkit.access.user import User
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody

@@ -6,7 +6,7 @@ import base64
 import posixpath
 from typing import Final
 
-from crdkit.meta import gourl
+from crdkit.gocompat import net_url
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
@@ -44,8 +44,8 @@ class Address:
         if (named := client_config.get("service")) is not None:
             service = Service(named["namespace"], named["name"], named.get("port") or DEFAULT_PORT)
             return cls(f"{service.host}:{service.port}", _clean(named.get("path") or ""), service, bundle)
-        url = gourl.parse(client_config["url"])
-        return cls(url.host, _clean(gourl.Url(path=url.path).escaped_path), None, bundle)
+        url = net_url.parse(client_config["url"])
+        return cls(url.host, _clean(net_url.Url(path=url.path).escaped_path), None, bundle)
 
     def url(self, seconds: float) -> str:
         """The URL of a call that may take so long, which the webhook is told."""

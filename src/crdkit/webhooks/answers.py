@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.offload import offload_if
 from crdkit.meta.types import Json
 from crdkit.webhooks.address import Address
@@ -66,7 +66,7 @@ def _generic(answer: Answer) -> str:
     if code == 406:
         return _CONTENT if told in ("", _UNKNOWN) else told
     if code >= 500:
-        return f"an error on the server ({golang.quote(told)}) has prevented the request from succeeding"
+        return f"an error on the server ({fmt.quote(told)}) has prevented the request from succeeding"
     return f"the server responded with the status code {code} but did not return more information"
 
 

@@ -7,7 +7,7 @@ from collections.abc import Coroutine
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, TypeVar
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.begun import within_task
 from crdkit.meta.offload import offload
 from crdkit.webhooks.address import DEFAULT_PORT, Address
@@ -108,7 +108,7 @@ class HttpCaller:
     def _place_after(self, address: Address, stop: Stop) -> _Place:
         """Where a redirect leads: the name of a service is verified there, too."""
         if stop.scheme not in ("http", "https"):
-            raise post_failed(stop.url, f"unsupported protocol scheme {golang.quote(stop.scheme)}")
+            raise post_failed(stop.url, f"unsupported protocol scheme {fmt.quote(stop.scheme)}")
         plain = stop.scheme == "http"
         if address.service is not None and stop.host == address.host:
             return self._place(address, stop.url)._replace(plain=plain)

@@ -9,7 +9,7 @@ from typing import Final, cast
 
 import httptools
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.webhooks.caller import Answer
 
 MOST_HEAD_BYTES: Final = 1024 * 1024
@@ -157,7 +157,7 @@ class _Reading:
                 self.keeps_alive = False
                 return
             line = self._first.partition(b"\n")[0].rstrip(b"\r").decode(errors="replace")
-            msg = f"net/http: HTTP/1.x transport connection broken: malformed HTTP response {golang.quote(line)}"
+            msg = f"net/http: HTTP/1.x transport connection broken: malformed HTTP response {fmt.quote(line)}"
             raise _Unreadable(msg) from error
         limit, what = (MOST_ANSWER_BYTES, "answer") if self._status else (MOST_HEAD_BYTES, "head of the answer")
         if self._size > limit:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from crdkit.meta import golang, json, yaml
-from crdkit.meta.json import JsonError
+from crdkit.gocompat import fmt, json, yaml
+from crdkit.gocompat.json import JsonError
+from crdkit.gocompat.yaml import YamlError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.yaml import YamlError
 from crdkit.scheme.decode_errors import json_type_name
 
 _BLANKS: Final = b" \t\r\n"
@@ -107,6 +107,4 @@ def _api_version(document: Document, wanted: str) -> str:
 
 def _words_of(api_version: str) -> str:
     group, _, version = api_version.rpartition("/")
-    return (
-        f"the internal version of group {golang.quote(group)}" if version == _INTERNAL else f'version "{api_version}"'
-    )
+    return f"the internal version of group {fmt.quote(group)}" if version == _INTERNAL else f'version "{api_version}"'

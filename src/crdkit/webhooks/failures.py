@@ -9,7 +9,7 @@ import ssl
 from pathlib import Path
 from typing import Final
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.offload import offload
 from crdkit.webhooks.caller import CallFailed
 
@@ -41,7 +41,7 @@ _TLS: Final = (
 
 
 def post_failed(url: str, why: str) -> CallFailed:
-    return CallFailed(f"Post {golang.quote(url)}: {why}")
+    return CallFailed(f"Post {fmt.quote(url)}: {why}")
 
 
 async def words_of(error: OSError, host: str, port: int, name: str, bundle: bytes) -> str:

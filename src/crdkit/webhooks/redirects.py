@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 from urllib.parse import urldefrag, urljoin, urlsplit
 
-from crdkit.meta import golang, gourl
-from crdkit.meta.gourl import UrlError
+from crdkit.gocompat import fmt, net_url
+from crdkit.gocompat.net_url import UrlError
 from crdkit.webhooks.failures import post_failed
 
 MOST_REQUESTS: Final = 10
@@ -48,8 +48,8 @@ def following(stop: Stop, status: int, location: str) -> Stop | None:
     if status not in REDIRECTS or not location:
         return None
     try:
-        gourl.parse(location)
+        net_url.parse(location)
     except UrlError as error:
-        raise post_failed(stop.url, f"failed to parse Location header {golang.quote(location)}: {error}") from error
+        raise post_failed(stop.url, f"failed to parse Location header {fmt.quote(location)}: {error}") from error
     method = "GET" if status in _ASKED_FOR else stop.method
     return Stop(method, urldefrag(urljoin(stop.url, location)).url, stop.url)

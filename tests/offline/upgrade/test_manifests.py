@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta import yaml
+from crdkit.gocompat import yaml
 from crdkit.offline.upgrade import manifests
 from crdkit.offline.upgrade.manifests import NotUpgradable, Upgraded
 

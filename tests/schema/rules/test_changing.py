@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.cel.errors import CelError
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.changes import WRITTEN, changes_of
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import SUPPORTED, KubeVersion

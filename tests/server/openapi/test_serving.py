@@ -6,7 +6,7 @@ import gzip
 
 import pytest
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
 from crdkit.server.message import Answer, Headers, Incoming, Query

@@ -22,12 +22,12 @@ from crdkit.admission.policies.validation import INVALID
 from crdkit.admission.reinvocation import Reinvocation, Round
 from crdkit.admission.versioned import converted
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta import jsonpatch
-from crdkit.meta.golang import quote
+from crdkit.gocompat.fmt import quote
+from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, failure, internal_error
 from crdkit.meta.types import JsonObject
-from crdkit.ownership.types import Type
+from crdkit.patch import json_patch
 
 InForce = tuple[MutatingPolicy, Sequence[Binding]]
 
@@ -117,7 +117,7 @@ class _Pass:
         after = await self._mutated(invocation, sight, before)
         self.objects.known[variant.kind] = after, old
         self.objects.last = variant.kind
-        if not jsonpatch.equal(before, after):
+        if not json_patch.equal(before, after):
             self.note_change()
         if policy.is_reinvoked:
             self.again.note_asked(invocation.key)

@@ -13,14 +13,14 @@ from crdkit.admission.policies.policy import Policy
 from crdkit.builtin.admission.expressions import MUTATIONS, Scope
 from crdkit.builtin.admission.messages import NotJson, ObjectValue, Operation
 from crdkit.cel.values import Value
-from crdkit.meta import jsonpatch
-from crdkit.meta.copying import copied
-from crdkit.meta.jsonpatch import PatchFailed, TestFailed
+from crdkit.managedfields.typed.list_items import Unnameable
+from crdkit.managedfields.typed.merge import merge
+from crdkit.managedfields.typed.schema import Type
+from crdkit.managedfields.typed.validate import NotOfType, explain, require
 from crdkit.meta.types import Json, JsonObject
-from crdkit.ownership.conformity import NotOfType, explain, require
-from crdkit.ownership.items import Unnameable
-from crdkit.ownership.merging import merge
-from crdkit.ownership.types import Type
+from crdkit.meta.values import copied
+from crdkit.patch import json_patch
+from crdkit.patch.json_patch import PatchFailed, TestFailed
 
 _FIELDS: Final = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
 
@@ -83,7 +83,7 @@ def _patched(value: Value, obj: JsonObject, type_: Type, roots: Sequence[Value])
             _check_places(written)
         operations.append(_json(operation, roots))
     try:
-        return jsonpatch.patched(copied(obj), operations)
+        return json_patch.patched(copied(obj), operations)
     except TestFailed:
         return obj
     except PatchFailed as error:

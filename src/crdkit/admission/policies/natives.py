@@ -14,9 +14,9 @@ from crdkit.builtin.admission.messages import NotJson, ObjectValue, no_number, t
 from crdkit.cel.standard.timestamps import print_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Joined, Optional, Texts, Timestamp, Uint, Value, find
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
+from crdkit.managedfields.value import Foreign
 from crdkit.meta.types import Json, JsonObject
-from crdkit.ownership.foreign import Foreign
 
 _NULL: Final = Foreign("NULL_VALUE", "0", "structpb.NullValue")
 _UNITS: Final = (("h", 3600 * 10**9), ("m", 60 * 10**9))
@@ -44,7 +44,7 @@ class Natives:
             try:
                 found[name] = self._field(field)
             except _OtherKey as error:
-                msg = f"fail to convert field {golang.quote(name)}: {error}"
+                msg = f"fail to convert field {fmt.quote(name)}: {error}"
                 raise Unkeyed(msg) from error
         return found
 
@@ -83,12 +83,10 @@ class Natives:
         if isinstance(value, LISTS):
             elements = [self._element(element) for element in value]
             kind = "[]string" if isinstance(value, Texts) else "[]ref.Val"
-            return Foreign(
-                golang.to_text(elements), golang.go_syntax(elements).replace("[]interface {}", kind, 1), kind
-            )
+            return Foreign(fmt.to_text(elements), fmt.go_syntax(elements).replace("[]interface {}", kind, 1), kind)
         entries = {str(key): self._element(find(value, key)) for key in value}
-        syntax = golang.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
-        return Foreign(golang.to_text(entries), syntax, "map[ref.Val]ref.Val")
+        syntax = fmt.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
+        return Foreign(fmt.to_text(entries), syntax, "map[ref.Val]ref.Val")
 
     def _is_taken(self, value: Value) -> bool:
         if self._known is None:
@@ -108,7 +106,7 @@ def _key(key: Value) -> str:
     if isinstance(key, bool):
         msg = f"map key %!q(types.Bool={'true' if key else 'false'}) is of type types.Bool, not string"
     else:
-        shown = f"'{golang.quote(chr(key))[1:-1]}'" if 0 <= key < 0xD800 else "'\ufffd'"
+        shown = f"'{fmt.quote(chr(key))[1:-1]}'" if 0 <= key < 0xD800 else "'\ufffd'"
         msg = f"map key {shown} is of type types.{'Uint' if isinstance(key, Uint) else 'Int'}, not string"
     raise _OtherKey(msg)
 
@@ -132,7 +130,7 @@ def _scalar(value: Value) -> Foreign:
     if isinstance(value, Uint):
         return Foreign(str(int(value)), hex(value), "uint64")
     if isinstance(value, bytes):
-        return Foreign(golang.to_text(list(value)), f"[]uint8{{{', '.join(map(hex, value))}}}", "[]uint8")
+        return Foreign(fmt.to_text(list(value)), f"[]uint8{{{', '.join(map(hex, value))}}}", "[]uint8")
     if isinstance(value, Duration):
         return Foreign(_duration(value.nanos), str(value.nanos), "time.Duration")
     if isinstance(value, Timestamp):

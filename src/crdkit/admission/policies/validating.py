@@ -18,7 +18,7 @@ from crdkit.admission.policies.policy import Binding
 from crdkit.admission.policies.validation import INVALID, Objection, Opinion, ValidatingPolicy
 from crdkit.admission.versioned import Versions
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from crdkit.builtin import label_selectors
-from crdkit.meta import errors, golang, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -51,10 +52,10 @@ def check_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     groups, versions = rule.get("apiGroups") or [], rule.get("apiVersions") or []
     if not groups:
         yield errors.required(at / "apiGroups")
-    yield from _check_alone(groups, at / "apiGroups", "API groups", golang.strings)
+    yield from _check_alone(groups, at / "apiGroups", "API groups", fmt.strings)
     if not versions:
         yield errors.required(at / "apiVersions")
-    yield from _check_alone(versions, at / "apiVersions", "API versions", golang.strings)
+    yield from _check_alone(versions, at / "apiVersions", "API versions", fmt.strings)
     yield from (
         errors.required((at / "apiVersions").index(index)) for index, version in enumerate(versions) if not version
     )
@@ -62,15 +63,13 @@ def check_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     yield from check_choice(rule.get("scope"), SCOPES, at / "scope")
 
 
-def operation_list(operations: list[str]) -> golang.Typed:
+def operation_list(operations: list[str]) -> fmt.Typed:
     """Operations, whose Go type has a name."""
-    return golang.Typed(
-        operations, "[]admissionregistration.OperationType{" + ", ".join(map(golang.quote, operations)) + "}"
-    )
+    return fmt.Typed(operations, "[]admissionregistration.OperationType{" + ", ".join(map(fmt.quote, operations)) + "}")
 
 
 def _check_alone(
-    values: list[str], at: FieldPath, what: str, shown: Callable[[list[str]], golang.Typed]
+    values: list[str], at: FieldPath, what: str, shown: Callable[[list[str]], fmt.Typed]
 ) -> Iterator[FieldError]:
     if len(values) > 1 and "*" in values:
         yield errors.invalid(at, shown(values), f"if '*' is present, must not specify other {what}")
@@ -99,10 +98,10 @@ def _check_resources(resources: list[str], at: FieldPath) -> Iterator[FieldError
         if name == "*":
             parts_of_all.add(part)
     if len(resources) > 1 and "*/*" in resources:
-        yield errors.invalid(at, golang.strings(resources), "if '*/*' is present, must not specify other resources")
+        yield errors.invalid(at, fmt.strings(resources), "if '*/*' is present, must not specify other resources")
     if "*" in resources and plain:
         why = "if '*' is present, must not specify other resources without subresources"
-        yield errors.invalid(at, golang.strings(resources), why)
+        yield errors.invalid(at, fmt.strings(resources), why)
 
 
 def check_resources(matching: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

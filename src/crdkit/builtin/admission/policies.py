@@ -10,7 +10,8 @@ from crdkit.builtin import label_selectors
 from crdkit.builtin.admission import matching
 from crdkit.builtin.admission.configuring import configuring
 from crdkit.builtin.conditions import check_conditions
-from crdkit.meta import errors, golang, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
@@ -328,8 +329,8 @@ def _check_actions(actions: list[str], at: FieldPath) -> Iterator[FieldError]:
         if action in actions[:index]:
             yield errors.duplicate(at.index(index), action)
     if "Deny" in actions and "Warn" in actions:
-        shown = golang.Typed(
-            actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(golang.quote, actions)) + "}"
+        shown = fmt.Typed(
+            actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(fmt.quote, actions)) + "}"
         )
         why = "must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers"
         yield errors.invalid(at, shown, f"{why} serves no purpose)")

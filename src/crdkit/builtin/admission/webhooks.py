@@ -8,7 +8,8 @@ from typing import Final
 from crdkit.builtin import label_selectors
 from crdkit.builtin.admission import matching
 from crdkit.builtin.admission.configuring import configuring
-from crdkit.meta import errors, golang, names, webhookclients
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names, webhook_validation
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
@@ -156,9 +157,9 @@ def _check_client(client: JsonObject, at: FieldPath, kube: KubeVersion) -> Itera
     if (url is None) == (service is None):
         yield errors.required(at, "exactly one of url or service is required")
     elif url is not None:
-        yield from webhookclients.check_url(url, at / "url")
+        yield from webhook_validation.check_url(url, at / "url")
     elif service is not None:
-        yield from webhookclients.check_service(service, at / "service", kube)
+        yield from webhook_validation.check_service(service, at / "service", kube)
 
 
 def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> Iterator[FieldError]:
@@ -172,7 +173,7 @@ def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> I
         else:
             yield from (errors.invalid(at.index(index), version, message) for message in names.dns1035_label(version))
     if not lenient.unknown_versions and not _knows(versions):
-        yield errors.invalid(at, golang.strings(versions), f"must include at least one of {known}")
+        yield errors.invalid(at, fmt.strings(versions), f"must include at least one of {known}")
 
 
 VALIDATING: Final = configuring(

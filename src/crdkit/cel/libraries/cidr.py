@@ -11,7 +11,7 @@ from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.netaddresses import CIDR, IP, Address, Network, parse_address, parse_network
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.cel.values import Value, size_of
-from crdkit.meta.gonetip import AddressError
+from crdkit.gocompat.netip import AddressError
 
 LIBRARY: Final = Library("kubernetes.net.cidr")
 LIBRARY.types += (CIDR, IP)

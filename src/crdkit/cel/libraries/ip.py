@@ -9,7 +9,7 @@ from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.netaddresses import IP, Address, parse_address
 from crdkit.cel.types import BOOL, INT, STRING
-from crdkit.meta.gonetip import AddressError
+from crdkit.gocompat.netip import AddressError
 
 LIBRARY: Final = Library("kubernetes.net.ip")
 LIBRARY.types.append(IP)

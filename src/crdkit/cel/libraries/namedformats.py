@@ -10,7 +10,8 @@ from crdkit.cel.declarations import Library
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import STRING, Type, list_of, object_type, optional_of
 from crdkit.cel.values import NONE, Opaque, Optional, Value, size_of
-from crdkit.meta import gourl, names, textformats
+from crdkit.gocompat import net_url, strfmt
+from crdkit.meta import names
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 
 LIBRARY: Final = Library("kubernetes.format")
@@ -59,8 +60,8 @@ def _single(holds: Callable[[str], bool], otherwise: str) -> Check:
 def _uri(*, strict_port: bool) -> Check:
     def check(text: str) -> list[str]:
         try:
-            gourl.parse_request_uri(text, strict_port=strict_port)
-        except gourl.UrlError as error:
+            net_url.parse_request_uri(text, strict_port=strict_port)
+        except net_url.UrlError as error:
             return [str(error)]
         return []
 
@@ -78,10 +79,10 @@ def _formats(kube: KubeVersion) -> dict[str, NamedFormat]:
         "dns1035LabelPrefix": NamedFormat("DNS1035LabelPrefix", _prefix(names.dns1035_label), 30),
         "labelValue": NamedFormat("LabelValue", lambda text: names.label_value(text, kube), 40),
         "uri": NamedFormat("URI", _uri(strict_port=kube >= V1_36), 1103),
-        "uuid": NamedFormat("uuid", _single(textformats.is_uuid, "does not match the UUID format"), 70),
-        "byte": NamedFormat("byte", _single(textformats.is_base64, "invalid base64"), 84),
-        "date": NamedFormat("date", _single(textformats.is_date, "invalid date"), 71),
-        "datetime": NamedFormat("datetime", _single(textformats.is_date_time, "invalid datetime"), 71),
+        "uuid": NamedFormat("uuid", _single(strfmt.is_uuid, "does not match the UUID format"), 70),
+        "byte": NamedFormat("byte", _single(strfmt.is_base64, "invalid base64"), 84),
+        "date": NamedFormat("date", _single(strfmt.is_date, "invalid date"), 71),
+        "datetime": NamedFormat("datetime", _single(strfmt.is_date_time, "invalid datetime"), 71),
     }
 
 

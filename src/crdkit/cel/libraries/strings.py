@@ -14,7 +14,7 @@ from crdkit.cel.libraries.elements import each
 from crdkit.cel.libraries.searching import SEARCHING
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import Texts, Value, size_of
-from crdkit.meta.golang import SPACE
+from crdkit.gocompat.fmt import SPACE
 
 LIBRARY: Final = Library("cel.lib.ext.strings")
 BEFORE_1_34: Final = Library("cel.lib.ext.strings, where servers before 1.34 differ")

@@ -9,7 +9,7 @@ from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.types import BOOL, STRING, Type, list_of, map_of, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta import gourl
+from crdkit.gocompat import net_url
 
 LIBRARY: Final = Library("kubernetes.urls")
 BEFORE_1_36: Final = Library("kubernetes.urls, where servers before 1.36 differ")
@@ -24,7 +24,7 @@ class UrlValue(Opaque):
     __slots__ = ("url",)
     cel_type: ClassVar[Type] = URL
 
-    def __init__(self, url: gourl.Url) -> None:
+    def __init__(self, url: net_url.Url) -> None:
         self.url = url
 
     def equals(self, other: Value) -> bool:
@@ -48,17 +48,17 @@ LIBRARY.equality(URL, Cost(_equality, fixed(1).actual))
 
 def _parse(text: str, *, strict_port: bool) -> UrlValue:
     try:
-        gourl.parse_request_uri(text, strict_port=strict_port)
-        return UrlValue(gourl.parse(text, strict_port=strict_port))
-    except gourl.UrlError as error:
+        net_url.parse_request_uri(text, strict_port=strict_port)
+        return UrlValue(net_url.parse(text, strict_port=strict_port))
+    except net_url.UrlError as error:
         msg = f"URL parse error during conversion from string: {error}"
         raise EvaluationError(msg) from error
 
 
 def _is_url(text: str, *, strict_port: bool) -> bool:
     try:
-        gourl.parse_request_uri(text, strict_port=strict_port)
-    except gourl.UrlError:
+        net_url.parse_request_uri(text, strict_port=strict_port)
+    except net_url.UrlError:
         return False
     return True
 

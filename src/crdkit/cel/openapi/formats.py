@@ -10,8 +10,8 @@ from crdkit.cel.standard.clock import DAY, NANOS
 from crdkit.cel.standard.durations import parse_duration
 from crdkit.cel.standard.timestamps import read_timestamp
 from crdkit.cel.values import Duration, Timestamp
-from crdkit.meta import gobase64
-from crdkit.meta.golang import quote
+from crdkit.gocompat import std_base64
+from crdkit.gocompat.fmt import quote
 
 _DATE_LAYOUT: Final = "2006-01-02"
 _LOCAL_LAYOUT: Final = "2006-01-02T15:04:05"
@@ -106,7 +106,7 @@ def _loose_duration(text: str) -> int | None:
 def read_bytes(text: str) -> bytes:
     """Base64."""
     try:
-        return gobase64.decode(text)
-    except gobase64.CorruptInput as error:
+        return std_base64.decode(text)
+    except std_base64.CorruptInput as error:
         msg = f"Invalid byte formatted string {text}: {error}"
         raise EvaluationError(msg) from error

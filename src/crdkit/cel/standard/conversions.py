@@ -28,8 +28,8 @@ from crdkit.cel.types import (
     type_of_type,
 )
 from crdkit.cel.values import Duration, Timestamp, Uint, Value, type_of
-from crdkit.meta import gonumbers
-from crdkit.meta.golang import format_float
+from crdkit.gocompat import numeric
+from crdkit.gocompat.fmt import format_float
 
 LIBRARY: Final = Library("conversions")
 LIBRARY.folded("int", "uint", "double", "string", "bytes", "bool", "type", "dyn", "timestamp", "duration")
@@ -138,7 +138,7 @@ def int_of_duration(value: Duration) -> int:
 @LIBRARY.function("int", (STRING,), INT, id="string_to_int64")
 def int_of_string(text: str) -> int:
     """Decimal digits with a sign or without."""
-    if _INT.match(text) and MIN_INT <= (value := gonumbers.of_digits(text)) <= MAX_INT:
+    if _INT.match(text) and MIN_INT <= (value := numeric.of_digits(text)) <= MAX_INT:
         return value
     raise unconvertible(text, INT)
 
@@ -173,7 +173,7 @@ def uint_of_int(value: int) -> Uint:
 @LIBRARY.function("uint", (STRING,), UINT, id="string_to_uint64")
 def uint_of_string(text: str) -> Uint:
     """Decimal digits."""
-    if _UINT.match(text) and (value := gonumbers.of_digits(text)) < 2**64:
+    if _UINT.match(text) and (value := numeric.of_digits(text)) < 2**64:
         return Uint(value)
     raise unconvertible(text, UINT)
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.cel.standard.clock import NANOS
 from crdkit.cel.values import Duration
-from crdkit.meta.golang import format_float
+from crdkit.gocompat.fmt import format_float
 
 _UNITS: Final = {
     "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000,

@@ -14,7 +14,7 @@ from crdkit.cel.syntax.builder import Builder, Macros, TooDeep
 from crdkit.cel.syntax.descent import Descent, Unfit
 from crdkit.cel.syntax.lexer import tokenize
 from crdkit.cel.syntax.recovery import recover
-from crdkit.meta import nesting
+from crdkit.gocompat import nesting
 from crdkit.meta.records import record
 
 MAX_SIZE: Final = 100_000

@@ -20,7 +20,7 @@ from crdkit.controllers.garbage_collection.index import Index
 from crdkit.controllers.garbage_collection.kinds import Kinds, group_of, is_ignored
 from crdkit.controllers.garbage_collection.owners import Owners
 from crdkit.controllers.work_queue import Work
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.deleteoptions import DeleteOptions

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import golang, time
+from crdkit.gocompat import fmt
+from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 
 COMPONENT: Final = "garbage-collector-controller"
@@ -17,7 +18,7 @@ def message(reference: JsonObject, namespace: str) -> str:
     """What is wrong with a reference of an object in that namespace."""
     kind = f"{reference.get('apiVersion', '')}/{reference.get('kind', '')}"
     owner = f"[{kind}, namespace: {namespace}, name: {reference.get('name', '')}, uid: {reference.get('uid', '')}]"
-    return f"ownerRef {owner} does not exist in namespace {golang.quote(namespace)}"
+    return f"ownerRef {owner} does not exist in namespace {fmt.quote(namespace)}"
 
 
 def event(obj: JsonObject, reference: JsonObject, *, serial: int) -> JsonObject:

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 from crdkit.controllers.garbage_collection.decision import Standing, waits_for_dependents
 from crdkit.controllers.garbage_collection.index import Index
 from crdkit.controllers.garbage_collection.kinds import Kinds, Place
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang, names
+from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.meta.webhookclients import check_ca_bundle, check_service, check_url
+from crdkit.meta.webhook_validation import check_ca_bundle, check_service, check_url
 
 _STRATEGIES: Final = ("None", "Webhook")
 _KNOWN_REVIEWS: Final = ("v1", "v1beta1")
@@ -65,4 +66,4 @@ def _check_reviews(reviews: list[str] | None, at: FieldPath) -> Iterator[FieldEr
             continue
         yield from (errors.invalid(at.index(position), version, fault) for fault in names.dns1035_label(version))
     if not set(reviews).intersection(_KNOWN_REVIEWS):
-        yield errors.invalid(at, golang.strings(reviews), "must include at least one of " + ", ".join(_KNOWN_REVIEWS))
+        yield errors.invalid(at, fmt.strings(reviews), "must include at least one of " + ", ".join(_KNOWN_REVIEWS))

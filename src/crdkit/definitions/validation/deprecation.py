@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -18,7 +19,7 @@ def check_deprecation_warning(version: JsonObject, at: FieldPath) -> Iterator[Fi
     warning = version.get("deprecationWarning")
     if warning is None:
         return
-    told = golang.Typed(warning, golang.quote(warning))
+    told = fmt.Typed(warning, fmt.quote(warning))
     yield from (
         errors.invalid(at, told, fault) for fault in _faults(warning, deprecated=bool(version.get("deprecated")))
     )
@@ -32,7 +33,7 @@ def _faults(warning: str, *, deprecated: bool) -> Iterator[str]:
         yield "must be <= 256 characters long"
     if not warning:
         yield "must not be an empty string"
-    hidden = next((position for position, char in enumerate(warning) if not golang.is_print(char)), None)
+    hidden = next((position for position, char in enumerate(warning) if not fmt.is_print(char)), None)
     if hidden is not None:
         index = len(warning[:hidden].encode())
         yield f"must only contain printable UTF-8 characters; non-printable character found at index {index}"

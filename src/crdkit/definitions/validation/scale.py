@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -22,7 +23,7 @@ def check_subresources(subresources: JsonObject | None, at: FieldPath) -> Iterat
         if not selector.startswith("."):
             yield _not_simple(selector, at)
         elif not selector.startswith((".spec.", ".status.")):
-            told = golang.Typed(selector, golang.quote(selector))
+            told = fmt.Typed(selector, fmt.quote(selector))
             yield errors.invalid(at, told, "should be a json path under either .spec or .status")
 
 

@@ -12,7 +12,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 from ruamel.yaml.representer import RoundTripRepresenter
 
-from crdkit.meta import yaml
+from crdkit.gocompat import yaml
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import documents

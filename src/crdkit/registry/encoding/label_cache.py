@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.storage.types import Entry
 
 MOST_ENTRIES: Final = 50_000

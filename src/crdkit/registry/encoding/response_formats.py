@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Coroutine, Sequence
 from typing import Any, Final
 
-from crdkit.meta import errors, json
+from crdkit.gocompat import json
+from crdkit.meta import errors
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.offload import SMALL_JSON, aside
 from crdkit.meta.records import record

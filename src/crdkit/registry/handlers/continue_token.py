@@ -7,9 +7,9 @@ import binascii
 import posixpath
 from typing import Final, NamedTuple
 
-from crdkit.meta import json
+from crdkit.gocompat import json
+from crdkit.gocompat.json import JsonError
 from crdkit.meta.gostruct import StructTable
-from crdkit.meta.json import JsonError
 from crdkit.meta.status import Refusal, bad_request
 from crdkit.meta.version import DEFAULT
 from crdkit.scheme.decode_errors import DecodeError

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import errors, fieldselectors, labelselectors
+from crdkit.meta import errors, field_selectors, label_selectors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.fieldselectors import FieldSelector
-from crdkit.meta.labelselectors import LabelSelector, SelectorError
+from crdkit.meta.field_selectors import FieldSelector
+from crdkit.meta.label_selectors import LabelSelector, SelectorError
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid
 from crdkit.meta.version import V1_36, KubeVersion
@@ -59,8 +59,8 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
     query = request.query
     timeout, limit = (integer(query, "timeoutSeconds"), integer(query, "limit")) if query else (None, None)
     try:
-        labels = labelselectors.parse(query.first("labelSelector") or "", kube)
-        fields = fieldselectors.parse(query.first("fieldSelector") or "")
+        labels = label_selectors.parse(query.first("labelSelector") or "", kube)
+        fields = field_selectors.parse(query.first("fieldSelector") or "")
     except SelectorError as error:
         raise bad_request(str(error)) from error
     options = ListOptions(labels, fields, timeout=timeout, limit=limit or 0)

@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from functools import partial
 from typing import Final
 
-from crdkit.meta import json
-from crdkit.meta.fieldselectors import FieldSelector, Term
+from crdkit.gocompat import json
+from crdkit.meta.field_selectors import FieldSelector, Term
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, bad_request, failure, unknown
 from crdkit.meta.types import JsonObject

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from typing import Final
 
 from crdkit.definitions import definition as definitions
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.durations import human_duration
 from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError
@@ -56,8 +56,8 @@ def _text(value: Json) -> Json:
     if isinstance(value, str):
         return value
     if isinstance(value, dict | list):
-        return golang.to_json(value)
-    return golang.to_text(value)
+        return fmt.to_json(value)
+    return fmt.to_text(value)
 
 
 def _integer(value: Json) -> Json:

@@ -6,8 +6,8 @@ import dataclasses
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from crdkit.gocompat.regexp import fault_of
 from crdkit.meta.errors import FieldError, forbidden, invalid
-from crdkit.meta.goregexp import fault_of
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.documentation import without_overlooked

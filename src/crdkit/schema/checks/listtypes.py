@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.meta import golang
+from crdkit.gocompat import fmt
 from crdkit.meta.errors import FieldError, forbidden, invalid, not_supported, required
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -93,7 +93,7 @@ def _check_map_list(schema: JsonObject, keys: Sequence[str], at: FieldPath) -> I
 
 def _check_keys(items: JsonObject, keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
     properties = items.get("properties") or {}
-    told = golang.strings(list(keys))
+    told = fmt.strings(list(keys))
     for index, key in enumerate(keys):
         if key not in properties:
             yield invalid(at / _LIST_MAP_KEYS, told, "entries must all be names of item properties")

@@ -15,7 +15,7 @@ from crdkit.cel.errors import CompileError, ProgramError
 from crdkit.cel.openapi.declared import Declarations, Declared, declare
 from crdkit.cel.program import Program
 from crdkit.cel.types import BOOL, STRING, Type, optional_of
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

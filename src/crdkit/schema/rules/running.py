@@ -10,7 +10,8 @@ from typing import Final
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.program import DEFAULT_LIMIT, Program
 from crdkit.cel.values import NONE, Optional, Value
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.errors import OMITTED, FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import Impatient
@@ -185,7 +186,7 @@ class Run:
             try:
                 detail = self._message(rule.compiled.message, rule, subject)
             except (CostLimitExceeded, _OutOfBudget) as error:
-                source = golang.quote(rule.text["messageExpression"])
+                source = fmt.quote(rule.text["messageExpression"])
                 told = f"no further validation rules will be run due to call cost exceeds limit for messageExpression: {source}"
                 self._add(
                     errors.invalid(at, type_, str(error) if isinstance(error, _OutOfBudget) else told), rule, subject
@@ -273,7 +274,7 @@ def _named(rule: JsonObject) -> str:
 
 
 def _trimmed(text: str) -> str:
-    return text.strip(golang.SPACE)
+    return text.strip(fmt.SPACE)
 
 
 def _error(reason: str | None, at: FieldPath, value: Json, detail: str) -> FieldError:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.types import Json
 from crdkit.schema.equality import same
 from crdkit.schema.numbers import to_int64
@@ -13,7 +14,7 @@ from crdkit.schema.validation.faults import Fault
 
 def check_enum(values: Sequence[Json], value: Json, name: str) -> Iterator[Fault]:
     if not is_admitted(values, value):
-        told = [item if isinstance(item, str) else golang.to_json(item) for item in values]
+        told = [item if isinstance(item, str) else fmt.to_json(item) for item in values]
         yield Fault(name, f"{name} in body should be one of [{' '.join(told)}]", errors.not_supported("", value, told))
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TypeAlias
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.schema.structural import Structural
 from crdkit.schema.validation.faults import Fault, Report
 
@@ -22,7 +23,7 @@ def check_junctors(schema: Structural, name: str, attempt: Try) -> Report:
     if schema.all_of:
         _check_all(report, [attempt(branch) for branch in schema.all_of], name)
     if schema.not_ is not None and not attempt(schema.not_).faults:
-        _tell(report, f"{golang.quote(name)} must not validate the schema (not)")
+        _tell(report, f"{fmt.quote(name)} must not validate the schema (not)")
     report.passed += 1
     return report
 
@@ -35,7 +36,7 @@ def _check_any(report: Report, branches: Iterable[Report], name: str) -> None:
             report.merge(branch)
             return
         failed.append(branch)
-    _tell(report, f"{golang.quote(name)} must validate at least one schema (anyOf)")
+    _tell(report, f"{fmt.quote(name)} must validate at least one schema (anyOf)")
     report.merge(_best(failed))
 
 
@@ -45,7 +46,7 @@ def _check_one(report: Report, branches: list[Report], name: str) -> None:
         report.merge(valid[0])
         return
     found = f"{len(valid)} valid alternatives" if valid else "none valid"
-    _tell(report, f"{golang.quote(name)} must validate one and only one schema (oneOf). Found {found}")
+    _tell(report, f"{fmt.quote(name)} must validate one and only one schema (oneOf). Found {found}")
     if not valid:
         report.merge(_best(branches))
 
@@ -56,7 +57,7 @@ def _check_all(report: Report, branches: list[Report], name: str) -> None:
     failed = sum(1 for branch in branches if branch.faults)
     if failed:
         addition = ". None validated" if failed == len(branches) else ""
-        _tell(report, f"{golang.quote(name)} must validate all the schemas (allOf){addition}")
+        _tell(report, f"{fmt.quote(name)} must validate all the schemas (allOf){addition}")
 
 
 def _best(failed: list[Report]) -> Report:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.meta.types import Json
 from crdkit.schema.structural import Structural
 from crdkit.schema.validation.faults import Fault
@@ -61,5 +62,5 @@ def _is_number_allowed(types: tuple[str, ...], value: Json, reading: Reading) ->
 
 
 def _wrong_type(name: str, wanted: str, found: str) -> Fault:
-    detail = f"{name} in body must be of type {wanted}: {golang.quote(found)}"
+    detail = f"{name} in body must be of type {wanted}: {fmt.quote(found)}"
     return Fault(name, detail, errors.type_invalid("", found, detail))

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.schema.differences import Differences
 from crdkit.schema.numbers import MAX_FLOAT32, is_int64, to_int64
 from crdkit.schema.structural import Structural
@@ -101,4 +102,4 @@ class _Judge:
 
 
 def _text(value: Number) -> str:
-    return str(value) if type(value) is int else golang.format_float(value)
+    return str(value) if type(value) is int else fmt.format_float(value)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from crdkit.meta import errors, golang
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
 from crdkit.schema import formats, patterns
 from crdkit.schema.structural import Structural
 from crdkit.schema.validation.faults import Fault
@@ -24,7 +25,7 @@ def check_text(schema: Structural, value: str, name: str, reading: Reading) -> I
 
 def check_format(declared: str, value: str, name: str) -> Iterator[Fault]:
     if not formats.check(declared)(value):
-        detail = f"{name} in body must be of type {declared}: {golang.quote(value)}"
+        detail = f"{name} in body must be of type {declared}: {fmt.quote(value)}"
         yield Fault(name, detail, errors.type_invalid("", value, detail))
 
 

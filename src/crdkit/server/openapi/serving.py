@@ -12,7 +12,7 @@ from urllib.parse import quote
 from weakref import WeakKeyDictionary
 
 from crdkit.definitions.definition import Definition, DefinitionVersion
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.offload import offload
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion

@@ -7,7 +7,7 @@ from collections.abc import Callable, Hashable
 from typing import Final, TypeVar
 
 from crdkit.builtin.schemas.notation import META
-from crdkit.meta import json
+from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 
 T = TypeVar("T", bound=Hashable)
