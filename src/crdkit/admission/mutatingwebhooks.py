@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
 
 from crdkit.access.authorization import Authorizer
 from crdkit.admission import matching
@@ -19,6 +18,7 @@ from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
 from crdkit.gocompat.fmt import quote
 from crdkit.gocompat.json import JsonError
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_long, offload_if
 from crdkit.meta.status import internal_error, unknown
 from crdkit.meta.types import JsonObject
@@ -27,9 +27,6 @@ from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import NoPatch, PatchFailed
 from crdkit.webhooks.caller import Caller
-
-UNDECODABLE_MAY_BE_IGNORED: Final = KubeVersion(1, 34)
-"""From here on a patch that cannot be read is a failed call, which a failure policy may ignore."""
 
 
 class MutatingWebhooks:
@@ -115,6 +112,6 @@ class MutatingWebhooks:
         try:
             return json_patch.operations_of(json.decode(verdict.patch))
         except (JsonError, NoPatch) as error:
-            if self._kube < UNDECODABLE_MAY_BE_IGNORED:
+            if not self._kube.has(Feature.IGNORABLE_UNDECODABLE_PATCH):
                 raise internal_error(str(error)) from error
             raise CallingFailed(webhook.name, f"received undecodable patch in webhook response: {error}") from error

@@ -138,7 +138,7 @@ def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
     A rule that a request adds gets what the version before already had, so that the cluster can be rolled back; a
     ``stored`` one, and one that is evaluated, gets everything.
     """
-    known = version if stored else KubeVersion(version.major, version.minor - 1)
+    known = version if stored else version.previous
     return _environment(tuple(libraries(known, version)))
 
 

@@ -13,8 +13,9 @@ from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.versions import ConversionFailed, UnknownVersion
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
 
 Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
@@ -23,14 +24,6 @@ Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
 _STATUS: Final = sets.of(("f:status",))
 _SPEC: Final = sets.of(("f:spec",))
 _SPEC_AND_METADATA: Final = sets.of(("f:spec",), ("f:metadata",))
-_BESIDE_STATUS: Final = ((V1_36, _SPEC_AND_METADATA), (V1_33, _SPEC))
-"""What cannot be set through the status of a custom object."""
-_STATUS_OF_ALL_VERSIONS: Final = KubeVersion(1, 35)
-"""From here on that holds for owners in words of other versions, too."""
-
-
-_STATUS_WITH_METADATA: Final = {("", "Namespace"): V1_33, ("apiextensions.k8s.io", "CustomResourceDefinition"): V1_36}
-"""Built-in kinds whose status endpoint follows changes of metadata, and since when."""
 
 
 async def relabel(obj: JsonObject, api_version: str) -> JsonObject:
@@ -112,8 +105,8 @@ def _reset_in_main(version: DefinitionVersion) -> Mapping[str, FieldSet]:
 def _reset_through_status(version: DefinitionVersion) -> Mapping[str, FieldSet]:
     """Owners in words of versions that are neither served nor stored lose what requests only seem to change."""
     definition = version.definition
-    fields = next(fields for first, fields in _BESIDE_STATUS if definition.kube >= first)
-    if definition.kube < _STATUS_OF_ALL_VERSIONS:
+    fields = _SPEC_AND_METADATA if definition.kube.has(Feature.STATUS_RESETS_METADATA) else _SPEC
+    if not definition.kube.has(Feature.STATUS_RESETS_ALL_VERSIONS):
         return {version.api_version: fields}
     others = (other for other in definition.versions if other.served or other.storage)
     return {other.api_version: fields for other in others if other.has_status}
@@ -140,8 +133,9 @@ def builtin(
 
 def _beside_builtin_status(kind: BuiltinKind, kube: KubeVersion) -> FieldSet:
     """What cannot be set through the status of a built-in kind: mostly all else, but some real strategies leave metadata out."""
-    since = _STATUS_WITH_METADATA.get((kind.group, kind.kind))
-    return _SPEC if since is not None and kube >= since else _SPEC_AND_METADATA
+    if kind.kind == "CustomResourceDefinition" and kube.has(Feature.CRD_STATUS_TRACKS_METADATA):
+        return _SPEC
+    return _SPEC if kind.kind == "Namespace" else _SPEC_AND_METADATA
 
 
 def scale_versions(kube: KubeVersion) -> BuiltinVersions:

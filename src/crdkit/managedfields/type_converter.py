@@ -7,12 +7,10 @@ from functools import cache
 from typing import Final
 
 from crdkit.managedfields.typed.schema import DEDUCED, UNTYPED_ATOMIC, ListType, MapType, Scalar, Type
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.structural import Structural
-
-ONE_KEY_IS_ENOUGH: Final = KubeVersion(1, 34)
-"""From here on an item of a map list may lack some of its keys."""
 
 _NUMERIC: Final = frozenset(("integer", "number"))
 _PLAIN_FORMATS: Final = frozenset(("", "byte"))
@@ -92,7 +90,7 @@ def _list_type(items: Type, list_type: str | None, keys: tuple[str, ...], kube: 
     if list_type == "set":
         return ListType(items, atomic=False)
     if list_type == "map":
-        return ListType(items, keys, atomic=False, needs_all_keys=kube < ONE_KEY_IS_ENOUGH)
+        return ListType(items, keys, atomic=False, needs_all_keys=not kube.has(Feature.PARTIAL_LIST_MAP_KEYS))
     return ListType(items)
 
 

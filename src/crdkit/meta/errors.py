@@ -7,10 +7,11 @@ from collections.abc import Iterable, Sequence
 from typing import Any, Final
 
 from crdkit.gocompat import fmt
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_36, KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 
 
 class ErrorKind(enum.Enum):
@@ -39,8 +40,6 @@ class _Omitted(enum.Enum):
 OMITTED: Final = _Omitted.OMITTED
 """Stands for a value that is not told."""
 _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
-JSON_VALUES: Final = KubeVersion(1, 34)
-"""From here on a value that is no scalar is told as JSON, before as Go syntax."""
 
 
 @record
@@ -52,17 +51,17 @@ class FieldError:
     value: Any
     detail: str
 
-    def body(self, kube: KubeVersion = V1_36) -> str:
+    def body(self, kube: KubeVersion = DEFAULT) -> str:
         """The text after the field: ``Invalid value: "x": must be shorter``."""
         text = self.kind.words
         if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
             text = f"{text}: {value_text(self.value, kube)}"
         return f"{text}: {self.detail}" if self.detail else text
 
-    def text(self, kube: KubeVersion = V1_36) -> str:
+    def text(self, kube: KubeVersion = DEFAULT) -> str:
         return f"{self.path}: {self.body(kube)}"
 
-    def cause(self, kube: KubeVersion = V1_36) -> JsonObject:
+    def cause(self, kube: KubeVersion = DEFAULT) -> JsonObject:
         """The error as a StatusCause."""
         return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
 
@@ -77,12 +76,12 @@ def value_text(value: Any, kube: KubeVersion) -> str:
         return fmt.format_float(value)
     if isinstance(value, str):
         return fmt.quote(value)
-    if kube >= JSON_VALUES:
+    if kube.has(Feature.JSON_ERROR_VALUES):
         return fmt.to_json(value)
     return '"null"' if value is None else fmt.go_syntax(value)
 
 
-def aggregate(errors: Iterable[FieldError], kube: KubeVersion = V1_36) -> str:
+def aggregate(errors: Iterable[FieldError], kube: KubeVersion = DEFAULT) -> str:
     """The text of several errors as one: each said once, in brackets where there are more than one."""
     return joined(error.text(kube) for error in errors)
 
@@ -132,7 +131,7 @@ def internal(at: FieldPath | str, detail: str) -> FieldError:
 
 
 def _plural(count: int, noun: str, kube: KubeVersion) -> str:
-    return noun if count == 1 and kube >= JSON_VALUES else noun + "s"
+    return noun if count == 1 and kube.has(Feature.SINGULAR_LIMIT_UNITS) else noun + "s"
 
 
 def too_long(at: FieldPath | str, limit: int, kube: KubeVersion) -> FieldError:

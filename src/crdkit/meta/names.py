@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Collection
 from typing import Final
 
+from crdkit.meta.features import Feature
 from crdkit.meta.version import DEFAULT, KubeVersion
 
 _REMEMBERED: Final = 4096
@@ -37,12 +38,9 @@ _is_value: Final = _matcher(_VALUE)
 LABEL_LIMIT: Final = 63
 SUBDOMAIN_LIMIT: Final = 253
 
-_LABEL_UNIT: Final = ((KubeVersion(1, 34), "bytes"), (KubeVersion(1, 0), "characters"))
-_LABEL_KEY_NOUN: Final = ((KubeVersion(1, 34), "a valid label key"), (KubeVersion(1, 0), "a qualified name"))
 
-
-def _since(table: tuple[tuple[KubeVersion, str], ...], kube: KubeVersion) -> str:
-    return next(text for first, text in table if kube >= first)
+def _length_unit(kube: KubeVersion) -> str:
+    return "bytes" if kube.has(Feature.LABEL_LENGTH_IN_BYTES) else "characters"
 
 
 def _regex_error(rule: str, pattern: str, *examples: str) -> str:
@@ -130,20 +128,20 @@ def label_key(text: str, kube: KubeVersion) -> list[str]:
     examples = ("MyName", "my.name", "123-abc")
     parts = text.split("/")
     if len(parts) > 2:
-        noun = _since(_LABEL_KEY_NOUN, kube)
+        noun = "a valid label key" if kube.has(Feature.LABEL_KEY_WORDING) else "a qualified name"
         told = _regex_error(f"{noun} {rule}", _KEY_NAME, *examples)
         return [f"{told} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"]
     errors: list[str] = []
     if len(parts) == 2:
         if not parts[0]:
             errors.append("prefix part must be non-empty")
-        unit = _since(_LABEL_UNIT, kube)
+        unit = _length_unit(kube)
         errors += [f"prefix part {message}" for message in dns1123_subdomain(parts[0], unit) if parts[0]]
     name = parts[-1]
     if not name:
         errors.append("name part must be non-empty")
     elif _size(name) > LABEL_LIMIT:
-        errors.append(f"name part {_too_long(LABEL_LIMIT, _since(_LABEL_UNIT, kube))}")
+        errors.append(f"name part {_too_long(LABEL_LIMIT, _length_unit(kube))}")
     if not _is_key_name(name):
         errors.append(f"name part {_regex_error(rule, _KEY_NAME, *examples)}")
     return errors
@@ -151,7 +149,7 @@ def label_key(text: str, kube: KubeVersion) -> list[str]:
 
 def label_value(text: str, kube: KubeVersion) -> list[str]:
     """What keeps a text from being a label's value."""
-    errors = [_too_long(LABEL_LIMIT, _since(_LABEL_UNIT, kube))] if _size(text) > LABEL_LIMIT else []
+    errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _size(text) > LABEL_LIMIT else []
     if not _is_value(text):
         rule = (
             "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', "

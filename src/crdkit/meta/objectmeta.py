@@ -10,6 +10,7 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, managers, names
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -26,10 +27,6 @@ _PLAIN_FINALIZERS: Final = frozenset((ORPHAN, FOREGROUND_DELETION, "kubernetes")
 NO_STANDARD_FINALIZER: Final = "name is neither a standard finalizer name nor is it fully qualified"
 _COMMON: Final = frozenset(("name", "namespace", "labels", "annotations"))
 _IMMUTABLE: Final = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
-_EMPTY_OWNER_FIELD: Final = (
-    (KubeVersion(1, 34), "must not be empty"),
-    (KubeVersion(1, 0), "{field} must not be empty"),
-)
 _FIXED: Final = ("generateName", *_IMMUTABLE, "ownerReferences", "finalizers")
 _OPERATIONS: Final = ("Apply", "Update")
 
@@ -221,7 +218,7 @@ def _check_owner(owner: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterato
     group, _, version = api_version.rpartition("/")
     if not version or "/" in group:
         yield errors.invalid(at / "apiVersion", api_version, "version must not be empty")
-    empty = next(text for first, text in _EMPTY_OWNER_FIELD if kube >= first)
+    empty = "must not be empty" if kube.has(Feature.SHORT_ERROR_DETAILS) else "{field} must not be empty"
     for field in ("kind", "name", "uid"):
         if not owner.get(field):
             yield errors.invalid(at / field, "", empty.format(field=field))

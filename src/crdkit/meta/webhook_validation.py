@@ -9,13 +9,12 @@ from typing import Final
 from crdkit.gocompat import fmt, net_url, pem
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 _FORM: Final = "; desired format: https://host[/path]"
-_MISSING: Final = ((KubeVersion(1, 34), ""), (KubeVersion(1, 0), "service {field} is required"))
-"""What is said of a service without a name or namespace."""
 _MAX_PORT: Final = 65535
 
 
@@ -43,7 +42,7 @@ def check_service(service: JsonObject, at: FieldPath, kube: KubeVersion) -> Iter
 
     The real server takes one for the other, and says that the name is missing where the namespace is.
     """
-    missing = next(text for first, text in _MISSING if kube >= first)
+    missing = "" if kube.has(Feature.SHORT_ERROR_DETAILS) else "service {field} is required"
     for field, other in (("name", "namespace"), ("namespace", "name")):
         if not service.get(other):
             yield errors.required(at / field, missing.format(field=field))

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from crdkit.gocompat import json, numeric
 from crdkit.gocompat.fmt import Rendered, quote, to_json
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import copied
 from crdkit.meta.version import DEFAULT, KubeVersion
@@ -25,8 +26,6 @@ _NO_DOCUMENT: Final = "replace operation value must be object or array: %!w(<nil
 _COPIES_TOO_MUCH: Final = "the accumulated size of all that is copied is beyond the limit"
 COPIES_LIMIT: Final = 3 * 1024 * 1024
 """Bytes that the copies of one patch may have together: each may double a document."""
-REFUSES_SCALARS: Final = KubeVersion(1, 34)
-"""From here on a document cannot be replaced by what is neither object nor list; before, it stays as it is."""
 
 
 class PatchFailed(ValueError):
@@ -73,7 +72,7 @@ def patched(document: JsonObject, operations: list[JsonObject], kube: KubeVersio
             msg = f"Unexpected kind: {kind if isinstance(kind, str) else 'unknown'}"
             raise PatchFailed(msg)
         if kind == "replace" and operation.get("path") == "" and type(operation.get("value")) not in (dict, list):
-            if kube >= REFUSES_SCALARS:
+            if kube.has(Feature.JSON_PATCH_REJECTS_SCALAR_ROOT):
                 raise PatchFailed(_NO_DOCUMENT)
             continue
         if kind == "copy" and (room := room - _size_of_source(root, operation)) < 0:

@@ -15,11 +15,11 @@ from crdkit.managedfields import versions
 from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import Impatient
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import Refusal, failure, forbidden, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.registry import scalefields
 from crdkit.registry.customendpoint import CustomEndpoint, StatusEndpoint
 from crdkit.registry.endpoint import Endpoint
@@ -41,8 +41,6 @@ if TYPE_CHECKING:
 NONE: Final = NoneConverter()
 _RULES_NOT_RUN: Final = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation"
 DEFINITIONS: Final = "/registry/apiextensions.k8s.io/customresourcedefinitions/"
-FORBIDDEN_WHILE_TERMINATING: Final = KubeVersion(1, 34)
-"""From here on nothing may be created under a definition that goes (403); before, the verb was not allowed (405), but a patch could."""
 
 Current = Callable[[str], Definition | None]
 """Finds the definition of a name as it stands now."""
@@ -269,7 +267,7 @@ class CustomResource(Resource):
         if current is None or not current.terminating:
             return
         why = "create not allowed while custom resource definition is terminating"
-        if self.kube >= FORBIDDEN_WHILE_TERMINATING:
+        if self.kube.has(Feature.TERMINATING_CRD_FORBIDS_CREATE):
             raise forbidden(self.about, name, why)
         if verb == "create":
             raise Refusal(failure(405, "MethodNotAllowed", why, {"group": self.group, "kind": self.plural}))

@@ -6,6 +6,7 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.meta import errors, objectmeta
+from crdkit.meta.features import Feature
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, Refusal, bad_request, invalid, unknown
@@ -20,8 +21,6 @@ FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"
 ORPHAN: Final = "Orphan"
 
-UNREADABLE_IS_A_BAD_REQUEST: Final = KubeVersion(1, 34)
-"""From here on a body that cannot be read is the client's fault (400), before it was an unknown error (500)."""
 
 _POLICY_FINALIZERS: Final = (objectmeta.ORPHAN, objectmeta.FOREGROUND_DELETION)
 _KIND: Final = "DeleteOptions"
@@ -126,7 +125,7 @@ def _from_body(request: Request, kube: KubeVersion) -> JsonObject:
 
 
 def _unreadable(message: str, kube: KubeVersion) -> Refusal:
-    return bad_request(message) if kube >= UNREADABLE_IS_A_BAD_REQUEST else unknown(message)
+    return bad_request(message) if kube.has(Feature.BAD_DELETE_OPTIONS_ARE_400) else unknown(message)
 
 
 def with_policy(finalizers: list[str], options: DeleteOptions) -> list[str]:

@@ -10,6 +10,7 @@ from typing import Final
 from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
 from crdkit.conversion.strategies import Strategies
+from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -24,7 +25,7 @@ from crdkit.registry.encoding.list_cache import ListCache
 from crdkit.registry.encoding.watch_events import Room
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.handlers import get, listing, watch
-from crdkit.registry.handlers.list_options import FORM_BEFORE_OPTIONS, list_options
+from crdkit.registry.handlers.list_options import list_options
 from crdkit.registry.initialroles import create_initial_roles
 from crdkit.registry.lifecycle import NamespaceLifecycle
 from crdkit.registry.namespaces import create_initial_namespaces
@@ -171,7 +172,7 @@ class Registry:
 
     def check_read(self, request: Request) -> None:
         """Of a request whose answer cannot be put in any form that it accepts: refuse what is refused before that. Raises `Refusal`."""
-        if request.verb in ("list", "watch") and self.store.kube < FORM_BEFORE_OPTIONS:
+        if request.verb in ("list", "watch") and not self.store.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.store.kube)
 
     async def check_options(self, request: Request) -> None:

@@ -14,9 +14,10 @@ from crdkit.builtin import reviews
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.status import GroupResource, bad_request, invalid
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_33, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
@@ -59,7 +60,7 @@ class ReviewResource(BuiltinResource):
         meta = review["metadata"]
         if self.kind == kinds.SELF_SUBJECT_REVIEW.kind:
             meta["creationTimestamp"] = time.now()
-        elif self.kube <= V1_33 and "creationTimestamp" not in meta:
+        elif not self.kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP) and "creationTimestamp" not in meta:
             meta["creationTimestamp"] = None
         shown: JsonObject = {"kind": self.kind, "apiVersion": self.api_version, "metadata": meta}
         if self.kind == kinds.SELF_SUBJECT_RULES_REVIEW.kind:

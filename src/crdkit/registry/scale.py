@@ -16,11 +16,12 @@ from crdkit.gocompat import json
 from crdkit.managedfields.scale import ScaleFieldManager, ScaleOwners
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.status import Refusal, bad_request, internal_error, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.registry import bodies, fieldvalidation, scalefields
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
@@ -39,8 +40,6 @@ _API_VERSION: Final = "autoscaling/v1"
 _UNSET: Final = -(1 << 31)
 """The least int32 stands for a count that is not there."""
 
-_LINES: Final = ((V1_36, 781), (V1_33, 725))
-_SCHEME_LINES: Final = ((V1_36, 82), (V1_33, 84))
 _SHOWN: Final = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
 _OWNER_FIELDS: Final = ("manager", "operation", "apiVersion", "time", "fieldsType", "fieldsV1", "subresource")
 """In the order of the struct, which refusals of patches tell."""
@@ -199,7 +198,7 @@ class ScaleEndpoint(Endpoint):
     def _as_struct(self, view: JsonObject) -> JsonObject:
         """A Scale whose metadata is in the order of its fields, with a time even where there is none on servers that write it so."""
         meta = view["metadata"]
-        if self.resource.kube <= V1_33 and "creationTimestamp" not in meta:
+        if not self.resource.kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP) and "creationTimestamp" not in meta:
             meta = {**meta, "creationTimestamp": None}
         if owners := meta.get("managedFields"):
             meta = {**meta, "managedFields": _in_order(owners)}
@@ -271,7 +270,7 @@ def _check_restorable(view: JsonObject, kube: KubeVersion) -> None:
     elif (api_version, kind) in REGISTERED:
         msg = f"converting ({api_version.rpartition('/')[2]}.{kind}) to (v1.Scale): unknown conversion"
     else:
-        line = next(line for first, line in _SCHEME_LINES if kube >= first)
+        line = 82 if kube.has(Feature.SCALE_SCHEME_LOCATIONS) else 84
         msg = f'no kind "{kind}" is registered for version "{api_version}" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{line}"'
     raise ConversionFailed(msg)
 
@@ -299,7 +298,7 @@ def _check_type(patched: JsonObject) -> None:
 
 
 def _no_kind_text(kube: KubeVersion) -> str:
-    line = next(line for first, line in _LINES if kube >= first)
+    line = 781 if kube.has(Feature.SCALE_SCHEME_LOCATIONS) else 725
     place = f"k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go:{line}"
     return f'no kind is registered for the type v1.Scale in scheme "{place}"'
 

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Coroutine
-from typing import Any, Final, Protocol, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from crdkit.managedfields.manager import keep_times
 from crdkit.meta.changes import Changed, Changes
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import aside, is_long, offload, offload_if
 from crdkit.meta.records import record
 from crdkit.meta.status import conflict, invalid, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import copied
-from crdkit.meta.version import KubeVersion
 from crdkit.registry import deletion, metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied
@@ -31,8 +31,6 @@ from crdkit.registry.store import Store
 from crdkit.storage.types import Conflict, Entry
 
 T = TypeVar("T")
-MISSING_WITHOUT_UID: Final = KubeVersion(1, 34)
-"""From here on what is missing is told to be, whatever uid was sent with it; before, that uid is not the one of what is not there."""
 
 
 class Change(Protocol):
@@ -116,7 +114,7 @@ class _Update:
         told = len(request.warnings)
         while True:
             if entry is None:
-                if self.store.kube < MISSING_WITHOUT_UID:
+                if not self.store.kube.has(Feature.NOT_FOUND_BEFORE_UID_CHECK):
                     check_uid(resource, request, self.uid, "")
                 raise not_found(resource.about, request.name)
             del request.warnings[told:]

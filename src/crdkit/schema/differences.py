@@ -6,6 +6,7 @@ import functools
 from collections.abc import Callable
 from typing import Final
 
+from crdkit.meta.features import Feature
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.schema import numbers
@@ -37,26 +38,12 @@ class Differences:
     """The words for an embedded resource's missing apiVersion or kind."""
 
 
-_TABLE: Final = (
-    (
-        KubeVersion(1, 34),
-        Differences(
-            string_formats=_FIRST_FORMATS | _NAME_FORMATS, typed_formats=True, is_whole=numbers.is_whole, missing=""
-        ),
-    ),
-    (
-        KubeVersion(1, 0),
-        Differences(
-            string_formats=_FIRST_FORMATS,
-            typed_formats=False,
-            is_whole=numbers.is_whole_from_below,
-            missing="must not be empty",
-        ),
-    ),
-)
-
-
 @functools.cache
 def differences(kube: KubeVersion) -> Differences:
     """The row of the table that holds for a version."""
-    return next(row for first, row in _TABLE if kube >= first)
+    return Differences(
+        string_formats=_FIRST_FORMATS | _NAME_FORMATS if kube.has(Feature.NAME_FORMATS) else _FIRST_FORMATS,
+        typed_formats=kube.has(Feature.TYPED_FORMATS),
+        is_whole=numbers.is_whole if kube.has(Feature.SYMMETRIC_INTEGER_TOLERANCE) else numbers.is_whole_from_below,
+        missing="" if kube.has(Feature.SHORT_ERROR_DETAILS) else "must not be empty",
+    )

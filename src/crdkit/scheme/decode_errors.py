@@ -6,11 +6,10 @@ from collections.abc import Iterable
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat import fmt
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json
 from crdkit.meta.version import KubeVersion
 
-NESTED_FIELDS: Final = KubeVersion(1, 34)
-"""From here on the field told in an error goes on below a type that decodes itself (a schema's ``items``)."""
 TYPE_META: Final = (
     'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
 )
@@ -133,7 +132,7 @@ class Decoding:
             if inner.mismatch is not None:
                 raise inner.mismatch
         except TypeMismatch as error:
-            below = error.where if self.kube >= NESTED_FIELDS else ()
+            below = error.where if self.kube.has(Feature.NESTED_DECODE_ERROR_PATHS) else ()
             fields = self._fields
             struct = fields[-1].struct if fields else error.struct
             raise TypeMismatch(error.found, error.wanted, struct, (*(step.name for step in fields), *below)) from error

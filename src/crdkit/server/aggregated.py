@@ -6,8 +6,9 @@ from collections.abc import Iterable, Sequence
 
 from crdkit.definitions.definition import DefinitionVersion
 from crdkit.definitions.versions import ranked
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import V1_33, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind
 from crdkit.server.discovery import Catalogue, verbs
 
@@ -34,7 +35,7 @@ def _document(items: list[JsonObject]) -> JsonObject:
 
 def _group(name: str, versions: list[JsonObject], kube: KubeVersion) -> JsonObject:
     metadata: JsonObject = {"name": name} if name else {}
-    if kube <= V1_33:
+    if not kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP):
         metadata["creationTimestamp"] = None
     return {"metadata": metadata, "versions": versions}
 

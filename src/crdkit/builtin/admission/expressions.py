@@ -157,7 +157,7 @@ def _compile(text: str, scope: Scope, kube: KubeVersion, *, stored: bool) -> Exp
 
 @functools.cache
 def _mutating(kube: KubeVersion, *, stored: bool) -> Environment:
-    known = kube if stored else KubeVersion(kube.major, kube.minor - 1)
+    known = kube if stored else kube.previous
     return Environment([*libraries(known, kube), _JSON_PATCH])
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
 
 from crdkit.cel.declarations import Library
 from crdkit.cel.libraries import (
@@ -22,43 +21,23 @@ from crdkit.cel.libraries import (
     urls,
 )
 from crdkit.cel.standard.containers import TWO_VARIABLES
-from crdkit.meta.records import record
+from crdkit.meta.features import Feature
 from crdkit.meta.version import KubeVersion
 
 
-@record
-class Since:
-    """A library, the version that introduced it, and, if it behaves otherwise now, the last that had it so."""
-
-    first: KubeVersion
-    library: Library
-    last: KubeVersion | None = None
-
-
-ENTRIES: Final = (
-    Since(KubeVersion(1, 0), urls.LIBRARY),
-    Since(KubeVersion(1, 0), urls.BEFORE_1_36, last=KubeVersion(1, 35)),
-    Since(KubeVersion(1, 0), regex.LIBRARY),
-    Since(KubeVersion(1, 0), lists.LIBRARY),
-    Since(KubeVersion(1, 27), authorization.LIBRARY),
-    Since(KubeVersion(1, 28), quantity.LIBRARY),
-    Since(KubeVersion(1, 29), strings.LIBRARY),
-    Since(KubeVersion(1, 29), strings.BEFORE_1_34, last=KubeVersion(1, 33)),
-    Since(KubeVersion(1, 29), stringformat.LIBRARY),
-    Since(KubeVersion(1, 29), sets.LIBRARY),
-    Since(KubeVersion(1, 30), ip.LIBRARY),
-    Since(KubeVersion(1, 30), cidr.LIBRARY),
-    Since(KubeVersion(1, 31), namedformats.LIBRARY),
-    Since(KubeVersion(1, 31), namedformats.BEFORE_1_34, last=KubeVersion(1, 33)),
-    Since(KubeVersion(1, 31), authorization.SELECTORS),
-    Since(KubeVersion(1, 32), TWO_VARIABLES),
-    Since(KubeVersion(1, 33), semver.LIBRARY),
-    Since(KubeVersion(1, 34), listextensions.LIBRARY),
-)
-
-
 def libraries(known: KubeVersion, serving: KubeVersion) -> Iterable[Library]:
-    """What was introduced up to ``known``, as a server of the version ``serving`` has it."""
-    for entry in ENTRIES:
-        if entry.first <= known and (entry.last is None or serving <= entry.last):
-            yield entry.library
+    """Yield the libraries introduced up to release ``known``, as release ``serving`` implements them."""
+    yield urls.LIBRARY
+    if not serving.has(Feature.STRICT_URL_PORTS):
+        yield urls.BEFORE_1_36
+    yield from (regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY, quantity.LIBRARY, strings.LIBRARY)
+    if not serving.has(Feature.CEL_EMPTY_LAST_INDEX_OF):
+        yield strings.BEFORE_1_34
+    yield from (stringformat.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY, namedformats.LIBRARY)
+    if not serving.has(Feature.LABEL_KEY_WORDING):
+        yield namedformats.BEFORE_1_34
+    yield from (authorization.SELECTORS, TWO_VARIABLES)
+    if known.has(Feature.CEL_SEMVER):
+        yield semver.LIBRARY
+    if known.has(Feature.CEL_LIST_EXTENSIONS):
+        yield listextensions.LIBRARY

@@ -12,6 +12,7 @@ from crdkit.cel.types import STRING, Type, list_of, object_type, optional_of
 from crdkit.cel.values import NONE, Opaque, Optional, Value, size_of
 from crdkit.gocompat import net_url, strfmt
 from crdkit.meta import names
+from crdkit.meta.features import Feature
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 
 LIBRARY: Final = Library("kubernetes.format")
@@ -78,7 +79,7 @@ def _formats(kube: KubeVersion) -> dict[str, NamedFormat]:
         "dns1123SubdomainPrefix": NamedFormat("DNS1123SubdomainPrefix", _prefix(names.dns1123_subdomain), 60),
         "dns1035LabelPrefix": NamedFormat("DNS1035LabelPrefix", _prefix(names.dns1035_label), 30),
         "labelValue": NamedFormat("LabelValue", lambda text: names.label_value(text, kube), 40),
-        "uri": NamedFormat("URI", _uri(strict_port=kube >= V1_36), 1103),
+        "uri": NamedFormat("URI", _uri(strict_port=kube.has(Feature.STRICT_URL_PORTS)), 1103),
         "uuid": NamedFormat("uuid", _single(strfmt.is_uuid, "does not match the UUID format"), 70),
         "byte": NamedFormat("byte", _single(strfmt.is_base64, "invalid base64"), 84),
         "date": NamedFormat("date", _single(strfmt.is_date, "invalid date"), 71),

@@ -11,9 +11,9 @@ from crdkit.definitions.validation.deprecation import check_deprecation_warning
 from crdkit.definitions.validation.scale import check_subresources
 from crdkit.definitions.validation.selectable import check_selectable_fields
 from crdkit.definitions.validation.terms import Terms
-from crdkit.definitions.validation.wordings import wordings
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 
@@ -25,7 +25,7 @@ def check_schemas_given(spec: InternalSpec, at: FieldPath, terms: Terms) -> Iter
     for position, version in enumerate(spec.versions or ()):
         if (version.get("schema") or {}).get("openAPIV3Schema") is None:
             place = (at / "versions").index(position) / "schema" / "openAPIV3Schema"
-            yield errors.required(place, wordings(terms.kube).schema_missing)
+            yield errors.required(place, "" if terms.kube.has(Feature.SHORT_ERROR_DETAILS) else "schemas are required")
 
 
 def check_versions(spec: InternalSpec, at: FieldPath, terms: Terms) -> Iterator[FieldError]:
@@ -57,7 +57,12 @@ def _check_version(version: JsonObject, at: FieldPath, terms: Terms, *, status: 
         return
     root = (version.get("schema") or {}).get("openAPIV3Schema")
     if root is None:
-        yield errors.invalid(at / "selectableFields", "", wordings(terms.kube).selectable_without_own_schema)
+        detail = (
+            "may only be set when `version.schema.openAPIV3Schema` is not included"
+            if terms.kube.has(Feature.SHORT_ERROR_DETAILS)
+            else "selectableFields may only be set when version.schema.openAPIV3Schema is not included"
+        )
+        yield errors.invalid(at / "selectableFields", "", detail)
     else:
         schema_at = at / "schema" / "openAPIV3Schema"
         yield from check_selectable_fields(fields, root, at / "selectableFields", schema_at=schema_at, kube=terms.kube)
@@ -72,7 +77,10 @@ def check_common(spec: InternalSpec, at: FieldPath, terms: Terms) -> Iterator[Fi
     if not spec.selectable_fields:
         return
     if spec.schema is None:
-        yield errors.invalid(at / "selectableFields", "", wordings(terms.kube).selectable_without_schema)
+        prefix = "" if terms.kube.has(Feature.SHORT_ERROR_DETAILS) else "selectableFields "
+        yield errors.invalid(
+            at / "selectableFields", "", prefix + "may only be set when validations.schema is included"
+        )
     elif (root := spec.schema.get("openAPIV3Schema")) is not None:
         schema_at = at / "schema" / "openAPIV3Schema"
         yield from check_selectable_fields(

@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from crdkit.managedfields.fieldpath import elements
 from crdkit.managedfields.fieldpath.elements import Element
 from crdkit.managedfields.fieldpath.sets import EMPTY, SELF, FieldSet, is_member
 from crdkit.managedfields.typed import list_items
 from crdkit.managedfields.typed.schema import ListType, MapType, Type
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
-
-_KEEPS_EMPTY: Final = ((V1_36, True), (V1_33, False))
-"""Whether an object or a list stays as an empty one when all in it is removed; it becomes null where not."""
+from crdkit.meta.version import KubeVersion
 
 
 def remove(type_: Type, value: Json, fields: FieldSet, kube: KubeVersion) -> Json:
     """The value without these fields; shares with it what it can. An object that has nothing left at all is null or empty."""
-    return _Removal(next(keeps for first, keeps in _KEEPS_EMPTY if kube >= first)).run(type_, value, fields)
+    return _Removal(kube.has(Feature.APPLY_KEEPS_EMPTY_CONTAINERS)).run(type_, value, fields)
 
 
 class _Removal(NamedTuple):

@@ -6,18 +6,14 @@ from typing import Final
 
 from crdkit.meta import errors, field_selectors, label_selectors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.field_selectors import FieldSelector
 from crdkit.meta.label_selectors import LabelSelector, SelectorError
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid
-from crdkit.meta.version import V1_36, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.registry.options import flag, integer
 from crdkit.registry.request import Query, Request
-
-WATCH_LIST: Final = KubeVersion(1, 34)
-"""From here on a watch may ask for the present objects first, and one from no version does so unasked."""
-FORM_BEFORE_OPTIONS: Final = V1_36
-"""From here on a list or watch that accepts no form of its answer is refused as that before its options are looked at."""
 
 LONG_SELECTOR: Final = 4 * 1024
 """Bytes that are parsed within some 5 ms; a request's line may have a MiB."""
@@ -80,7 +76,7 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
 
 def _default(options: ListOptions, kube: KubeVersion) -> None:
     """A watch from no version in particular asks for the present objects first."""
-    if kube < WATCH_LIST or options.initial_events is not None or options.match:
+    if not kube.has(Feature.WATCH_LIST) or options.initial_events is not None or options.match:
         return
     if options.watch and options.resource_version in ("", "0"):
         options.initial_events = True
@@ -113,7 +109,7 @@ def _check_watch(options: ListOptions, kube: KubeVersion) -> list[FieldError]:
             found.append(
                 errors.forbidden(_MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
             )
-        if kube < WATCH_LIST:
+        if not kube.has(Feature.WATCH_LIST):
             detail = "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"
             found.append(errors.forbidden(_INITIAL, detail))
     if match:

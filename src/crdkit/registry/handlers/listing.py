@@ -6,9 +6,9 @@ import dataclasses
 from typing import Final
 
 from crdkit.meta import names
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import offload_if
 from crdkit.meta.status import Refusal, bad_request, unknown
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import list_cache, response_formats
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.encoding.response_formats import ListMeta
@@ -21,8 +21,6 @@ from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.storage.types import Compacted, Entry, FutureRevision, Page, Revision
 
-EXACT_WAITS: Final = KubeVersion(1, 34)
-"""From here on a list of exactly a version yet to come waits for it a while, before it failed at once."""
 _LIST_EXPIRED: Final = "The resourceVersion for the provided list is too old."
 _PAGE_EXPIRED: Final = (
     "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue"
@@ -138,7 +136,7 @@ class _State:
         except InvalidResourceVersion as error:
             raise bad_request(f"invalid resource version: {error}") from error
         exact = options.match == EXACT or (not options.match and options.limit > 0 and revision > 0)
-        if not exact or store.kube >= EXACT_WAITS:
+        if not exact or store.kube.has(Feature.EXACT_LIST_WAITS):
             await resource_version.reach(cache, revision)
         return cls(store, prefix, revision if exact else cache.revision)
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.meta.features import Feature
 from crdkit.meta.records import record
-from crdkit.meta.version import V1_36, KubeVersion
+from crdkit.meta.version import KubeVersion
 
 
 @record
@@ -235,7 +236,7 @@ _BY_ACTION: Final = {
 def of_action(action: str, kube: KubeVersion) -> tuple[Parameter, ...]:
     """The query parameters that an action understands, ``pretty`` aside."""
     found = _BY_ACTION[action]
-    return found if kube >= V1_36 else tuple(each for each in found if each is not SHARD_SELECTOR)
+    return found if kube.has(Feature.SHARD_SELECTOR) else tuple(each for each in found if each is not SHARD_SELECTOR)
 
 
 def name_of(kind: str) -> Parameter:

@@ -7,8 +7,9 @@ from typing import Final
 
 from crdkit.builtin.schemas.notation import API_VERSION, KIND, LIST_METADATA, META, OBJECT_METADATA, one, ref, string
 from crdkit.definitions.definition import DefinitionVersion
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import V1_33, KubeVersion
+from crdkit.meta.version import KubeVersion
 
 _KEPT: Final = frozenset(
     {
@@ -140,7 +141,7 @@ class _Publisher:
     """Rewrites the nodes of a schema as the real server shows them."""
 
     def __init__(self, kube: KubeVersion, *, v2: bool) -> None:
-        self._plain = _KEPT if kube <= V1_33 else _KEPT | _EXAMPLES
+        self._plain = _KEPT if not kube.has(Feature.STRUCTURAL_DOCUMENTATION) else _KEPT | _EXAMPLES
         self._v2 = v2
 
     def __call__(self, node: JsonObject) -> JsonObject:
