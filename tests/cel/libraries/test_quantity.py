@@ -37,3 +37,14 @@ def test_costs() -> None:
     assert cost(f"quantity('{'1' * 11}')") == 2
     assert compiled("quantity('1') == quantity('2')").estimate() == (3, 3)
     assert compiled("dyn(quantity('1')) != dyn(quantity('2'))").estimate().high > 10**17
+
+
+def test_comparing_with_a_large_quantity_converts_to_arbitrary_precision() -> None:
+    assert evaluated(
+        "[quantity('5')].all(q, q.isInteger() && q.isLessThan(quantity('9223372036854775808')) && !q.isInteger())"
+    )
+
+
+def test_a_sum_is_only_comparable_on_the_left() -> None:
+    assert evaluated("quantity('1').add(1) == quantity('2')") is True
+    assert failure("quantity('2') == quantity('1').add(1)")[0] == "no such overload"

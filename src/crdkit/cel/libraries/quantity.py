@@ -1,80 +1,101 @@
-"""Quantities: ``quantity('1.5Gi').isGreaterThan(quantity('1G'))``."""
+"""The Kubernetes quantity library: ``quantity('1.5Gi').isGreaterThan(quantity('1G'))``."""
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Callable
+from typing import ClassVar, Final
+
+from typing_extensions import override
 
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError
-from crdkit.cel.quantities import QUANTITY, Quantity, QuantityError, of_int, parse
-from crdkit.cel.types import BOOL, DOUBLE, INT, STRING
+from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.types import BOOL, DOUBLE, INT, STRING, Type, object_type
+from crdkit.cel.values import Opaque, Value
+from crdkit.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity
 
+QUANTITY: Final = object_type("kubernetes.Quantity")
 LIBRARY: Final = Library("kubernetes.quantity")
 LIBRARY.equality(QUANTITY, fixed(1))
 
 
+class QuantityValue(Opaque):
+    """A quantity as a CEL value; ``is_sum`` marks the result of ``add`` or ``sub``."""
+
+    __slots__ = ("is_sum", "quantity")
+    cel_type: ClassVar[Type] = QUANTITY
+
+    def __init__(self, quantity: Quantity, *, is_sum: bool = False) -> None:
+        self.quantity = quantity
+        self.is_sum = is_sum
+
+    @override
+    def equals(self, other: Value) -> bool:
+        # kube-apiserver does not recognize a sum on the right-hand side as a quantity.
+        if not isinstance(other, QuantityValue) or other.is_sum:
+            raise no_such_overload()
+        return self.quantity.compare(other.quantity) == 0
+
+    def __str__(self) -> str:
+        return str(self.quantity)
+
+
 @LIBRARY.function("quantity", (STRING,), QUANTITY, id="string_to_quantity", cost=traversal(0))
-def quantity(text: str) -> Quantity:
-    """Read a quantity."""
+def to_quantity(string: str) -> QuantityValue:
+    """Parse a string as a quantity."""
     try:
-        return parse(text)
+        return QuantityValue(parse_quantity(string))
     except QuantityError as error:
         raise EvaluationError(str(error)) from error
 
 
 @LIBRARY.function("isQuantity", (STRING,), BOOL, id="is_quantity_string", cost=traversal(0))
-def is_quantity(text: str) -> bool:
-    """Whether `quantity` reads it."""
+def is_quantity(string: str) -> bool:
+    """Return whether a string is a valid quantity."""
     try:
-        parse(text)
+        parse_quantity(string)
     except QuantityError:
         return False
     return True
 
 
-LIBRARY.function("sign", (QUANTITY,), INT, id="quantity_sign")(Quantity.sign)
-LIBRARY.member("asApproximateFloat", (QUANTITY,), DOUBLE, id="quantity_get_float")(Quantity.approximate)
-LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT, id="quantity_compare_to")(Quantity.compare)
-LIBRARY.member("add", (QUANTITY, QUANTITY), QUANTITY, id="quantity_add")(Quantity.plus)
-LIBRARY.member("sub", (QUANTITY, QUANTITY), QUANTITY, id="quantity_sub")(Quantity.minus)
-
-
-@LIBRARY.member("isGreaterThan", (QUANTITY, QUANTITY), BOOL, id="quantity_is_greater_than")
-def is_greater(one: Quantity, other: Quantity) -> bool:
-    """``quantity('50Mi').isGreaterThan(quantity('50M'))``."""
-    return one.compare(other) > 0
-
-
-@LIBRARY.member("isLessThan", (QUANTITY, QUANTITY), BOOL, id="quantity_is_less_than")
-def is_less(one: Quantity, other: Quantity) -> bool:
-    """``quantity('50M').isLessThan(quantity('50Mi'))``."""
-    return one.compare(other) < 0
-
-
-@LIBRARY.member("isInteger", (QUANTITY,), BOOL, id="quantity_is_integer")
-def is_integer(value: Quantity) -> bool:
-    """Whether `as_integer` gives it. (``1.0`` is none: the real server does not reduce.)"""
-    return value.integer() is not None
+@LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT, id="quantity_compare_to")
+def compare(left: QuantityValue, right: QuantityValue) -> int:
+    """Return -1, 0 or 1. As in kube-apiserver, comparing with an arbitrary-precision value converts ``left`` too."""
+    left.quantity.is_int64 &= right.quantity.is_int64
+    return left.quantity.compare(right.quantity)
 
 
 @LIBRARY.member("asInteger", (QUANTITY,), INT, id="quantity_get_int")
-def as_integer(value: Quantity) -> int:
-    """``quantity('1Ki').asInteger() == 1024``."""
-    number = value.integer()
+def as_integer(value: QuantityValue) -> int:
+    """Convert a quantity to an int: ``quantity('1Ki').asInteger() == 1024``."""
+    number = value.quantity.as_int64()
     if number is None:
-        msg = "cannot convert value to integer"
-        raise EvaluationError(msg)
+        raise EvaluationError("cannot convert value to integer")
     return number
 
 
-@LIBRARY.member("add", (QUANTITY, INT), QUANTITY, id="quantity_add_int")
-def add_int(value: Quantity, number: int) -> Quantity:
-    """``quantity('1k').add(20) == quantity('1020')``."""
-    return value.plus(of_int(number))
+def _declare_arithmetic(name: str, operation: Callable[[Quantity, Quantity], Quantity]) -> None:
+    @LIBRARY.member(name, (QUANTITY, INT), QUANTITY, id=f"quantity_{name}_int")
+    @LIBRARY.member(name, (QUANTITY, QUANTITY), QUANTITY, id=f"quantity_{name}")
+    def calculate(left: QuantityValue, right: QuantityValue | int) -> QuantityValue:
+        operand = Quantity(right, 0, DECIMAL_EXPONENT) if isinstance(right, int) else right.quantity
+        try:
+            return QuantityValue(operation(left.quantity, operand), is_sum=True)
+        except QuantityError as error:
+            raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.member("sub", (QUANTITY, INT), QUANTITY, id="quantity_sub_int")
-def subtract_int(value: Quantity, number: int) -> Quantity:
-    """``quantity('1k').sub(20) == quantity('980')``."""
-    return value.minus(of_int(number))
+_declare_arithmetic("add", Quantity.add)
+_declare_arithmetic("sub", Quantity.subtract)
+LIBRARY.function("sign", (QUANTITY,), INT, id="quantity_sign")(lambda value: value.quantity.sign())
+LIBRARY.member("asApproximateFloat", (QUANTITY,), DOUBLE, id="quantity_float")(lambda value: value.quantity.as_float())
+LIBRARY.member("isInteger", (QUANTITY,), BOOL, id="quantity_is_integer")(
+    lambda value: value.quantity.as_int64() is not None
+)
+LIBRARY.member("isGreaterThan", (QUANTITY, QUANTITY), BOOL, id="quantity_greater")(
+    lambda left, right: compare(left, right) > 0
+)
+LIBRARY.member("isLessThan", (QUANTITY, QUANTITY), BOOL, id="quantity_less")(
+    lambda left, right: compare(left, right) < 0
+)

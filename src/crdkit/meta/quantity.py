@@ -1,0 +1,220 @@
+"""Resource quantities such as ``1500m``, ``2Gi`` and ``12e6``: parsing, arithmetic and the canonical form.
+
+See https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from decimal import Decimal
+from typing import Final
+
+DECIMAL_SI: Final = "DecimalSI"
+BINARY_SI: Final = "BinarySI"
+DECIMAL_EXPONENT: Final = "DecimalExponent"
+
+_QUANTITY: Final = re.compile(r"\A([+-]?)(0*+)([0-9]*+)(?:\.([0-9]*+))?([eEinumkKMGTP]*+[-+]?[0-9]*+)\Z")
+_EXPONENT: Final = re.compile(r"\A[eE]([+-]?)(?=[0-9])0*+([0-9]{0,19})\Z")
+_DECIMAL_EXPONENTS: Final = {"n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
+_BINARY_EXPONENTS: Final = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
+_DECIMAL_SUFFIXES: Final = {exponent: suffix for suffix, exponent in _DECIMAL_EXPONENTS.items()}
+_BINARY_SUFFIXES: Final = {exponent: suffix for suffix, exponent in _BINARY_EXPONENTS.items()}
+
+_MAX_INT: Final = 2**63 - 1
+_MIN_INT: Final = -(2**63)
+_INT64_DIGITS: Final = 18
+_NANO: Final = -9
+_MAX_DIGITS: Final = 4000
+"""Longer numbers are rejected, unlike in Kubernetes, because Python converts them in quadratic time."""
+
+
+class QuantityError(ValueError):
+    """A string is not a quantity, or a sum is too long. Parse errors carry kube-apiserver's message."""
+
+
+class Quantity:
+    """The value ``number * 10 ** exponent`` and its format. ``str()`` returns the form that Kubernetes stores.
+
+    Kubernetes holds a quantity either as a scaled int64 or with arbitrary precision. CEL rules can observe the
+    difference, so ``is_int64`` records it.
+    """
+
+    __slots__ = ("_string", "exponent", "format", "is_int64", "number")
+
+    def __init__(
+        self,
+        number: int,
+        exponent: int = 0,
+        format: str = DECIMAL_SI,
+        *,
+        is_int64: bool = True,
+        string: str | None = None,
+    ) -> None:
+        self.number = number
+        self.exponent = exponent
+        self.format = format
+        self.is_int64 = is_int64
+        self._string = string
+
+    def compare(self, other: Quantity) -> int:
+        """Return -1, 0 or 1 as this quantity is less than, equal to or greater than ``other``."""
+        left, right = self.number, other.number
+        if self.exponent != other.exponent and left and self.sign() == other.sign():
+            # Compare magnitudes first, so that a huge exponent is never expanded.
+            shift = self.exponent - other.exponent
+            bits = left.bit_length() - right.bit_length() + shift * math.log2(10)
+            if abs(bits) > 4:
+                return self.sign() if bits > 0 else -self.sign()
+            left, right = left * 10 ** max(shift, 0), right * 10 ** max(-shift, 0)
+        return (left > right) - (left < right)
+
+    def sign(self) -> int:
+        """Return -1, 0 or 1 for a negative, zero or positive quantity."""
+        return (self.number > 0) - (self.number < 0)
+
+    def as_int64(self) -> int | None:
+        """Return the value if it is held as an int64 without a fraction; ``1.0`` is not, as in Kubernetes."""
+        return _scale_int64(self.number, self.exponent) if self.is_int64 and self.exponent >= 0 else None
+
+    def as_float(self) -> float:
+        """Return the approximate value, which may be infinite."""
+        try:
+            base = float(self.number)
+        except OverflowError:
+            base = self.sign() * math.inf
+        return base * _power_of_ten(self.exponent)
+
+    def add(self, other: Quantity) -> Quantity:
+        """Return the sum, in this quantity's format unless it is zero. Raises `QuantityError` if it is too long."""
+        format = self.format if self.number else other.format
+        exponent = min(self.exponent, other.exponent)
+        left_shift, right_shift = self.exponent - exponent, other.exponent - exponent
+        if self.is_int64 and other.is_int64:
+            if not self.number or not other.number:
+                operand = other if other.number else self
+                return Quantity(operand.number, operand.exponent, format)
+            left, right = _scale_int64(self.number, left_shift), _scale_int64(other.number, right_shift)
+            if left is not None and right is not None and _MIN_INT <= left + right <= _MAX_INT:
+                return Quantity(left + right, exponent, format)
+        if max(left_shift, right_shift) > _MAX_DIGITS:
+            raise QuantityError("the sum of the quantities has too many digits")
+        return Quantity(self.number * 10**left_shift + other.number * 10**right_shift, exponent, format, is_int64=False)
+
+    def subtract(self, other: Quantity) -> Quantity:
+        """Return the difference; see `add`."""
+        wraps = self.is_int64 and other.is_int64 and other.number == _MIN_INT  # negation overflows in Go
+        number = other.number if wraps else -other.number
+        return self.add(Quantity(number, other.exponent, other.format, is_int64=other.is_int64))
+
+    def __str__(self) -> str:
+        if self._string is None:
+            self._string = _format_binary(self) or _format_decimal(self)
+        return self._string
+
+
+def parse_quantity(string: str) -> Quantity:
+    """Parse a quantity. Raises `QuantityError`."""
+    match = _QUANTITY.match(string)
+    if match is None or not string:
+        raise QuantityError(
+            "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
+        )
+    sign, zeros, whole, fraction, suffix = match.groups("")
+    exponent, format = _parse_suffix(suffix)
+    digits = (whole or "0") + fraction
+    if format == BINARY_SI:
+        is_short = not fraction and len(digits) + exponent * 3 // 10 <= 14
+        factor, scale = 1 << exponent, -len(fraction)
+    else:
+        is_short = len(digits) <= _INT64_DIGITS
+        factor, scale = 1, exponent - len(fraction)
+    if is_short and scale >= _NANO and int(digits) * factor <= _MAX_INT:
+        spelling = string if _keeps_spelling(digits, scale, format) else None
+        return Quantity(int(sign + digits) * factor, scale, format, string=spelling)
+    if not (zeros or whole or fraction) or len(digits) > _MAX_DIGITS:
+        raise QuantityError("unable to parse numeric part of quantity")
+    return _round_to_nanos(int(sign + digits) * factor, scale, format)
+
+
+def _parse_suffix(suffix: str) -> tuple[int, str]:
+    """Return a suffix's exponent (of 2 for a binary suffix, otherwise of 10) and its format."""
+    if suffix in _DECIMAL_EXPONENTS:
+        return _DECIMAL_EXPONENTS[suffix], DECIMAL_SI
+    if suffix in _BINARY_EXPONENTS:
+        return _BINARY_EXPONENTS[suffix], BINARY_SI
+    match = _EXPONENT.match(suffix)
+    if match is None or not _MIN_INT <= (exponent := int(f"{match[1]}0{match[2]}")) <= _MAX_INT:
+        raise QuantityError("unable to parse quantity's suffix")
+    return (exponent + 2**31) % 2**32 - 2**31, DECIMAL_EXPONENT  # Kubernetes truncates it to an int32
+
+
+def _keeps_spelling(digits: str, scale: int, format: str) -> bool:
+    """Return whether Kubernetes assumes that the input is already canonical and keeps it, as with ``+1``."""
+    if format == BINARY_SI:
+        return int(digits) % 8 != 0
+    return scale % 3 == 0 and not digits.endswith("000") and digits[0] != "0"
+
+
+def _round_to_nanos(number: int, scale: int, format: str) -> Quantity:
+    """Round away from zero to a multiple of 1n, and cap a binary quantity at the largest int64."""
+    magnitude, shift = abs(number), scale - _NANO
+    if magnitude and shift < 0:
+        magnitude, scale = 1 if -shift > magnitude.bit_length() else -(-magnitude // 10**-shift), _NANO
+    elif magnitude and shift < _MAX_DIGITS:
+        magnitude, scale = magnitude * 10**shift, _NANO
+    if format == BINARY_SI:
+        if magnitude > _MAX_INT * 10**-scale:
+            magnitude, scale = _MAX_INT, 0
+        elif 0 < magnitude < 10**-scale:
+            format = DECIMAL_SI
+    return Quantity(-magnitude if number < 0 else magnitude, scale, format, is_int64=False)
+
+
+def _format_binary(quantity: Quantity) -> str | None:
+    """Format a binary quantity with the largest exact suffix; return None if it must be written in decimal."""
+    exponent = quantity.exponent
+    if quantity.format != BINARY_SI or abs(exponent) > _MAX_DIGITS:
+        return None
+    number, remainder = divmod(quantity.number * 10 ** max(exponent, 0), 10 ** max(-exponent, 0))
+    if remainder or abs(number) < 1024:
+        return None
+    bits = 0
+    while number % 1024 == 0:
+        number, bits = number // 1024, bits + 10
+    return f"{Decimal(number):f}{_BINARY_SUFFIXES.get(bits, '')}"
+
+
+def _format_decimal(quantity: Quantity) -> str:
+    """Format a quantity with the largest power of 1000 that needs no fraction."""
+    if not quantity.number:
+        return "0"
+    expanded = f"{Decimal(quantity.number):f}"  # str() rejects very long integers
+    digits = expanded.rstrip("0")
+    exponent = quantity.exponent + len(expanded) - len(digits)
+    digits, exponent = digits + "0" * (exponent % 3), exponent - exponent % 3
+    if quantity.format == DECIMAL_EXPONENT:
+        return f"{digits}e{exponent}" if exponent else digits
+    return digits + _DECIMAL_SUFFIXES.get(exponent, "")
+
+
+def _scale_int64(number: int, exponent: int) -> int | None:
+    """Return ``number * 10 ** exponent``, or None if that overflows an int64."""
+    if not number or not exponent:
+        return number
+    if exponent > _INT64_DIGITS:
+        return None
+    scaled: int = number * 10**exponent
+    return scaled if _MIN_INT <= scaled <= _MAX_INT else None
+
+
+def _power_of_ten(exponent: int) -> float:
+    """Return ``10 ** exponent`` with the rounding of Go's math.Pow10, which combines two factors."""
+    if exponent < -323:
+        return 0.0
+    if exponent > 308:
+        return math.inf
+    high, low = divmod(abs(exponent), 32)
+    if exponent < 0:
+        return float(f"1e-{32 * high}") / float(f"1e{low}")
+    return float(f"1e{32 * high}") * float(f"1e{low}")
