@@ -91,7 +91,7 @@ class RoleAggregation:
         }
         if rules:
             config["rules"] = rules
-        role = (await endpoint.owners.apply(role, config, _OWNER, force=True)).new
+        role = await endpoint.owners.apply(role, config, _OWNER, force=True)
         role["rules"] = rules
         ordered: JsonObject = {
             field: role[field]

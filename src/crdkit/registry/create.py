@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from crdkit.access.actions import ResourceAction
 from crdkit.access.authorization import require
@@ -20,15 +20,11 @@ from crdkit.registry.encoding import response_formats
 from crdkit.registry.limits import check_size, is_too_large
 from crdkit.registry.options import WriteOptions, write_options
 from crdkit.registry.owners import owner_of
-from crdkit.registry.quickcreate import make_quickly
 from crdkit.registry.rendering import NULL, Parts
 from crdkit.registry.request import Reply, Request
 from crdkit.registry.resource import Resource, Stale
 from crdkit.registry.store import Store
 from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
-
-if TYPE_CHECKING:
-    from crdkit.schema.survey import Survey
 
 _NAME_ATTEMPTS: Final = 8
 """How often a taken generated name is followed by another."""
@@ -40,22 +36,13 @@ _KEPT_METADATA: Final = frozenset(
 
 async def create(store: Store, resource: Resource, request: Request) -> Reply:
     options = write_options(request, store.kube)
-    take_in = resource.main.take_in
-    obj, survey = await offload(take_in, request, options) if is_long(request.body) else take_in(request, options)
+    decode = resource.main.decode
+    obj = await offload(decode, request, options) if is_long(request.body) else decode(request, options)
     meta = metadata.metadata_of(obj)
     metadata.wipe_system_fields(meta)
-    made = make_quickly(store, resource, request, obj, options=options, survey=survey)
-    if made is None:
-        metadata.ensure_namespace(meta, request.namespace if resource.namespaced else "")
-        metadata.drop_repeated_owners(meta, request.warnings)
-        return await create_object(store, resource, request, options, obj, survey=survey)
-    if options.dry_run:
-        if (existing := store.cache.get(made.key)) is not None:
-            raise _taken(resource, meta["name"], existing)
-        return Reply(201, made.answer(ABSENT))
-    revision = await _store(store, resource, made.key, made.before + made.after, made.preconditions, name=meta["name"])
-    resource.renderings.keep_new(made.key, revision, len(made.before), sound=made.is_exact)
-    return Reply(201, made.answer(revision))
+    metadata.ensure_namespace(meta, request.namespace if resource.namespaced else "")
+    metadata.drop_repeated_owners(meta, request.warnings)
+    return await create_object(store, resource, request, options, obj)
 
 
 async def create_object(
@@ -66,7 +53,6 @@ async def create_object(
     obj: JsonObject,
     *,
     applied: AsApplied | None = None,
-    survey: Survey | None = None,
 ) -> Reply:
     """Create a decoded object, which tells already who owns what if it was ``applied``. It is the request's own, and changed on the way.
 
@@ -74,7 +60,7 @@ async def create_object(
     """
     preconditions = admit(store, resource, request, obj["metadata"])
     resource.check_rights(request, obj, None)
-    creation = _Creation(store, resource, request, options, preconditions, applied, survey)
+    creation = _Creation(store, resource, request, options, preconditions, applied)
     attempts = _NAME_ATTEMPTS if obj["metadata"].get("generateName") and not obj["metadata"].get("name") else 1
     for _ in range(1, attempts):
         try:
@@ -129,7 +115,6 @@ class _Creation:
     options: WriteOptions
     preconditions: list[Precondition]
     applied: AsApplied | None
-    survey: Survey | None
     """What is known of the object as it was decoded."""
 
     async def attempt(self, obj: JsonObject) -> Reply:
@@ -139,14 +124,12 @@ class _Creation:
         owns_early = self.applied is None and not self._owns_late(obj)
         if owns_early:
             await offload_if(long, self._own, obj)
-        admitted, survey = None, self.survey
+        admitted = None
         if not self.store.admission.configurations.idle:
-            admitted, survey = Admitted.creation(self.store, resource, request, self.options, obj), None
+            admitted = Admitted.creation(self.store, resource, request, self.options, obj)
             obj = await admitted.mutate(obj)
         await offload_if(long, self._prepare, obj, generated)
-        found = await check_new(resource, obj, survey, request.warnings) or resource.main.check_references(
-            request, obj, None
-        )
+        found = await check_new(resource, obj, request.warnings) or resource.main.check_references(request, obj, None)
         if found:
             raise invalid(resource.main.told_as(obj), obj["metadata"].get("name") or "", found, self.store.kube)
         if self.applied is None and not owns_early:
@@ -199,7 +182,7 @@ class _Creation:
         entry = await self._stored(key, parts, name, generated=generated)
         if plain:
             # Who owns what is known only of an object that is of its type throughout; what admission has changed is not looked at for that.
-            resource.renderings.keep_plain(entry, parts, sound=not admitted and "managedFields" in meta)
+            resource.renderings.keep_plain(entry, parts)
             if not request.form.kind:
                 return Reply(201, resource.renderings.join(parts, entry.revision))
         return Reply(201, await response_formats.render_entry(resource.main, request, entry))
@@ -219,8 +202,7 @@ class _Creation:
         )
 
     def _own(self, obj: JsonObject) -> None:
-        outline = self.survey.outline if self.survey is not None and self.survey.is_valid else None
-        self.resource.main.owners.create(obj, owner_of(self.request, self.options), outline)
+        self.resource.main.owners.create(obj, owner_of(self.request, self.options))
 
     def _prepare(self, obj: JsonObject, generated: str) -> None:
         meta = obj["metadata"]

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from typing import TYPE_CHECKING, Final, TypeAlias
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING, Final
 
 from crdkit.admission.attributes import Kind, Place, Variant
 from crdkit.definitions.definition import without_schema
@@ -11,7 +11,6 @@ from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta import objectmeta
-from crdkit.meta.changes import Changes, are_real
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import JsonObject
@@ -28,7 +27,6 @@ from crdkit.registry.tables.table import Table
 if TYPE_CHECKING:
     from crdkit.registry.customresource import CustomResource
     from crdkit.schema.compiled import CompiledSchema
-    from crdkit.schema.survey import Survey
 
 _STATUS: Final = frozenset(("status",))
 _METADATA: Final = frozenset(("metadata",))
@@ -44,19 +42,12 @@ class CustomEndpoint(Endpoint):
     def __init__(self, resource: CustomResource) -> None:
         super().__init__(resource)
         self.kind, self.api_version = resource.kind, resource.api_version
-        self.settles = resource.is_stored_version
 
     @property
     def table(self) -> Table:  # type: ignore[override]
         return self.resource.table
 
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
-        return self._read(request, options, _complete)[0]
-
-    def take_in(self, request: Request, options: WriteOptions) -> tuple[JsonObject, Survey | None]:
-        return self._read(request, options, _take_in)
-
-    def _read(self, request: Request, options: WriteOptions, complete: Complete) -> tuple[JsonObject, Survey | None]:
         resource = self.resource
         strict = options.field_validation != IGNORE
         body = bodies.read_own(request, resource.kind, resource.api_version, strict=strict)
@@ -69,7 +60,7 @@ class CustomEndpoint(Endpoint):
             why = ".apiVersion accessor error: <nil> is of the type <nil>, expected string"
             raise bodies.unhandled(body.kind, "", resource.kind, why)
         try:
-            unknown, survey = complete(resource, obj)
+            unknown = _complete(resource, obj)
         except ValueError as error:
             raise bodies.unhandled(body.kind, body.api_version, resource.kind, str(error)) from error
         if strict and (unknown or body.duplicates):
@@ -81,7 +72,7 @@ class CustomEndpoint(Endpoint):
             request.warnings += fieldvalidation.warnings_of(problems)
         if body.api_version != resource.api_version:
             raise bodies.wrong_version(body.api_version, resource.api_version)
-        return obj, survey
+        return obj
 
     def redecode(self, patched: JsonObject, options: WriteOptions, *, converted: bool = False) -> list[str]:
         del converted
@@ -89,13 +80,10 @@ class CustomEndpoint(Endpoint):
         if not patched.get("apiVersion"):
             raise internal_error("Object 'apiVersion' is missing in 'object has no apiVersion field'")
         try:
-            unknown, _ = _complete(self.resource, patched)
+            unknown = _complete(self.resource, patched)
         except ValueError as error:
             raise Undecodable(str(error)) from error
         return _told(unknown) if options.field_validation != IGNORE else []
-
-    def redecode_beside(self, patched: JsonObject, changes: Changes) -> bool:
-        return self.resource.compiled.complete_beside(patched, changes)
 
     def variants(self) -> Sequence[Variant]:
         resource = self.resource
@@ -150,9 +138,6 @@ class CustomEndpoint(Endpoint):
         compiled.fill(content)
         return {name: content[name] for name in settable}
 
-    def fill_beside(self, view: JsonObject, changes: Changes) -> bool:
-        return self.resource.compiled.fill_beside(view, changes)
-
     def field_manager(self) -> FieldManager:
         resource = self.resource
         return kinds.custom(resource.served, resource.in_version_of_owners, subresource=self.subresource)
@@ -174,61 +159,6 @@ class CustomEndpoint(Endpoint):
         if not same_but_for_metadata(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
 
-    def prepare_beside(self, new: JsonObject, old: JsonObject, changes: Changes) -> Changes:
-        if "status" in changes and self.resource.has_status:
-            self.prepare(new, old)
-            return {name: below for name, below in changes.items() if name != "status"}
-        content = changes.copy()
-        content.pop("metadata", None)
-        if are_real(content, new, old):
-            new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
-        return changes
-
-    def is_sound(self, new: JsonObject, old: JsonObject, changes: Changes | None) -> bool:
-        resource = self.resource
-        if not self._keeps_valid_metadata(new, old, changes) or not resource.compiled.is_valid(new, changes):
-            return False
-        scale = resource.served.scale
-        if scale is None or (changes is not None and scalefields.keeps_valid(new, scale, changes)):
-            return True
-        return not scalefields.check_all(new, scale)
-
-    @property
-    def rules_see_owners(self) -> bool:  # type: ignore[override]
-        return self.resource.compiled.has_rules_on_metadata
-
-    def settle(self, new: JsonObject, old: JsonObject, changes: Changes, *, applied: bool) -> bool:
-        below = changes.get("metadata")
-        if below is not None and not (isinstance(below, dict) and below.keys() <= _FREE_METADATA):
-            return False
-        if ("status" in changes and self.resource.has_status) or not self._settle_content(
-            new, changes, applied=applied
-        ):
-            return False
-        if below is not None and not objectmeta.keeps_valid(new["metadata"], old["metadata"], below):
-            return False
-        if changes.keys() != _METADATA:
-            new["metadata"] = {**new["metadata"], "generation": old["metadata"].get("generation", 0) + 1}
-        return True
-
-    def _settle_content(self, new: JsonObject, changes: Changes, *, applied: bool) -> bool:
-        version = self.resource.served
-        scale = version.scale
-        return version.compiled.settle(new, changes, keep_nulls=applied) and (
-            scale is None or scalefields.keeps_valid(new, scale, changes)
-        )
-
-    def _keeps_valid_metadata(self, new: JsonObject, old: JsonObject, changes: Changes | None) -> bool:
-        """Whether the metadata is valid, of which what is shared was so."""
-        below = {} if changes is None else changes.get("metadata", {})
-        if (
-            changes is not None
-            and isinstance(below, dict)
-            and objectmeta.keeps_valid(new["metadata"], old["metadata"], below)
-        ):
-            return True
-        return not self.resource.check_common_metadata(new, old)
-
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         resource = self.resource
         found = resource.check_metadata_update(new, old)
@@ -247,7 +177,7 @@ class CustomEndpoint(Endpoint):
         return objectmeta.finalizer_warnings(sorted(set(finalizers)), before)
 
     def is_clean(self, made: JsonObject) -> bool:
-        return self.resource.compiled.is_clean(made)
+        return not self.resource.compiled.prune(copied(made))
 
     def is_plain(self, made: JsonObject) -> bool:
         """What is of another type by its own account was not completed by this one's schema."""
@@ -279,14 +209,6 @@ class StatusEndpoint(CustomEndpoint):
         else:
             new.pop("status", None)
 
-    def prepare_beside(self, new: JsonObject, old: JsonObject, changes: Changes) -> Changes:
-        self.prepare(new, old)
-        return {"status": changes["status"]} if "status" in changes else {}
-
-    def settle(self, new: JsonObject, old: JsonObject, changes: Changes, *, applied: bool) -> bool:
-        del old
-        return changes.keys() <= _STATUS and self._settle_content(new, changes, applied=applied)
-
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         resource = self.resource
         found = resource.check_metadata_update(new, old)
@@ -308,26 +230,13 @@ def _require_kind(obj: JsonObject) -> None:
         raise Undecodable(str(error)) from error
 
 
-Complete: TypeAlias = Callable[["CustomResource", JsonObject], tuple[list[str], "Survey | None"]]
-"""Brings a decoded object into form, in place: metadata typed, unknown fields dropped, defaults filled in. Of other kinds, the metadata alone.
-
-Gives the paths of unknown fields, and what was found out about the object. Raises `ValueError` for metadata of wrong types.
-"""
-
-
-def _complete(resource: CustomResource, obj: JsonObject) -> tuple[list[str], Survey | None]:
+def _complete(resource: CustomResource, obj: JsonObject) -> list[str]:
     group, _, version = (obj.get("apiVersion") or "").rpartition("/")
     if group != resource.group or obj.get("kind") != resource.kind:
-        return resource.compiled.coerce_metadata(obj), None
+        return resource.compiled.coerce_metadata(obj)
     known = resource.definition.version(version)
     schema = known.compiled if known is not None else without_schema(resource.kube)
-    return schema.complete(obj), None
-
-
-def _take_in(resource: CustomResource, obj: JsonObject) -> tuple[list[str], Survey | None]:
-    if obj.get("apiVersion") == resource.api_version and obj.get("kind") == resource.kind:
-        return resource.served.compiled.take_in(obj)
-    return _complete(resource, obj)
+    return schema.complete(obj)
 
 
 def _told(unknown: list[str]) -> list[str]:

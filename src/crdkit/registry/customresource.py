@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -13,7 +13,6 @@ from crdkit.gocompat import fmt, json
 from crdkit.gocompat.fmt import quote
 from crdkit.managedfields import versions
 from crdkit.meta import errors, names, objectmeta
-from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import Impatient
@@ -35,8 +34,6 @@ from crdkit.storage.types import Entry, Precondition, Revision
 if TYPE_CHECKING:
     from crdkit.registry.foreign import ForeignObjects
     from crdkit.schema.compiled import CompiledSchema
-    from crdkit.schema.rules.ruleset import SchemaRules
-    from crdkit.schema.survey import Survey
 
 NONE: Final = NoneConverter()
 _RULES_NOT_RUN: Final = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation"
@@ -100,16 +97,6 @@ class CustomResource(Resource):
     @property
     def compiled(self) -> CompiledSchema:
         return self.served.compiled
-
-    def make_ready(self) -> Iterator[None]:
-        """Make what a first object needs, in steps of which none takes long."""
-        yield from self.compiled.make_ready()
-        self.main.owners.make_ready()
-
-    def forget_ready(self) -> None:
-        """Let go of that; who needs it makes it anew."""
-        self.served.forget_compiled()
-        self.main.forget_owners()
 
     @cached_property
     def _status_has_default(self) -> bool:
@@ -272,27 +259,12 @@ class CustomResource(Resource):
         if verb == "create":
             raise Refusal(failure(405, "MethodNotAllowed", why, {"group": self.group, "kind": self.plural}))
 
-    def creates_quickly(self, obj: JsonObject) -> bool:
-        asked = self._questions
-        return asked is not None and (not asked or all(question(obj) for question in asked))
-
-    @cached_property
-    def _questions(self) -> tuple[scalefields.Question, ...] | None:
-        """What its schema leaves open of a new object without status; None where there is no quick way."""
-        if not self.dumps_at_once or not self.creates_plain or self.compiled.has_rules_on_metadata:
-            return None
-        scale = self.served.scale
-        return () if scale is None else scalefields.open_questions(scale, self.compiled)
-
     def prepare_create(self, obj: JsonObject) -> None:
         if self.has_status:
             obj.pop("status", None)
         obj["metadata"]["generation"] = 1
 
     def check_create(self, obj: JsonObject) -> list[FieldError]:
-        return self.check_new(obj, None)
-
-    def check_new(self, obj: JsonObject, survey: Survey | None) -> list[FieldError]:
         if wrong := self.check_type(obj):
             return wrong
         found = objectmeta.check_create(
@@ -302,8 +274,7 @@ class CustomResource(Resource):
             name_check=names.dns1123_subdomain,
             kube=self.kube,
         )
-        if survey is None or not survey.is_valid:
-            found += self.served.compiled.validate_new(obj, survey)
+        found += self.compiled.validate(obj)
         if (scale := self.served.scale) is not None:
             found += scalefields.check_all(obj, scale)
         return found
@@ -319,14 +290,6 @@ class CustomResource(Resource):
             found.append(errors.invalid("apiVersion", version, f"must be {self.api_version}"))
         return found
 
-    def broken_by_new(self, obj: JsonObject, *, patience: int) -> list[FieldError] | None:
-        compiled = self.served.compiled
-        if not compiled.has_rules:
-            return []
-        rules: SchemaRules | None = compiled.__dict__.get("rules")
-        outcome = rules.check_new(obj, patience=patience) if rules is not None else None
-        return None if outcome is None else outcome.errors
-
     def with_rules(
         self,
         found: list[FieldError],
@@ -334,7 +297,6 @@ class CustomResource(Resource):
         old: JsonObject | None,
         warnings: list[str],
         *,
-        changes: Changes | None = None,
         patience: int | None = None,
     ) -> list[FieldError]:
         """The schema's rules are not run on an object of wrong types or sizes."""
@@ -349,7 +311,7 @@ class CustomResource(Resource):
             raise Impatient
         if (rules := compiled.rules) is None:
             return found
-        outcome = rules.check(new, old, changes=changes, patience=patience)
+        outcome = rules.check(new, old, patience=patience)
         if outcome.warnings:
             warnings += [error.text(self.kube) for error in outcome.warnings]
         return found + outcome.errors

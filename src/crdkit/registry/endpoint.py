@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 from crdkit.admission.attributes import Kind, Place, Target, Variant
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
@@ -23,7 +22,6 @@ from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
     from crdkit.registry.resource import Resource
-    from crdkit.schema.survey import Survey
 
 
 class Undecodable(Exception):
@@ -43,10 +41,7 @@ class Endpoint(ABC):
     """
 
     subresource: str = ""
-    settles: bool = False
-    """Whether `settle` may say yes."""
-    rules_see_owners: bool = False
-    """Whether rules may look at the owners of an object that settles."""
+
     is_part: bool = False
     """Whether a view is an object of its own, which changes are made of before they are merged into the whole."""
     is_struct: bool = False
@@ -67,10 +62,6 @@ class Endpoint(ABC):
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
         """Read a body as this endpoint's view. Raises a `Refusal` (400) for one that is none; adds warnings to the request."""
 
-    def take_in(self, request: Request, options: WriteOptions) -> tuple[JsonObject, Survey | None]:
-        """The same for what is to be created, with what was found out about it on the way."""
-        return self.decode(request, options), None
-
     @abstractmethod
     def redecode(self, patched: JsonObject, options: WriteOptions, *, converted: bool = False) -> list[str]:
         """Bring a patched view into the form of a decoded one, in place; the texts of strict decoding are given back.
@@ -78,11 +69,6 @@ class Endpoint(ABC):
         ``converted`` tells that a real server does not read it as JSON but converts it from a map, which has texts of its own.
         Raises `Undecodable` where it can be none.
         """
-
-    def redecode_beside(self, patched: JsonObject, changes: Changes) -> bool:
-        """The same for a view that was made of a sound one, where it differs. False where that takes a look at all of it."""
-        del patched, changes
-        return False
 
     def view(self, obj: JsonObject) -> JsonObject:
         """What of an object is seen here; it may share parts with the object."""
@@ -148,19 +134,10 @@ class Endpoint(ABC):
         del view
         return {}
 
-    def fill_beside(self, view: JsonObject, changes: Changes) -> bool:
-        """The same for a view that was made of a sound one, where it differs. False where that takes a look at all of it."""
-        del view, changes
-        return False
-
     @cached_property
     def owners(self) -> Owners:
         """Who keeps track of the owners of what is written here."""
         return Owners(self, self.field_manager())
-
-    def forget_owners(self) -> None:
-        """Let go of who that is; who needs it makes it anew."""
-        self.__dict__.pop("owners", None)
 
     @abstractmethod
     def field_manager(self) -> FieldManager:
@@ -170,11 +147,6 @@ class Endpoint(ABC):
     def prepare(self, new: JsonObject, old: JsonObject) -> None:
         """Put back, in place, what cannot be changed here; raise the generation where the change asks for it."""
 
-    def prepare_beside(self, new: JsonObject, old: JsonObject, changes: Changes) -> Changes:
-        """The same where it is known what differs; gives what differs then, but for the generation and what goes with it."""
-        self.prepare(new, old)
-        return changes
-
     @abstractmethod
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         """What is wrong with the prepared object as a change of the old one."""
@@ -183,22 +155,6 @@ class Endpoint(ABC):
         """What an object that is in order refers to and who asks may not read. Most kinds show nobody what they refer to."""
         del request, new, old
         return []
-
-    def is_sound(self, new: JsonObject, old: JsonObject, changes: Changes | None) -> bool:
-        """Whether `check` surely finds nothing wrong with a change, nor would with the new object on its own.
-
-        ``changes`` tell what differs from the old object, if that is sound in the same way. A no may be wrong.
-        """
-        del new, old, changes
-        return False
-
-    def settle(self, new: JsonObject, old: JsonObject, changes: Changes, *, applied: bool) -> bool:
-        """Whether an object, made of a sound one by a patch or by applying, is so too once it is completed, in place, where it differs.
-
-        Both lack their owners. A no may be wrong; the new object is of no use any more then.
-        """
-        del new, old, changes, applied
-        return False
 
     def told_as(self, obj: JsonObject) -> GroupResource:
         """The kind that refusals tell of an object which is not in order."""

@@ -6,17 +6,13 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.manager_names import manager_name
-from crdkit.managedfields.outcomes import OwnersText
-from crdkit.managedfields.ownertexts import Applied
 from crdkit.meta import time
-from crdkit.meta.changes import Changed, Changes
 from crdkit.meta.types import JsonObject
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.request import Request
 
 if TYPE_CHECKING:
     from crdkit.registry.endpoint import Endpoint, Undecodable
-    from crdkit.schema.survey import Outline
 
 SERVER: Final = "kube-apiserver"
 """The owner of what the server writes of its own accord."""
@@ -36,21 +32,13 @@ class Owners:
         self._endpoint = endpoint
         self._manager = manager
 
-    def make_ready(self) -> None:
-        """Make what a first object needs."""
-        self._manager.make_ready()
-
-    def create(self, obj: JsonObject, owner: str, outline: Outline | None = None) -> None:
+    def create(self, obj: JsonObject, owner: str) -> None:
         """Tell, in place, the owner of a new object, decoded and with its defaults; ``outline`` as `FieldManager.create` takes it."""
         view = self._endpoint.view(obj)
-        self._manager.create(view, owner, time.now(), outline)
+        self._manager.create(view, owner, time.now())
         _carry(view, obj)
 
-    def text_of_new(self, obj: JsonObject, owner: str, outline: Outline, now: str) -> bytes | None:
-        """What `create` tells of a whole object in whose metadata only labels and annotations have owners; None where there are none."""
-        return self._manager.creations.text(obj, outline, owner, now)
-
-    async def update(self, new: JsonObject, old: JsonObject, owner: str, *, sound: bool = False) -> None:
+    async def update(self, new: JsonObject, old: JsonObject, owner: str) -> None:
         """Tell, in place, the owners of an object as a request makes it, before anything is put back that requests cannot change.
 
         ``sound`` tells that the old object is of its type throughout.
@@ -58,31 +46,8 @@ class Owners:
         view = self._endpoint.view(new)
         if (given := new["metadata"].get("managedFields")) is not None:
             view["metadata"]["managedFields"] = given  # what is empty says something here, and not all views show it
-        await self._manager.update(self.seen(old), view, owner, time.now(), sound=sound)
+        await self._manager.update(self.seen(old), view, owner, time.now())
         _carry(view, new)
-
-    def follow(self, new: JsonObject, old: JsonObject, changes: Changes, owner: str) -> bool:
-        """What `update` does for a whole object, where the old one is of its type throughout and it is known what differs.
-
-        False where that does not say enough; nothing was done then.
-        """
-        return self._manager.follow(old, new, changes, owner, time.now())
-
-    def in_text(self, text: bytes) -> OwnersText | None:
-        """The owners of a stored object, as the following take them; None where those are of no help."""
-        return self._manager.texts.taken_apart(text)
-
-    def follow_text(
-        self, owners: OwnersText, new: JsonObject, old: JsonObject, changes: Changes, owner: str
-    ) -> bytes | None:
-        """What `follow` does, where both objects lack their owners: these as they are to be written. None where it takes more to tell."""
-        return self._manager.texts.follow(owners, old, new, changes, owner, now=time.now())
-
-    def apply_text(
-        self, owners: OwnersText, old: JsonObject, config: JsonObject, owner: str, *, force: bool
-    ) -> Applied | None:
-        """What `apply` does, where the old object is sound and lacks its owners. None where it takes more to tell."""
-        return self._manager.texts.apply(owners, old, config, owner, force=force, now=time.now())
 
     async def changed(self, new: JsonObject, old: JsonObject, owner: str) -> JsonObject:
         """A change that is no request's, with its owners; neither object is changed."""
@@ -90,15 +55,13 @@ class Owners:
         await self.update(new, old, owner)
         return new
 
-    async def apply(
-        self, old: JsonObject | None, config: JsonObject, owner: str, *, force: bool, sound: bool = False
-    ) -> Changed:
+    async def apply(self, old: JsonObject | None, config: JsonObject, owner: str, *, force: bool) -> JsonObject:
         """Merge a configuration into what is there, if anything is. Gives a view that is yet to be completed. Raises a `Refusal`.
 
         ``sound`` tells that the view of what is there is sound; it may be told what differs from it then.
         """
         live = None if old is None else self.seen(old)
-        return await self._manager.apply(live, config, owner, force=force, now=time.now(), sound=sound)
+        return (await self._manager.apply(live, config, owner, force=force, now=time.now())).new
 
     def unconverted(self, config: JsonObject, why: Undecodable) -> str:
         """The text where a configuration is of the type, and yet no object of the kind can be made of it."""
@@ -115,8 +78,7 @@ class Owners:
 class OwnersOfParts(Owners):
     """Follows what is written through an endpoint whose changes are of views that are objects of their own."""
 
-    async def update(self, new: JsonObject, old: JsonObject, owner: str, *, sound: bool = False) -> None:
-        del sound
+    async def update(self, new: JsonObject, old: JsonObject, owner: str) -> None:
         await self._manager.update(self.seen(old), new, owner, time.now())
 
 

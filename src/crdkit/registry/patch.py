@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import field
 
-from crdkit.meta.changes import Changed
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal, bad_request, conflict, unknown
 from crdkit.meta.types import JsonObject
@@ -12,14 +11,13 @@ from crdkit.meta.values import copied
 from crdkit.registry import fieldvalidation, metadata
 from crdkit.registry.asapplied import AsApplied
 from crdkit.registry.bodies import json_sort, patch_value
-from crdkit.registry.comparison import changes_between, same_but_for_owners
+from crdkit.registry.comparison import same_but_for_owners
 from crdkit.registry.create import create_missing
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions, write_options
 from crdkit.registry.owners import owner_of
 from crdkit.registry.patching import kind_of, patch_of
 from crdkit.registry.patchtypes import APPLY_PATCH
-from crdkit.registry.quickpatch import patch_quickly
 from crdkit.registry.request import Reply, Request
 from crdkit.registry.store import Store
 from crdkit.registry.update import apply_change
@@ -30,23 +28,18 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Reply:
     kind = kind_of(request, endpoint.resource)
     options = write_options(request, store.kube, apply=kind == APPLY_PATCH)
     metadata.check_path(request.name)
-    if endpoint.settles and (reply := await patch_quickly(store, endpoint, request, kind, options)) is not None:
-        return reply
     if kind == APPLY_PATCH:
         return await _Application(store, endpoint, request, options).run()
     apply_patch = patch_of(endpoint, request, kind, options)
     owner = owner_of(request, options)
 
-    async def change(old: JsonObject, *, sound: bool) -> Changed:
-        view, changes = apply_patch(endpoint.starting(old), sound=sound and not endpoint.is_part)
+    async def change(old: JsonObject) -> JsonObject:
+        view = apply_patch(endpoint.starting(old))
         view["metadata"] = dict(metadata.metadata_of(view))
-        if changes is None or not metadata.is_settled(changes, view):
-            _place(endpoint, request, view)
-            changes = changes_between(view, old) if sound and not endpoint.is_part else None
-        if changes is None or not endpoint.owners.follow(view, old, changes, owner):
-            await endpoint.owners.update(view, old, owner, sound=sound)
+        _place(endpoint, request, view)
+        await endpoint.owners.update(view, old, owner)
         metadata.drop_repeated_owners(view["metadata"], request.warnings, admitted=True)  # they were told of as given
-        return Changed(view, changes)
+        return view
 
     return await apply_change(store, endpoint, request, options, change)
 
@@ -80,9 +73,9 @@ class _Application:
             try:
                 if not is_missing:
                     return await apply_change(
-                        self.store, endpoint, request, self.options, self._changed, applied=self._as_applied
+                        self.store, endpoint, request, self.options, self._made, applied=self._as_applied
                     )
-                made = (await self._made(None)).new
+                made = await self._made(None)
                 return await create_missing(
                     self.store, endpoint.resource, request, self.options, made, applied=self._as_applied
                 )
@@ -91,28 +84,15 @@ class _Application:
                 if not lost or endpoint.subresource or is_missing is (self.store.cache.get(key) is None):
                     raise
 
-    async def _changed(self, old: JsonObject, *, sound: bool) -> Changed:
-        sound = sound and not self.endpoint.is_part
-        new, changes = await self._made(old, sound=sound)
-        if not sound:
-            return Changed(new)
-        return Changed(
-            new, changes if changes is not None and metadata.is_settled(changes, new) else changes_between(new, old)
-        )
-
-    async def _made(self, old: JsonObject | None, *, sound: bool = False) -> Changed:
+    async def _made(self, old: JsonObject | None) -> JsonObject:
         """The view that applying makes, with its defaults. Raises a `Refusal`."""
         endpoint, request = self.endpoint, self.request
         owner = owner_of(request, self.options)
         config = self._configuration()
         self._as_applied.forget()
-        view, changes = await endpoint.owners.apply(old, config, owner, force=self.options.force is True, sound=sound)
+        view = await endpoint.owners.apply(old, config, owner, force=self.options.force is True)
         try:
-            if changes is not None:
-                if not endpoint.fill_beside(view, changes):
-                    self._fill(view)
-                    changes = None
-            elif old is None:
+            if old is None:
                 self._fill(view)
             elif not same_but_for_owners(view, endpoint.starting(old)):
                 view = copied(
@@ -128,7 +108,7 @@ class _Application:
             raise conflict(endpoint.resource.about, request.name, why)
         _place(endpoint, request, view)
         metadata.drop_repeated_owners(view["metadata"], request.warnings, admitted=True)
-        return Changed(view, changes)
+        return view
 
     def _fill(self, view: JsonObject) -> None:
         applied = self.endpoint.as_applied(view)

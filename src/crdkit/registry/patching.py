@@ -9,7 +9,6 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.gocompat import fmt
 from crdkit.gocompat.json import JsonError
 from crdkit.meta import errors
-from crdkit.meta.changes import WRITTEN, Changed, Changes
 from crdkit.meta.status import GroupResource, Refusal, bad_request, failure, invalid, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import copied
@@ -19,7 +18,6 @@ from crdkit.patch.json_patch import NoPatch, PatchFailed
 from crdkit.patch.strategic_merge import BadPatch, MalformedPatch, MergeKeys
 from crdkit.registry import fieldvalidation
 from crdkit.registry.bodies import json_sort, patch_value
-from crdkit.registry.comparison import changes_between
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.patchtypes import JSON_PATCH, STRATEGIC_PATCH
@@ -27,13 +25,12 @@ from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
 
 Patch = Callable[[JsonObject], JsonObject]
-Follow = Callable[[JsonObject], tuple[JsonObject, Changes]]
 
 
 class AnyPatch(Protocol):
     """A patch of a view, which is sound or not."""
 
-    def __call__(self, view: JsonObject, *, sound: bool) -> Changed: ...
+    def __call__(self, view: JsonObject) -> JsonObject: ...
 
 
 class _Reading(NamedTuple):
@@ -47,7 +44,6 @@ class _Reading(NamedTuple):
     problems: list[str]
     shown: Callable[[JsonObject], str]
     repeated: Callable[[JsonObject], list[str]] | None = None
-    follow: Follow | None = None
 
 
 _NO_MERGE: Final = "Invalid JSON Patch"
@@ -73,49 +69,23 @@ def patch_of(endpoint: Endpoint, request: Request, kind: str, options: WriteOpti
     def shown_anew(view: JsonObject) -> str:
         return read(request, options).shown(view)
 
-    def apply(view: JsonObject, *, sound: bool) -> Changed:
+    def apply(view: JsonObject) -> JsonObject:
         reading = read(request, options)
         problems = reading.problems
-        patched, changes = _followed(reading, view) if sound else Changed(reading.run(copied(view)))
+        patched = reading.run(copied(view))
         if reading.repeated is not None and problems:
             problems += reading.repeated(patched)
         try:
-            if changes is None or not endpoint.redecode_beside(patched, changes):
-                changes = None
-                problems += endpoint.redecode(patched, options, converted=converted)
+            problems += endpoint.redecode(patched, options, converted=converted)
         except Undecodable as error:
             why = error.in_converter if converted else str(error)
             raise _invalid_patch(shown_anew(view), why, kube) from error
         if problems and options.field_validation == STRICT:
             raise _invalid_patch(shown_anew(view), fieldvalidation.strict_text(problems), kube)
         request.warnings += fieldvalidation.warnings_of(problems)
-        return Changed(patched, changes)
+        return patched
 
     return apply
-
-
-def _followed(reading: _Reading, view: JsonObject) -> Changed:
-    """A patch of a sound view, with which it shares parts. Not followed is one that leaves no metadata, or an object of another type."""
-    if reading.follow is not None:
-        patched, changes = reading.follow(view)
-    else:
-        patched = reading.run(view)
-        changes = changes_between(patched, view) if isinstance(patched.get("metadata"), dict) else {"metadata": WRITTEN}
-        if _gives_owners(patched, view):
-            changes["metadata"] = WRITTEN  # what they are given as is yet to be read
-    if "apiVersion" in changes or "kind" in changes:
-        return Changed(copied(patched))  # it is completed as one of that type, in place
-    return Changed(patched, changes)
-
-
-def _gives_owners(patched: JsonObject, view: JsonObject) -> bool:
-    """Whether a patch that copied everything has other owners in it than the view."""
-    metadata = patched.get("metadata")
-    return (
-        isinstance(metadata, dict)
-        and "managedFields" in metadata
-        and metadata["managedFields"] != view["metadata"].get("managedFields")
-    )
 
 
 def unsupported(types: Sequence[str]) -> Refusal:
@@ -137,15 +107,11 @@ def _read_merge(request: Request, options: WriteOptions, *, typed: bool) -> _Rea
             f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go value of type map[string]interface {{}}"
         )
     shown = partial(raw_json.of_merge, request.body, value, typed=typed)
-    return _Reading(partial(_merged, value), problems, shown, follow=partial(_merged_into, value))
+    return _Reading(partial(_merged, value), problems, shown)
 
 
 def _merged(patch: JsonObject, view: JsonObject) -> JsonObject:
     return merge_patch.merged(view, patch)
-
-
-def _merged_into(patch: JsonObject, view: JsonObject) -> tuple[JsonObject, Changes]:
-    return merge_patch.merged_into(view, patch)
 
 
 def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersion, typed: bool) -> _Reading:

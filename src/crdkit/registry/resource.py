@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
 from crdkit.meta import names, objectmeta
-from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import GroupResource, conflict
@@ -29,7 +28,6 @@ from crdkit.storage.types import ABSENT, Entry, Precondition, Revision
 
 if TYPE_CHECKING:
     from crdkit.registry.endpoint import Endpoint
-    from crdkit.schema.survey import Survey
     from crdkit.storage.cache import Cache
 
 ALL_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
@@ -268,11 +266,6 @@ class Resource(ABC):
     creates_plain = True
     """Whether a new object needs no more pruning or filling in when it is read again."""
 
-    def creates_quickly(self, obj: JsonObject) -> bool:
-        """Whether a new object, valid by its schema, is stored and answered as it is, if nothing is wrong with its metadata. A no may be wrong."""
-        del obj
-        return False
-
     def check_open(self, name: str, verb: str) -> None:  # noqa: B027 (most kinds are open)
         """Whether new objects may be created at all by this verb. Raises a `Refusal`."""
 
@@ -287,23 +280,10 @@ class Resource(ABC):
     def check_create(self, obj: JsonObject) -> list[FieldError]:
         """What is wrong with a prepared new object."""
 
-    def check_new(self, obj: JsonObject, survey: Survey | None) -> list[FieldError]:
-        """The same for one whose content is as it was when it was read, which may have been found in order then."""
-        del survey
-        return self.check_create(obj)
-
     def takes_long(self, obj: JsonObject) -> bool:
         """Whether checking such an object should not hold up others."""
         del obj
         return False
-
-    def broken_by_new(self, obj: JsonObject, *, patience: int) -> list[FieldError] | None:
-        """What the rules of the kind find in a new object in which all else is in order, if that is easily seen; else None.
-
-        Raises `Impatient` as `with_rules` does.
-        """
-        del obj, patience
-        return None
 
     def with_rules(
         self,
@@ -312,7 +292,6 @@ class Resource(ABC):
         old: JsonObject | None,
         warnings: list[str],
         *,
-        changes: Changes | None = None,
         patience: int | None = None,
     ) -> list[FieldError]:
         """What was found, and what the rules of a kind that has some find besides; ``warnings`` are added to.
@@ -320,7 +299,7 @@ class Resource(ABC):
         ``changes`` tell what differs from the old one, if that is sound. With ``patience``, raises `Impatient` where that takes long, or first
         has to compile; then it may be asked again, in a thread.
         """
-        del new, old, warnings, changes, patience
+        del new, old, warnings, patience
         return found
 
     def wrong_uid(self, key: str, wanted: str, found: str) -> str:

@@ -3,24 +3,16 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Sequence
-from functools import partial
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from crdkit.definitions.definition import Scale
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
-from crdkit.meta.changes import Changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import Json, JsonObject
 
-if TYPE_CHECKING:
-    from crdkit.schema.compiled import CompiledSchema
-
-Question = Callable[[JsonObject], bool]
-
 INT32_MAX: Final = (1 << 31) - 1
-_NOTHING: Final = object()
 
 
 class AccessError(ValueError):
@@ -97,34 +89,7 @@ def _go_type(value: Json) -> str:
 
 def check_all(obj: JsonObject, scale: Scale) -> list[FieldError]:
     """What is wrong with the fields of an object that its scale reads."""
-    selector = scale.label_selector_path
-    if (
-        _is_count(obj, scale.spec_path)
-        and _is_count(obj, scale.status_path)
-        and (selector is None or _has_text(obj, selector))
-    ):
-        return []
     return [*_check_count(obj, scale.spec_path), *check_status(obj, scale)]
-
-
-def open_questions(scale: Scale, schema: CompiledSchema) -> tuple[Question, ...]:
-    """What is to be asked of a new object without status that is valid by its schema: whether the fields that its scale reads are in order.
-
-    Much is answered by the schema. A no may be wrong.
-    """
-    counts = [path for path in (scale.spec_path, scale.status_path) if not schema.surely_counts(parts(path), INT32_MAX)]
-    texts = [path for path in (scale.label_selector_path,) if path is not None]
-    asked = [*((_is_count, path) for path in counts), *((_has_text, path) for path in texts)]
-    return tuple([partial(question, path=path) for question, path in asked if parts(path)[0] != "status"])
-
-
-def keeps_valid(obj: JsonObject, scale: Scale, changes: Changes) -> bool:
-    """Whether a change leaves valid what the scale of an object reads, which was so before. A no may be wrong."""
-    for path in (scale.spec_path, scale.status_path):
-        if parts(path)[0] in changes and not _is_count(obj, path):
-            return False
-    selector = scale.label_selector_path
-    return selector is None or parts(selector)[0] not in changes or _has_text(obj, selector)
 
 
 def check_status(obj: JsonObject, scale: Scale) -> list[FieldError]:
@@ -135,30 +100,6 @@ def check_status(obj: JsonObject, scale: Scale) -> list[FieldError]:
         except AccessError as error:
             found.append(errors.invalid(scale.label_selector_path, "", str(error)))
     return found
-
-
-def _is_count(obj: JsonObject, path: str) -> bool:
-    """Whether there is nothing at a path, or a number in range. A no may be wrong."""
-    value = _look_up(obj, path)
-    return value is _NOTHING or (value.__class__ is int and 0 <= value <= INT32_MAX)
-
-
-def _has_text(obj: JsonObject, path: str) -> bool:
-    """The same for a text."""
-    value = _look_up(obj, path)
-    return value is _NOTHING or value.__class__ is str
-
-
-def _look_up(obj: JsonObject, path: str) -> Json:
-    """The value at a path; null also where the path leads through no object."""
-    value: Json = obj
-    for name in parts(path):
-        if value.__class__ is not dict:
-            return None
-        if name not in value:
-            return _NOTHING
-        value = value[name]
-    return value
 
 
 def _check_count(obj: JsonObject, path: str) -> list[FieldError]:

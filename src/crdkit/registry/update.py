@@ -6,7 +6,6 @@ from collections.abc import Coroutine
 from typing import Any, Protocol, TypeVar
 
 from crdkit.managedfields.manager import keep_times
-from crdkit.meta.changes import Changed, Changes
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import aside, is_long, offload, offload_if
 from crdkit.meta.records import record
@@ -16,8 +15,8 @@ from crdkit.meta.values import copied
 from crdkit.registry import deletion, metadata
 from crdkit.registry.admitting import Admitted
 from crdkit.registry.asapplied import AsApplied
-from crdkit.registry.checking import check_change, with_rules
-from crdkit.registry.comparison import changes_between, is_reordered
+from crdkit.registry.checking import check_change
+from crdkit.registry.comparison import is_reordered
 from crdkit.registry.create import create_missing
 from crdkit.registry.encoding import response_formats
 from crdkit.registry.endpoint import Endpoint
@@ -39,7 +38,7 @@ class Change(Protocol):
     ``sound`` tells that the stored one is sound, so that only what differs needs a look; if it can, it tells what that is, but for owners.
     """
 
-    def __call__(self, old: JsonObject, *, sound: bool) -> Coroutine[Any, Any, Changed]: ...
+    def __call__(self, old: JsonObject) -> Coroutine[Any, Any, JsonObject]: ...
 
 
 async def update(store: Store, endpoint: Endpoint, request: Request) -> Reply:
@@ -57,12 +56,10 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Reply:
         check_uid(resource, request, meta.get("uid") or "", "")
         return await create_missing(store, resource, request, options, view)
 
-    async def change(old: JsonObject, *, sound: bool) -> Changed:
+    async def change(old: JsonObject) -> JsonObject:
         sent = copied(view) if endpoint.resource.unconditional_update or endpoint.is_part else view
-        changes = changes_between(sent, old) if sound and not endpoint.is_part else None
-        if changes is None or not endpoint.owners.follow(sent, old, changes, owner):
-            await endpoint.owners.update(sent, old, owner, sound=sound)
-        return Changed(sent, changes)
+        await endpoint.owners.update(sent, old, owner)
+        return sent
 
     return await apply_change(store, endpoint, request, options, change, uid=meta.get("uid") or "")
 
@@ -129,7 +126,6 @@ class _Update:
         endpoint, request = self.endpoint, self.request
         resource, preconditions = endpoint.resource, endpoint.resource.preconditions()
         self._long = not resource.waits and (is_long(entry.value) or is_long(request.body))
-        self._sound = resource.renderings.is_sound(entry)
         old = resource.read_plain(entry) if self._sound and not self._long else await self._done(resource.read(entry))
         new = await self._changed(entry, old)
         parts, value = await self._written(new)
@@ -147,9 +143,7 @@ class _Update:
             self._plain = self._sound = False
         check_size(value)
         revision = await self.store.cache.put(entry.key, value, expected=entry.revision, preconditions=preconditions)
-        return await self._answer(
-            Entry(entry.key, value, revision), parts, sound=self._sound and "managedFields" in new["metadata"]
-        )
+        return await self._answer(Entry(entry.key, value, revision), parts)
 
     async def _written(self, new: JsonObject) -> tuple[Parts, bytes]:
         """The text of the new object, which may lose its owners for it."""
@@ -168,10 +162,10 @@ class _Update:
             self.endpoint.resource.typed and await offload_if(self._long, is_reordered, value, entry.value)
         )
 
-    async def _answer(self, written: Entry, parts: Parts, *, sound: bool) -> Reply:
+    async def _answer(self, written: Entry, parts: Parts) -> Reply:
         renderings = self.endpoint.resource.renderings
         if self._plain:
-            renderings.keep_plain(written, parts, sound=sound)
+            renderings.keep_plain(written, parts)
         if self._sound and not self.request.form.kind:
             return Reply(200, renderings.join(parts, written.revision))
         return Reply(200, await response_formats.render_entry(self.endpoint, self.request, written))
@@ -184,30 +178,27 @@ class _Update:
         """The new object, ready to be stored. Raises a `Refusal` for one that may not be."""
         endpoint, request = self.endpoint, self.request
         check_uid(endpoint.resource, request, self.uid, old["metadata"].get("uid", ""))
-        change = self.change(old, sound=self._sound)
-        new, changes = await (aside(change) if self._long else change)
+        change = self.change(old)
+        new = await (aside(change) if self._long else change)
         admitted = None
         if not self.store.admission.configurations.idle:
             admitted = Admitted.change(self.store, endpoint, request, self.options, old)
-            new, changes = await admitted.mutate(new), None
+            new = await admitted.mutate(new)
         new = endpoint.merged(new, old)
         endpoint.resource.check_rights(request, new, old)
-        changes = await self._prepared(entry, new, old, changes)
+        await self._prepared(entry, new, old)
         # Whether an object that admission may have changed is of its type throughout was not looked at.
-        self._sound = self._plain and not (self._long or admitted) and endpoint.is_sound(new, old, changes)
-        await self._judge(new, old, changes)
+        await self._judge(new, old)
         if admitted is not None:
             await admitted.validate(new)
         if self.applied is None or not self.applied.is_change(new):
             await offload_if(self._long, keep_times, new, old)
         return new
 
-    async def _prepared(
-        self, entry: Entry, new: JsonObject, old: JsonObject, changes: Changes | None
-    ) -> Changes | None:
+    async def _prepared(self, entry: Entry, new: JsonObject, old: JsonObject) -> None:
         """Put back, in place, what requests cannot change, and complete the rest. Gives what differs then, where that is known."""
         endpoint, old_meta = self.endpoint, old["metadata"]
-        if changes is None or not metadata.is_settled(changes, new):
+        if new:
             meta = metadata.metadata_of(new)
             self._take_revision(entry, meta)
             metadata.carry_over(meta, old_meta)
@@ -215,13 +206,9 @@ class _Update:
         self._plain = entry.value.startswith(endpoint.resource.stored_head) and endpoint.is_plain(new)
         if self._plain and self.applied is not None:
             self._plain = endpoint.is_clean(new)
-        if self._long or changes is None:
-            await offload_if(self._long, endpoint.prepare, new, old)
-        else:
-            changes = endpoint.prepare_beside(new, old, changes)
+        await offload_if(self._long, endpoint.prepare, new, old)
         if self.applied is not None and not endpoint.subresource and self.applied.changes_content(new):
             new["metadata"]["generation"] = old_meta.get("generation", 0) + 1
-        return changes
 
     def _take_revision(self, entry: Entry, meta: JsonObject) -> None:
         """What the client has seen is what is there. Raises a `Refusal` (409)."""
@@ -231,13 +218,10 @@ class _Update:
         else:
             metadata.check_revision(meta, entry.revision, resource.about, self.request.name, self.store.kube)
 
-    async def _judge(self, new: JsonObject, old: JsonObject, changes: Changes | None) -> None:
+    async def _judge(self, new: JsonObject, old: JsonObject) -> None:
         """Raises a `Refusal` (422) for a new object that is not valid."""
         endpoint, request = self.endpoint, self.request
-        if self._sound:
-            found = await with_rules(endpoint.resource, [], new, old, request.warnings, changes=changes)
-        else:
-            found = await check_change(endpoint, new, old, request.warnings)
+        found = await check_change(endpoint, new, old, request.warnings)
         if found := found or endpoint.check_references(request, new, old):
             raise invalid(endpoint.told_as(new), new["metadata"].get("name") or "", found, self.store.kube)
         request.warnings += await offload_if(self._long, endpoint.warnings, new, old)
