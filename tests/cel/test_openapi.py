@@ -3,12 +3,12 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.openapi.declared import Declared, declare
+from crdkit.cel.openapi.decl_types import Declared, declare
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
 from crdkit.cel.values import Duration, Timestamp
 from crdkit.meta.version import V1_33, V1_36
-from tests.cel.language import Rule
+from tests.cel.helpers import Rule
 
 
 @pytest.mark.parametrize(

@@ -11,11 +11,11 @@ from crdkit.cel import macros
 from crdkit.cel.ast import Call, Entry, Ident, Ids, ListLiteral, Literal, MapLiteral, Node, Select
 from crdkit.cel.environment import environment
 from crdkit.cel.errors import CelError
-from crdkit.cel.syntax.parser import parse
+from crdkit.cel.parser.parser import parse
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of
 from crdkit.cel.values import Uint
 from crdkit.meta.version import DEFAULT
-from tests.cel.printing import printed, source
+from tests.cel.unparser import printed, source
 
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 VARIABLES = {"i": INT, "s": STRING, "b": BOOL, "d": DYN, "l": list_of(INT)}

@@ -5,7 +5,7 @@ import math
 import pytest
 
 from crdkit.cel import types
-from crdkit.cel.comparing import compare, equal
+from crdkit.cel.comparison import compare, equal
 from crdkit.cel.costs import MAX, Interval, by_sizes, scale, tenths, traversal
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type, list_of, map_of, optional_of, wrapper_of

@@ -7,7 +7,7 @@ from collections import Counter
 from pathlib import Path
 
 from crdkit.meta.version import DEFAULT, KubeVersion
-from tests.vectors.comparing import differences, load, wanted
+from tests.vectors.expressions import differences, load, wanted
 
 
 def main() -> None:

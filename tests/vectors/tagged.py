@@ -8,9 +8,9 @@ import math
 from typing import Any
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.openapi.data import DataObject
-from crdkit.cel.openapi.raw import Preserved
-from crdkit.cel.standard.timestamps import parse_timestamp, print_timestamp
+from crdkit.cel.openapi.adapters import DataObject
+from crdkit.cel.openapi.unstructured import Preserved
+from crdkit.cel.time_values import parse_timestamp, print_timestamp
 from crdkit.cel.types import (
     BOOL,
     BYTES,

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.meta.version import SUPPORTED, KubeVersion
-from tests.vectors.comparing import differences, load
+from tests.vectors.expressions import differences, load
 
 DATA = Path(__file__).parent / "data"
 FILES = sorted(DATA.glob("*.jsonl"))

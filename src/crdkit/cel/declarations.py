@@ -22,8 +22,8 @@ from crdkit.meta.records import record
 
 if TYPE_CHECKING:
     from crdkit.cel.ast import Call, Node
+    from crdkit.cel.interpreter.plans import Form
     from crdkit.cel.macros import Macro
-    from crdkit.cel.planning.plans import Form
 
 Code = Callable[..., Value]
 C = TypeVar("C", bound=Code)

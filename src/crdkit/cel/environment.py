@@ -12,20 +12,20 @@ import functools
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from crdkit.cel import standard
+from crdkit.cel import stdlib
 from crdkit.cel.ast import Node, free_names
-from crdkit.cel.checking.checker import Checked, Declarations, check
-from crdkit.cel.checking.literals import check_literals
+from crdkit.cel.checker.checker import Checked, Declarations, check
+from crdkit.cel.checker.cost_estimator import SizeHints, UnknownSizes, estimate
+from crdkit.cel.checker.validators import check_literals
+from crdkit.cel.codegen.generator import Evaluate, Layout, generate, layout_of
 from crdkit.cel.costs import Interval
 from crdkit.cel.declarations import Function, Library
 from crdkit.cel.errors import CompileError
-from crdkit.cel.estimating import SizeHints, UnknownSizes, estimate
-from crdkit.cel.generating.generator import Evaluate, Layout, generate, layout_of
+from crdkit.cel.interpreter.planner import plan
 from crdkit.cel.libraries import libraries
 from crdkit.cel.macros import Macro
-from crdkit.cel.planning.planner import plan
+from crdkit.cel.parser.parser import parse
 from crdkit.cel.program import Program
-from crdkit.cel.syntax.parser import parse
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -49,14 +49,14 @@ from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 
 _BASE: Final = (
-    standard.LOGIC,
-    standard.COMPARISONS,
-    standard.ARITHMETIC,
-    standard.CONTAINERS,
-    standard.CONVERSIONS,
-    standard.STRINGS,
-    standard.TIME,
-    standard.OPTIONALS,
+    stdlib.LOGIC,
+    stdlib.COMPARISONS,
+    stdlib.ARITHMETIC,
+    stdlib.CONTAINERS,
+    stdlib.CONVERSIONS,
+    stdlib.STRINGS,
+    stdlib.TIME,
+    stdlib.OPTIONALS,
 )
 _TYPE_NAMES: Final = {
     **{type_.name: type_ for type_ in (BOOL, BYTES, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, UINT, TYPE)},

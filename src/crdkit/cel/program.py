@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from crdkit.cel.codegen.generator import Evaluate
+from crdkit.cel.codegen.writer import Leave, TooDear
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
-from crdkit.cel.generating.generator import Evaluate
-from crdkit.cel.generating.source import Leave, TooDear
-from crdkit.cel.planning.planner import Plan
-from crdkit.cel.planning.plans import UNSET, Frame
+from crdkit.cel.interpreter.planner import Plan
+from crdkit.cel.interpreter.plans import UNSET, Frame
 from crdkit.cel.values import Value
 
 DEFAULT_LIMIT: Final = 1_000_000

@@ -9,9 +9,9 @@ from typing import Final
 from crdkit.cel import values
 from crdkit.cel.environment import Expression, environment
 from crdkit.cel.errors import CelError
-from crdkit.cel.openapi.data import reader
-from crdkit.cel.standard.durations import print_duration
-from crdkit.cel.standard.timestamps import print_timestamp
+from crdkit.cel.openapi.adapters import reader
+from crdkit.cel.stdlib.durations import print_duration
+from crdkit.cel.time_values import print_timestamp
 from crdkit.cel.types import DYN, Type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
 from crdkit.gocompat import fmt

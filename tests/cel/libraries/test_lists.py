@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.values import Duration, Uint
-from tests.cel.language import Rule, cost, evaluated, failure, refusal
+from tests.cel.helpers import Rule, cost, evaluated, failure, refusal
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.language import compiled, cost, evaluated, failure, refusal
+from tests.cel.helpers import compiled, cost, evaluated, failure, refusal
 
 
 @pytest.mark.parametrize(

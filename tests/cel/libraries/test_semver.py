@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.cel.environment import environment
 from crdkit.meta.version import V1_33
-from tests.cel.language import cost, evaluated, failure, refusal
+from tests.cel.helpers import cost, evaluated, failure, refusal
 
 
 @pytest.mark.parametrize(

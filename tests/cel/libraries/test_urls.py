@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.cel.environment import environment
 from crdkit.meta.version import V1_33
-from tests.cel.language import compiled, cost, evaluated, failure
+from tests.cel.helpers import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(

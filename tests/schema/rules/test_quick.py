@@ -15,7 +15,7 @@ from crdkit.schema.rules.quick import DOUBTS, Broken, QuickRules
 from crdkit.schema.rules.ruleset import BUDGET, SchemaRules
 from crdkit.schema.structural import Structural, build
 from tests.schema.rules.ruled import failures, rooted, ruled, rules_of
-from tests.vectors.comparing import load
+from tests.vectors.expressions import load
 
 VECTORS = sorted((Path(__file__).parents[2] / "vectors" / "data").glob("*.jsonl"))
 TEXT = {"type": "string"}

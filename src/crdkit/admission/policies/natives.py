@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.builtin.admission.messages import NotJson, ObjectValue, no_number, to_plain
-from crdkit.cel.standard.timestamps import print_timestamp
+from crdkit.cel.time_values import print_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Joined, Optional, Texts, Timestamp, Uint, Value, find
 from crdkit.gocompat import fmt

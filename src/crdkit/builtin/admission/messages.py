@@ -9,8 +9,8 @@ from dataclasses import field
 from typing import ClassVar, Final
 
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.standard.durations import print_duration
-from crdkit.cel.standard.timestamps import print_timestamp
+from crdkit.cel.stdlib.durations import print_duration
+from crdkit.cel.time_values import print_timestamp
 from crdkit.cel.types import Type, object_type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Opaque, Optional, Timestamp, Uint, Value, find
 from crdkit.meta.records import record

@@ -5,22 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from crdkit.cel.declarations import Library
-from crdkit.cel.libraries import (
-    authorization,
-    cidr,
-    ip,
-    listextensions,
-    lists,
-    namedformats,
-    quantity,
-    regex,
-    semver,
-    sets,
-    stringformat,
-    strings,
-    urls,
-)
-from crdkit.cel.standard.containers import TWO_VARIABLES
+from crdkit.cel.extensions import lists as listextensions
+from crdkit.cel.extensions import sets, string_format, strings
+from crdkit.cel.libraries import authorization, cidr, ip, lists, named_formats, quantity, regex, semver, urls
+from crdkit.cel.stdlib.containers import TWO_VARIABLES
 from crdkit.meta.features import Feature
 from crdkit.meta.version import KubeVersion
 
@@ -33,9 +21,9 @@ def libraries(known: KubeVersion, serving: KubeVersion) -> Iterable[Library]:
     yield from (regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY, quantity.LIBRARY, strings.LIBRARY)
     if not serving.has(Feature.CEL_EMPTY_LAST_INDEX_OF):
         yield strings.BEFORE_1_34
-    yield from (stringformat.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY, namedformats.LIBRARY)
+    yield from (string_format.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY, named_formats.LIBRARY)
     if not serving.has(Feature.LABEL_KEY_WORDING):
-        yield namedformats.BEFORE_1_34
+        yield named_formats.BEFORE_1_34
     yield from (authorization.SELECTORS, TWO_VARIABLES)
     if known.has(Feature.CEL_SEMVER):
         yield semver.LIBRARY

@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.cel.costs import Cost, Interval, Site, fixed, tenths, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.netaddresses import CIDR, IP, Address, Network, parse_address, parse_network
+from crdkit.cel.libraries.addresses import CIDR, IP, Address, Network, parse_address, parse_network
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.cel.values import Value, size_of
 from crdkit.gocompat.netip import AddressError

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.cel.comparing import compare, equal
+from crdkit.cel.comparison import compare, equal
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import BOOL, BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, Type
 from crdkit.cel.values import Duration, ListValue, Timestamp, Uint, Value

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.netaddresses import IP, Address, parse_address
+from crdkit.cel.libraries.addresses import IP, Address, parse_address
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.gocompat.netip import AddressError
 

@@ -9,9 +9,9 @@ from typing import Final
 
 from crdkit.cel.declarations import Code, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.extensions.search_cost import SEARCHING
 from crdkit.cel.libraries.elements import COMPARABLE, COMPARABLE_TYPES, each, order, same
-from crdkit.cel.libraries.searching import SEARCHING
-from crdkit.cel.standard.arithmetic import add
+from crdkit.cel.stdlib.arithmetic import add
 from crdkit.cel.types import BOOL, INT, list_of, parameter
 from crdkit.cel.values import Duration, Uint, Value
 

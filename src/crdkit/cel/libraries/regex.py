@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.cel.costs import Cost, Interval, Site, by_sizes, quarters, tenths
 from crdkit.cel.declarations import Code, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.patterns import Pattern, compile_pattern
+from crdkit.cel.stdlib.patterns import Pattern, compile_pattern
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import Texts, Value
 

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.semvers import SEMVER, Semver, SemverError, parse, parse_normalized
+from crdkit.cel.libraries.semver_parser import SEMVER, Semver, SemverError, parse, parse_normalized
 from crdkit.cel.types import BOOL, INT, STRING
 
 LIBRARY: Final = Library("kubernetes.Semver")

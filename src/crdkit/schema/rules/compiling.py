@@ -12,7 +12,7 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.cel.ast import Ident, walk
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CompileError, ProgramError
-from crdkit.cel.openapi.declared import Declarations, Declared, declare
+from crdkit.cel.openapi.decl_types import Declarations, Declared, declare
 from crdkit.cel.program import Program
 from crdkit.cel.types import BOOL, STRING, Type, optional_of
 from crdkit.gocompat import json

@@ -6,7 +6,7 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.cel.costs import MAX
-from crdkit.cel.openapi.declared import MAX_REQUEST
+from crdkit.cel.openapi.decl_types import MAX_REQUEST
 from crdkit.meta.errors import FieldError, forbidden
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import NamedTuple
 
-from crdkit.cel.openapi.data import reader
+from crdkit.cel.openapi.adapters import reader
 from crdkit.cel.openapi.escaping import escape
 from crdkit.cel.values import Value
 from crdkit.meta.paths import ROOT, FieldPath

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.cel.costs import MAX, Interval
 from crdkit.cel.environment import Expression
-from crdkit.cel.openapi.declared import MAX_REQUEST, Declarations
+from crdkit.cel.openapi.decl_types import MAX_REQUEST, Declarations
 from crdkit.cel.openapi.escaping import escape
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
+from crdkit.cel.codegen.conditions import Condition, Variables, generate_conditions
+from crdkit.cel.codegen.writer import Leave
 from crdkit.cel.errors import CelError
-from crdkit.cel.generating.conditions import Condition, Variables, generate_conditions
-from crdkit.cel.generating.source import Leave
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.meta.types import Json
 from crdkit.schema.ratcheting import Correlated

@@ -1,0 +1,1 @@
+"""The cel-go extension libraries that Kubernetes enables: strings, lists and sets."""
