@@ -19,10 +19,9 @@ from crdkit.gocompat.nesting import MOST_LEVELS
 from crdkit.meta.offload import SMALL_YAML
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, internal_error
 from crdkit.registry import bodies
-from crdkit.registry.customresource import CustomResource
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Reply, Request, WatchReply
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.resource import Resource
 from crdkit.server import asgi, deadlines, negotiation, requestinfo, storagefailures
 from crdkit.server.exchange import NOSNIFF, Exchange
 from crdkit.server.health import PATHS as HEALTH_PATHS
@@ -35,7 +34,6 @@ from crdkit.server.root import RootDocuments
 from crdkit.server.routing import READS_OF_MANY, Router, need_name
 from crdkit.server.underway import Course, Outcome, Underway
 from crdkit.server.watching import WatchStream
-from crdkit.server.ways import Way, Ways
 from crdkit.storage.errors import StorageError
 
 logger = logging.getLogger(__name__)
@@ -62,7 +60,6 @@ class Application:
     ) -> None:
         self._registry = registry
         self._cache = registry.cache
-        self._ways = Ways(registry)
         self._authenticator = authenticator
         self._authorizer = authorizer
         self._router = Router(registry)
@@ -88,90 +85,13 @@ class Application:
         return await self._course.in_time(exchange, self._outcome(exchange), began)
 
     def begin(self, incoming: Incoming) -> Outcome | Underway:
-        """Answer as far as that goes without waiting for anybody: the answer, what is underway to it, or what a task has to await. Raises nothing.
-
-        Most writes that are not stored wait for nobody, and all others not before they come to the store.
-        """
-        if incoming.method == "GET":
-            return self.answer_at_once(incoming) or self.answer(incoming)
-        if incoming.method not in WRITES or incoming.body is None or "timeout" in incoming.query or self._cache.shared:
-            return self.answer(incoming)
-        began = perf_counter()
-        exchange = Exchange(incoming)
-        work = self._outcome(exchange)
-        try:
-            waited_for = work.send(None)
-        except StopIteration as end:
-            outgoing: Outgoing = end.value
-            self._course.tell(exchange, outgoing, began)
-            return outgoing
-        return self._course.go_on(exchange, work, waited_for, began)
-
-    def answer_at_once(self, incoming: Incoming) -> Outgoing | None:
-        """Answer a read for which nobody needs to wait; None for all others, which `answer` is for. Raises nothing."""
-        if incoming.method != "GET" or incoming.query:
-            return None
-        began = perf_counter()
-        exchange = Exchange(incoming)
-        try:
-            outgoing = self._read(exchange)
-        except Exception:  # noqa: BLE001 (it will be raised again for `answer`, which tells of it)
-            return None
-        if outgoing is not None:
-            self._course.tell(exchange, outgoing, began)
-        return outgoing
-
-    def _read(self, exchange: Exchange) -> Outgoing | None:
-        """An object that is known as it is answered, to somebody who may get it and wants plain JSON."""
-        incoming = exchange.incoming
-        headers = incoming.headers
-        info = exchange.info = requestinfo.parse("GET", incoming.path)
-        way = self._ways.find(info, headers)
-        if way is None and (
-            info.verb != "get" or not info.is_resource or info.subresource or headers.impersonates or self._cache.shared
-        ):
-            return None
-        if not self._authorizer.decide(self._authenticated(exchange), info).allowed:
-            return None
-        if way is None:
-            return self._read_anew(exchange, info)
-        if not exchange.writes_plainly(way.media):
-            return None
-        exchange.routed = True
-        if way.warning:
-            exchange.warnings.append(way.warning)
-        entry = self._cache.get(way.resource.key(info.namespace, info.name))
-        body = way.resource.known(entry) if entry is not None else None
-        return exchange.plain_object(body) if body is not None else None
-
-    def _read_anew(self, exchange: Exchange, info: RequestInfo) -> Outgoing | None:
-        """The same, where it is yet to be found out what is read."""
-        endpoint, resource = self._route(exchange, info)
-        exchange.routed = True
-        media = negotiation.for_objects(exchange.accept, endpoint)
-        if not exchange.writes_plainly(media):
-            return None
-        if isinstance(resource, CustomResource):
-            self._ways.keep(info, exchange.incoming.headers, resource, "", media)
-        body = self._registry.known(info.group, info.version, info.resource, info.namespace, info.name)
-        return exchange.plain_object(body) if body is not None else None
+        return self.answer(incoming)
 
     async def _outcome(self, exchange: Exchange) -> Outgoing:
         incoming = exchange.incoming
         try:
             info = exchange.info = requestinfo.parse(incoming.method, incoming.path, incoming.query)
-            way = self._ways.find(info, incoming.headers)
-            if way is None or way.run is None or (request := self._known(exchange, info, way)) is None:
-                return await self._answer(exchange, info)
-            if len(request.body) > SMALL_YAML:
-                await bodies.read_ahead(request)
-            told = len(request.warnings)
-            try:
-                reply = await way.run(request)
-            except Stale:
-                del request.warnings[told:]
-                return await self._handled(exchange, request, way.media)
-            return exchange.plainly(reply, way.media) or await exchange.objects(reply.code, reply.body, way.media)
+            return await self._answer(exchange, info)
         except Refusal as refusal:
             return await exchange.refuse(refusal)
         except PlainRefusal as refusal:
@@ -189,19 +109,6 @@ class Application:
             return await exchange.refuse(
                 internal_error(f"the request failed; the server's log tells why (audit id {exchange.audit_id})")
             )
-
-    def _known(self, exchange: Exchange, info: RequestInfo, way: Way) -> Request | None:
-        """A write of which all is known but who asks, and what for; None where there is more to it."""
-        incoming = exchange.incoming
-        if incoming.body is None or "timeout" in incoming.query:
-            return None
-        user = self._authenticated(exchange)
-        if not self._authorizer.decide(user, info).allowed:
-            return None
-        exchange.routed = True
-        if way.warning:
-            exchange.warnings.append(way.warning)
-        return _request(exchange, info, user, way.content_type, way.media)
 
     async def _answer(self, exchange: Exchange, info: RequestInfo) -> Outgoing:
         query = exchange.incoming.query
@@ -282,8 +189,6 @@ class Application:
                     raise
             if incoming.body is None:
                 raise _too_large()
-        if info.verb in WITH_BODY and isinstance(resource, CustomResource):
-            self._ways.keep(info, incoming.headers, resource, content_type, media)
         request = _request(exchange, info, user, content_type, media)
         if len(request.body) > SMALL_YAML and info.verb in WITH_BODY:
             await bodies.read_ahead(request)
