@@ -14,7 +14,7 @@ from crdkit.testing.server import Server
 KITES = "/apis/example.com/v1/namespaces/default/kites"
 
 
-def definition() -> dict[str, Any]:
+def kite_crd() -> dict[str, Any]:
     schema = {
         "type": "object",
         "properties": {"spec": {"type": "object", "properties": {"lines": {"type": "integer"}}}},
@@ -40,7 +40,7 @@ def kite(name: str, lines: object = 2) -> dict[str, Any]:
 def plain() -> Iterator[Server]:
     """A server without TLS, so that a test can see and write every byte."""
     with Server(tls=False, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
-        server.apply(definition())
+        server.apply(kite_crd())
         server.apply(kite("a"))
         yield server
 
@@ -57,12 +57,12 @@ class Client:
     def send(self, data: bytes) -> None:
         self.socket.sendall(data)
 
-    def ask(self, line: str, *headers: str, body: bytes = b"") -> None:
+    def request(self, line: str, *headers: str, body: bytes = b"") -> None:
         head = "\r\n".join([f"{line} HTTP/1.1", "Host: x", f"Authorization: Bearer {self.token}", *headers])
         length = f"\r\nContent-Length: {len(body)}" if body else ""
         self.send(f"{head}{length}\r\n\r\n".encode() + body)
 
-    def head(self) -> tuple[int, dict[str, str]]:
+    def read_head(self) -> tuple[int, dict[str, str]]:
         """Status and headers of the next answer; 0 where the connection was closed instead."""
         status = self.file.readline().split()
         if not status:
@@ -73,8 +73,8 @@ class Client:
             headers[name.lower()] = value
         return int(status[1]), headers
 
-    def answer(self) -> tuple[int, bytes]:
-        code, headers = self.head()
+    def read_response(self) -> tuple[int, bytes]:
+        code, headers = self.read_head()
         return code, self.file.read(int(headers.get("content-length", 0))) if code else b""
 
     def close(self) -> None:

@@ -34,7 +34,7 @@ def kite(
     return Definition(raw, 1, kube)
 
 
-class Shelf:
+class FakeCRDLister:
     """An index of definitions that tests change by hand."""
 
     def __init__(self, *definitions: Definition) -> None:

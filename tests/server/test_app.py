@@ -12,19 +12,19 @@ from crdkit.access.user import User
 from crdkit.meta.version import V1_33
 from crdkit.registry.registry import Registry
 from crdkit.testing.server import Server
-from tests.server.conftest import KITES, Client, definition, kite
+from tests.server.conftest import KITES, Client, kite, kite_crd
 
 
 @pytest.fixture(scope="module")
 def older() -> Iterator[Server]:
     with Server(tls=False, kube_version=V1_33, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
-        server.apply(definition())
+        server.apply(kite_crd())
         yield server
 
 
 def test_every_answer_can_be_traced_and_is_not_cached(client: Client) -> None:
-    client.ask("GET /version", "Audit-ID: a b c")
-    code, headers = client.head()
+    client.request("GET /version", "Audit-ID: a b c")
+    code, headers = client.read_head()
     assert code == 200
     assert headers["audit-id"] == "a b c"
     assert headers["cache-control"] == "no-cache, private"
@@ -34,7 +34,7 @@ def test_every_answer_can_be_traced_and_is_not_cached(client: Client) -> None:
 
 def test_a_wrong_token_is_unauthorized_even_for_health(client: Client) -> None:
     client.send(b"GET /healthz HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer wrong\r\n\r\n")
-    code, body = client.answer()
+    code, body = client.read_response()
     assert code == 401
     assert body == (
         b'{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"Unauthorized","reason":"Unauthorized","code":401}\n'
@@ -43,7 +43,7 @@ def test_a_wrong_token_is_unauthorized_even_for_health(client: Client) -> None:
 
 def test_the_deadline_is_checked_before_all_else(client: Client) -> None:
     client.send(b"GET /nothing?timeout=abc HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer wrong\r\n\r\n")
-    code, body = client.answer()
+    code, body = client.read_response()
     assert (code, json.loads(body)["message"]) == (
         400,
         'invalid timeout specified in the request URL - time: invalid duration "abc"',
@@ -51,8 +51,8 @@ def test_the_deadline_is_checked_before_all_else(client: Client) -> None:
 
 
 def test_a_deadline_that_is_over_already_is_a_timeout(client: Client) -> None:
-    client.ask("GET /version?timeout=1ns")
-    code, headers = client.head()
+    client.request("GET /version?timeout=1ns")
+    code, headers = client.read_head()
     assert (code, headers["content-type"]) == (504, "text/plain; charset=utf-8")
     assert client.file.read(int(headers["content-length"])) == (
         b'{"metadata":{},"status":"Failure","message":"Timeout: request did not complete within the allotted timeout",'
@@ -61,10 +61,10 @@ def test_a_deadline_that_is_over_already_is_a_timeout(client: Client) -> None:
 
 
 def test_what_kind_of_patch_it_is_comes_before_its_name(client: Client) -> None:
-    client.ask(f"PATCH {KITES}", "Content-Type: application/json", body=b"{}")
-    assert client.answer()[0] == 415
-    client.ask(f"PATCH {KITES}", "Content-Type: application/merge-patch+json", body=b"{}")
-    code, body = client.answer()
+    client.request(f"PATCH {KITES}", "Content-Type: application/json", body=b"{}")
+    assert client.read_response()[0] == 415
+    client.request(f"PATCH {KITES}", "Content-Type: application/merge-patch+json", body=b"{}")
+    code, body = client.read_response()
     assert (code, json.loads(body)["message"]) == (400, "name must be provided")
 
 
@@ -72,7 +72,7 @@ def test_authorization_comes_before_existence_and_media_types(client: Client) ->
     client.send(
         f"GET {KITES}/zz HTTP/1.1\r\nHost: x\r\nAccept: text/html\r\nAuthorization: Bearer alice\r\n\r\n".encode()
     )
-    code, headers = client.head()
+    code, headers = client.read_head()
     body = json.loads(client.file.read(int(headers["content-length"])))
     assert (code, headers["x-content-type-options"]) == (403, "nosniff")
     assert body["message"] == (
@@ -82,28 +82,28 @@ def test_authorization_comes_before_existence_and_media_types(client: Client) ->
 
 def test_paths_are_forbidden_in_words_that_are_no_html(client: Client) -> None:
     client.send(b"GET /<b>&c HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer alice\r\n\r\n")
-    _, body = client.answer()
+    _, body = client.read_response()
     assert json.loads(body)["message"] == 'forbidden: User "alice" cannot get path "/&lt;b&gt;&amp;c"'
 
 
 def test_existence_comes_before_acceptance_and_that_before_the_bodys_type(client: Client) -> None:
-    client.ask(
+    client.request(
         "POST /apis/example.com/v1/namespaces/default/nothing",
         "Accept: text/html",
         "Content-Type: text/plain",
         body=b"x",
     )
-    assert client.answer() == (404, b"404 page not found\n")
-    client.ask(f"POST {KITES}", "Accept: text/html", "Content-Type: text/plain", body=b"x")
-    assert client.answer()[0] == 406
-    client.ask(f"POST {KITES}", "Content-Type: text/plain", body=b"x")
-    assert client.answer()[0] == 415
+    assert client.read_response() == (404, b"404 page not found\n")
+    client.request(f"POST {KITES}", "Accept: text/html", "Content-Type: text/plain", body=b"x")
+    assert client.read_response()[0] == 406
+    client.request(f"POST {KITES}", "Content-Type: text/plain", body=b"x")
+    assert client.read_response()[0] == 415
 
 
 @pytest.mark.parametrize("sent", ["text/plain", "application/json", "Application/merge-patch+json", ""])
 def test_built_in_resources_take_patches_of_the_types_of_their_route(client: Client, sent: str) -> None:
-    client.ask("PATCH /api/v1/namespaces/nowhere", f"Content-Type: {sent}", "Accept: text/html", body=b"{}")
-    code, body = client.answer()
+    client.request("PATCH /api/v1/namespaces/nowhere", f"Content-Type: {sent}", "Accept: text/html", body=b"{}")
+    code, body = client.read_response()
     status = json.loads(body)
     assert (code, status["message"], status["details"]) == (415, "415: Unsupported Media Type", {})
 
@@ -124,8 +124,8 @@ def test_built_in_resources_take_patches_of_the_types_of_their_route(client: Cli
 def test_built_in_resources_tell_what_their_route_produces(
     client: Client, request_line: str, more: str, accept: str
 ) -> None:
-    client.ask(request_line, f"Accept: {accept}")
-    code, body = client.answer()
+    client.request(request_line, f"Accept: {accept}")
+    code, body = client.read_response()
     types = f"application/json, application/yaml, application/vnd.kubernetes.protobuf{more}"
     assert (code, json.loads(body)["message"]) == (406, f"406: Not Acceptable\n\nAvailable representations: {types}")
 
@@ -150,8 +150,8 @@ def test_built_in_resources_tell_what_their_route_produces(
     ],
 )
 def test_built_in_paths_lead_to_one_resource_or_nowhere(client: Client, line: str, code: int) -> None:
-    client.ask(f"{line}?timeoutSeconds=1")
-    assert client.head()[0] == code
+    client.request(f"{line}?timeoutSeconds=1")
+    assert client.read_head()[0] == code
 
 
 @pytest.mark.parametrize(
@@ -168,8 +168,8 @@ def test_built_in_paths_lead_to_one_resource_or_nowhere(client: Client, line: st
 def test_some_options_are_checked_before_the_bodys_type(
     client: Client, line: str, content_type: str, code: int
 ) -> None:
-    client.ask(line, f"Content-Type: {content_type}", body=b"x")
-    assert client.answer()[0] == code
+    client.request(line, f"Content-Type: {content_type}", body=b"x")
+    assert client.read_response()[0] == code
 
 
 @pytest.mark.parametrize(
@@ -177,8 +177,8 @@ def test_some_options_are_checked_before_the_bodys_type(
     [("limit=few", 400), ("resourceVersion=new", 500), ("resourceVersionMatch=Exact", 422), ("", 406)],
 )
 def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, query: str, code: int) -> None:
-    client.ask(f"GET {KITES}?watch=1&{query}", "Accept: application/yaml")
-    assert client.answer()[0] == code
+    client.request(f"GET {KITES}?watch=1&{query}", "Accept: application/yaml")
+    assert client.read_response()[0] == code
 
 
 @pytest.mark.parametrize(
@@ -193,11 +193,11 @@ def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, quer
 def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(
     client: Client, older: Server, line: str, code: int
 ) -> None:
-    client.ask(f"GET {line}", "Accept: text/html")
-    assert client.answer()[0] == 406
+    client.request(f"GET {line}", "Accept: text/html")
+    assert client.read_response()[0] == 406
     other = Client(older)
-    other.ask(f"GET {line}", "Accept: text/html")
-    assert other.answer()[0] == code
+    other.request(f"GET {line}", "Accept: text/html")
+    assert other.read_response()[0] == code
     other.close()
 
 
@@ -217,28 +217,28 @@ def test_a_bug_is_an_error_without_a_traceback(
 
 
 def test_answers_come_as_yaml_for_those_who_ask(client: Client) -> None:
-    client.ask(f"GET {KITES}/zz", "Accept: application/yaml")
-    code, headers = client.head()
+    client.request(f"GET {KITES}/zz", "Accept: application/yaml")
+    code, headers = client.read_head()
     body = client.file.read(int(headers["content-length"]))
     assert (code, headers["content-type"]) == (404, "application/yaml")
     assert body.decode().startswith("apiVersion: v1\ncode: 404\ndetails:\n  group: example.com\n")
 
 
 def test_a_watch_ends_after_its_time_and_the_connection_goes_on(client: Client) -> None:
-    client.ask(f"GET {KITES}?watch=1&timeoutSeconds=1")
-    code, headers = client.head()
+    client.request(f"GET {KITES}?watch=1&timeoutSeconds=1")
+    code, headers = client.read_head()
     assert (code, headers["transfer-encoding"], headers["content-type"]) == (200, "chunked", "application/json")
     assert read_chunks(client)[0]["type"] == "ADDED"
-    client.ask("GET /healthz")
-    assert client.answer() == (200, b"ok")
+    client.request("GET /healthz")
+    assert client.read_response() == (200, b"ok")
 
 
 def test_watches_end_cleanly_when_the_server_stops() -> None:
     with Server(tls=False) as server:
-        server.apply([definition(), kite("a")])
+        server.apply([kite_crd(), kite("a")])
         client = Client(server)
-        client.ask(f"GET {KITES}?watch=1")
-        assert client.head()[0] == 200
+        client.request(f"GET {KITES}?watch=1")
+        assert client.read_head()[0] == 200
         time.sleep(0.05)
         server.stop()
         assert [event["object"]["metadata"]["name"] for event in read_chunks(client)] == ["a"]
@@ -247,13 +247,13 @@ def test_watches_end_cleanly_when_the_server_stops() -> None:
 
 def test_a_reset_server_is_empty_and_keeps_its_address(plain: Server) -> None:
     with Server(tls=False) as server:
-        server.apply([definition(), kite("a")])
+        server.apply([kite_crd(), kite("a")])
         client = Client(server)
-        client.ask(f"GET {KITES}/a")
-        assert client.answer()[0] == 200
+        client.request(f"GET {KITES}/a")
+        assert client.read_response()[0] == 200
         server.reset()
-        client.ask(f"GET {KITES}/a")
-        assert client.answer() == (404, b"404 page not found\n")
+        client.request(f"GET {KITES}/a")
+        assert client.read_response() == (404, b"404 page not found\n")
         client.close()
 
 

@@ -9,26 +9,26 @@ from crdkit.meta.status import Refusal
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
-from crdkit.server.directory import Directory
-from crdkit.server.message import Answer, Headers, Incoming, Query
-from tests.server.kites import Shelf, kite, version
+from crdkit.server.directory import DiscoveryHandler
+from crdkit.server.message import Headers, HttpRequest, HttpResponse, Query
+from tests.server.kites import FakeCRDLister, kite, version
 
 V2 = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 V2_BETA = V2.replace("v=v2", "v=v2beta1")
 
 
-def directory(shelf: Shelf | None = None) -> Directory:
-    return Directory(shelf or Shelf(kite()), kinds(V1_36), V1_36, address="127.0.0.1:6443")
+def directory(shelf: FakeCRDLister | None = None) -> DiscoveryHandler:
+    return DiscoveryHandler(shelf or FakeCRDLister(kite()), kinds(V1_36), V1_36, address="127.0.0.1:6443")
 
 
-def incoming(path: str, accept: str = "", method: str = "GET", **more: str) -> Incoming:
+def incoming(path: str, accept: str = "", method: str = "GET", **more: str) -> HttpRequest:
     fields = [(b"accept", accept.encode())] if accept else []
     fields += [(name.replace("_", "-").encode(), value.encode()) for name, value in more.items()]
-    return Incoming(method, path, Query.parse(""), Headers(fields))
+    return HttpRequest(method, path, Query.parse(""), Headers(fields))
 
 
-async def ask(path: str, accept: str = "", method: str = "GET", **more: str) -> Answer:
-    answer = await directory().answer(incoming(path, accept, method, **more))
+async def ask(path: str, accept: str = "", method: str = "GET", **more: str) -> HttpResponse:
+    answer = await directory().handle(incoming(path, accept, method, **more))
     assert answer is not None
     return answer
 
@@ -57,7 +57,7 @@ async def test_a_path_has_a_document(path: str, told: str) -> None:
     "path", ["/", "/api/v2", "/apis/nope.example.com", "/apis/example.com/v2", "/apis/example.com/v1/kites", "/apix"]
 )
 async def test_other_paths_have_none(path: str) -> None:
-    assert await directory().answer(incoming(path)) is None
+    assert await directory().handle(incoming(path)) is None
 
 
 @pytest.mark.parametrize("path", ["/apis", "/apis/example.com", "/apis/example.com/v1", "/apis/apiextensions.k8s.io"])
@@ -125,10 +125,10 @@ async def test_documents_can_be_had_as_protocol_buffers() -> None:
 
 
 async def test_documents_follow_the_definitions() -> None:
-    shelf = Shelf()
+    shelf = FakeCRDLister()
     served = directory(shelf)
-    assert await served.answer(incoming("/apis/example.com")) is None
+    assert await served.handle(incoming("/apis/example.com")) is None
     shelf.put(kite(version(), version("v2")))
-    answer = await served.answer(incoming("/apis/example.com"))
+    answer = await served.handle(incoming("/apis/example.com"))
     assert answer is not None
     assert json.decode(answer.body)["preferredVersion"]["version"] == "v2"

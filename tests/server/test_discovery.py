@@ -7,7 +7,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, NAMESPACE, storage_version_hash
 from crdkit.server import aggregated, discovery
-from crdkit.server.discovery import Catalogue
+from crdkit.server.discovery import Catalog
 from tests.server.kites import kite, version
 
 STATUS: JsonObject = {"status": {}}
@@ -15,8 +15,8 @@ SCALE: JsonObject = {"scale": {"specReplicasPath": ".spec.lines", "statusReplica
 READ_AND_WRITE = ["get", "patch", "update"]
 
 
-def catalogue(*definitions: Definition) -> Catalogue:
-    return Catalogue((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
+def catalogue(*definitions: Definition) -> Catalog:
+    return Catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
 
 
 def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> None:

@@ -16,16 +16,16 @@ def test_a_long_yaml_body_holds_nobody_up(plain: Server) -> None:
     done = threading.Event()
 
     def send() -> None:
-        sender.ask(f"POST {KITES}", "Content-Type: application/yaml", body=body)
-        assert sender.answer()[0] == 201
+        sender.request(f"POST {KITES}", "Content-Type: application/yaml", body=body)
+        assert sender.read_response()[0] == 201
         done.set()
 
     threading.Thread(target=send).start()
     other, waits = Client(plain), []
     while not done.is_set():
         began = time.perf_counter()
-        other.ask("GET /healthz")
-        assert other.answer() == (200, b"ok")
+        other.request("GET /healthz")
+        assert other.read_response() == (200, b"ok")
         waits.append(time.perf_counter() - began)
     assert len(waits) > 5
     assert sorted(waits)[len(waits) // 2] < 0.1

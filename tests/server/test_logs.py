@@ -13,11 +13,11 @@ from crdkit.access.user import User
 from crdkit.cli.main import main
 from crdkit.registry.request import Query
 from crdkit.server.accesslog import AccessLog
-from crdkit.server.askers import Asker, askers, lines_of
+from crdkit.server.askers import VersionUsage, read_audit_log, summarize_usage
 from crdkit.server.auditlog import AuditLog
 from crdkit.server.exchange import Exchange
 from crdkit.server.linewriter import LineWriter, TurningFile
-from crdkit.server.message import Headers, Incoming
+from crdkit.server.message import Headers, HttpRequest
 from crdkit.server.requestinfo import parse
 from tests.server.conftest import KITES
 
@@ -26,7 +26,7 @@ TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 
 def exchange(path: str = f"{KITES}/a", agent: bytes = b"kubectl/v1.36.0 (linux/amd64)", query: str = "") -> Exchange:
     headers = Headers([(b"user-agent", agent), (b"audit-id", b"1-2-3")])
-    found = Exchange(Incoming("GET", path, Query.parse(query), headers, address="10.0.0.1"))
+    found = Exchange(HttpRequest("GET", path, Query.parse(query), headers, address="10.0.0.1"))
     found.info, found.user = parse("GET", path, found.incoming.query), User("alice", ("dev", "ops"), "7")
     return found
 
@@ -121,7 +121,7 @@ def test_a_large_file_is_put_aside(tmp_path: Path) -> None:
     for line in (b"one\n", b"two\n", b"three\n", b"four\n", b"five\n"):
         file.write(line)
     assert (path.read_bytes(), (tmp_path / "log.1").read_bytes()) == (b"four\nfive\n", b"three\n")
-    assert b"".join(lines_of(path)) == b"three\nfour\nfive\n"
+    assert b"".join(read_audit_log(path)) == b"three\nfour\nfive\n"
 
 
 def log_of(path: Path) -> Path:
@@ -147,16 +147,16 @@ def test_the_audit_log_tells_who_asks_for_which_version(tmp_path: Path) -> None:
         b"\xff\n",
         b'{"kind":"Event"}\n',
     ]
-    found, events, unread = askers([*lines_of(path), *bad, b"\n"], "example.com", "kites")
+    found, events, unread = summarize_usage([*read_audit_log(path), *bad, b"\n"], "example.com", "kites")
     assert (events, unread) == (5, len(bad))
-    assert askers(lines_of(path), "example.org", "kites") == ([], 5, 0)
+    assert summarize_usage(read_audit_log(path), "example.org", "kites") == ([], 5, 0)
     assert [(one.version, one.user, one.agent, one.requests) for one in found] == [
         ("v1", "alice", "kopf/1.38", 1),
         ("v1beta1", "alice", "old/0.1", 2),
         ("v1beta1", "alice", "kubectl/1.30", 1),
     ]
     assert all(TIME.fullmatch(one.last) for one in found)
-    assert isinstance(found[0], Asker)
+    assert isinstance(found[0], VersionUsage)
 
 
 def test_the_command_prints_them(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -11,15 +11,15 @@ from prometheus_client.parser import text_string_to_metric_families
 from crdkit.access.user import User
 from crdkit.registry.request import Query
 from crdkit.server.exchange import Exchange
-from crdkit.server.message import Headers, Incoming
+from crdkit.server.message import Headers, HttpRequest
 from crdkit.server.metrics import MOST_SERIES, SWEEP_EVERY, Key, Metrics
 from crdkit.server.requestinfo import parse
 from crdkit.testing.server import Server
-from tests.server.conftest import KITES, Client, definition, kite
+from tests.server.conftest import KITES, Client, kite, kite_crd
 
 
 def exchange(method: str, path: str, *headers: tuple[bytes, bytes], query: str = "", routed: bool = True) -> Exchange:
-    found = Exchange(Incoming(method, path, Query.parse(query), Headers(headers)))
+    found = Exchange(HttpRequest(method, path, Query.parse(query), Headers(headers)))
     found.info, found.routed = parse(method, path), routed
     return found
 
@@ -87,7 +87,7 @@ def test_the_series_of_what_is_served_no_more_are_dropped() -> None:
 @pytest.fixture(scope="module")
 def server() -> Iterator[Server]:
     with Server(tls=False, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
-        changed = definition()
+        changed = kite_crd()
         changed["spec"]["versions"].append(
             {**changed["spec"]["versions"][0], "name": "v1beta1", "storage": False, "deprecated": True}
         )
@@ -98,8 +98,8 @@ def server() -> Iterator[Server]:
 
 def scrape(server: Server) -> dict[str, list[tuple[dict[str, str], float]]]:
     client = Client(server)
-    client.ask("GET /metrics")
-    code, head = client.head()
+    client.request("GET /metrics")
+    code, head = client.read_head()
     body = client.file.read(int(head["content-length"])).decode()
     client.close()
     assert (code, head["content-type"]) == (200, "text/plain; version=0.0.4; charset=utf-8")
@@ -137,7 +137,7 @@ def test_the_metrics_of_a_server_can_be_read(server: Server) -> None:
 
 
 def test_a_definition_that_cannot_be_converted_is_counted_all_the_same(server: Server) -> None:
-    broken = definition()
+    broken = kite_crd()
     broken["metadata"]["name"] = "boats.example.com"
     broken["spec"]["names"] = {"plural": "boats", "kind": "Boat"}
     broken["spec"]["conversion"] = {
@@ -156,7 +156,7 @@ def test_a_definition_that_cannot_be_converted_is_counted_all_the_same(server: S
 def test_the_metrics_are_not_for_everybody(server: Server) -> None:
     client = Client(server)
     client.token = "alice"
-    client.ask("GET /metrics")
-    code, body = client.answer()
+    client.request("GET /metrics")
+    code, body = client.read_response()
     client.close()
     assert (code, b'User \\"alice\\" cannot get path \\"/metrics\\"' in body) == (403, True)

@@ -37,48 +37,48 @@ def read(body: bytes) -> dict[str, Any]:
 
 
 def test_an_object_is_created_listed_and_deleted(client: Client) -> None:
-    client.ask(f"POST {CONFIG_MAPS}", SENT, PREFERRED, body=envelope.encode(config_map("proto", a="1")))
-    code, body = client.answer()
+    client.request(f"POST {CONFIG_MAPS}", SENT, PREFERRED, body=envelope.encode(config_map("proto", a="1")))
+    code, body = client.read_response()
     created = read(body)
     assert (code, created["kind"], created["data"]) == (201, "ConfigMap", {"a": "1"})
-    client.ask(f"GET {CONFIG_MAPS}?fieldSelector=metadata.name%3Dproto", PREFERRED)
-    code, head = client.head()
+    client.request(f"GET {CONFIG_MAPS}?fieldSelector=metadata.name%3Dproto", PREFERRED)
+    code, head = client.read_head()
     listed = read(client.file.read(int(head["content-length"])))
     assert (code, head["content-type"], listed["kind"]) == (200, PROTOBUF, "ConfigMapList")
     assert listed["items"] == [{name: value for name, value in created.items() if name != "kind"}]
     options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": "another"}}
-    client.ask(f"DELETE {CONFIG_MAPS}/proto", SENT, PREFERRED, body=envelope.encode(options))
-    code, body = client.answer()
+    client.request(f"DELETE {CONFIG_MAPS}/proto", SENT, PREFERRED, body=envelope.encode(options))
+    code, body = client.read_response()
     assert (code, read(body)["reason"]) == (409, "Conflict")
     options["preconditions"] = {"uid": created["metadata"]["uid"]}
-    client.ask(f"DELETE {CONFIG_MAPS}/proto", SENT, PREFERRED, body=envelope.encode(options))
-    code, body = client.answer()
+    client.request(f"DELETE {CONFIG_MAPS}/proto", SENT, PREFERRED, body=envelope.encode(options))
+    code, body = client.read_response()
     assert (code, read(body)["status"]) == (200, "Success")
 
 
 def test_a_definition_is_updated(client: Client) -> None:
     path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com"
-    client.ask(f"GET {path}")
-    _, body = client.answer()
+    client.request(f"GET {path}")
+    _, body = client.read_response()
     definition = json.loads(body)
     definition["spec"]["names"]["shortNames"] = ["kt"]
-    client.ask(f"PUT {path}", SENT, body=envelope.encode(definition))
-    code, body = client.answer()
+    client.request(f"PUT {path}", SENT, body=envelope.encode(definition))
+    code, body = client.read_response()
     updated = json.loads(body)
     assert (code, updated["spec"]) == (200, definition["spec"])
-    client.ask(f"GET {path}", PREFERRED)
-    _, body = client.answer()
+    client.request(f"GET {path}", PREFERRED)
+    _, body = client.read_response()
     assert read(body)["spec"]["names"]["shortNames"] == ["kt"]
 
 
 def test_a_watch_comes_in_frames(client: Client) -> None:
-    client.ask(f"POST {CONFIG_MAPS}", SENT, body=envelope.encode(config_map("watched")))
-    assert client.answer()[0] == 201
-    client.ask(
+    client.request(f"POST {CONFIG_MAPS}", SENT, body=envelope.encode(config_map("watched")))
+    assert client.read_response()[0] == 201
+    client.request(
         f"GET {CONFIG_MAPS}?watch=1&fieldSelector=metadata.name%3Dwatched&timeoutSeconds=1",
         f"Accept: {PROTOBUF};stream=watch",
     )
-    code, head = client.head()
+    code, head = client.read_head()
     assert (code, head["content-type"]) == (200, f"{PROTOBUF};stream=watch")
     frame = client.file.read(int(client.file.readline(), 16))
     assert int.from_bytes(frame[:4], "big") == len(frame) - 4
@@ -88,8 +88,8 @@ def test_a_watch_comes_in_frames(client: Client) -> None:
 
 
 def test_the_metadata_of_custom_objects_has_a_message(client: Client) -> None:
-    client.ask(f"GET {KITES}", f"Accept: {PROTOBUF};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1")
-    code, body = client.answer()
+    client.request(f"GET {KITES}", f"Accept: {PROTOBUF};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1")
+    code, body = client.read_response()
     found = read(body)
     assert (code, found["kind"], [item["metadata"]["name"] for item in found["items"]]) == (
         200,
@@ -115,20 +115,20 @@ NO_PROTOBUF = "provided data does not appear to be a protobuf message, expected 
     ],
 )
 def test_a_broken_body_is_refused_in_the_words_of_go(client: Client, body: bytes, told: str) -> None:
-    client.ask(f"POST {CONFIG_MAPS}", SENT, body=body)
-    code, answer = client.answer()
+    client.request(f"POST {CONFIG_MAPS}", SENT, body=body)
+    code, answer = client.read_response()
     assert (code, json.loads(answer)["message"]) == (400, told)
 
 
 def test_custom_objects_have_no_messages(client: Client) -> None:
-    client.ask(f"POST {KITES}", SENT, body=envelope.encode(config_map("b")))
-    code, body = client.answer()
+    client.request(f"POST {KITES}", SENT, body=envelope.encode(config_map("b")))
+    code, body = client.read_response()
     assert (code, json.loads(body)["reason"]) == (400, "BadRequest")
-    client.ask(f"GET {KITES}/a", f"Accept: {PROTOBUF}")
-    code, body = client.answer()
+    client.request(f"GET {KITES}/a", f"Accept: {PROTOBUF}")
+    code, body = client.read_response()
     assert (code, read(body)["reason"]) == (406, "NotAcceptable")
 
 
 def test_a_table_has_no_message(client: Client) -> None:
-    client.ask(f"GET {CONFIG_MAPS}", f"Accept: {PROTOBUF};as=Table;g=meta.k8s.io;v=v1")
-    assert client.answer()[0] == 406
+    client.request(f"GET {CONFIG_MAPS}", f"Accept: {PROTOBUF};as=Table;g=meta.k8s.io;v=v1")
+    assert client.read_response()[0] == 406

@@ -18,7 +18,7 @@ from crdkit.server import connections, protocol
 from crdkit.server.connections import Connections
 from crdkit.server.exchange import Exchange
 from crdkit.server.knownheads import KnownHead
-from crdkit.server.message import Headers, Incoming, Outgoing, Stream
+from crdkit.server.message import Headers, HttpRequest, Outgoing, Stream
 from crdkit.server.protocol import HttpProtocol
 from crdkit.server.underway import Course, Outcome, Underway
 from crdkit.server.watching import WatchStream
@@ -28,82 +28,82 @@ from tests.server.conftest import KITES, Client, kite
 
 def test_requests_sent_at_once_are_answered_in_order(client: Client) -> None:
     for number in range(40):
-        client.ask(f"GET {KITES}/missing-{number}")
+        client.request(f"GET {KITES}/missing-{number}")
     for number in range(40):
-        code, body = client.answer()
+        code, body = client.read_response()
         assert (code, json.loads(body)["details"]["name"]) == (404, f"missing-{number}")
 
 
 def test_a_body_may_come_in_chunks(client: Client) -> None:
     body = json.dumps(kite("chunked")).encode()
     chunks = b"".join(b"%x\r\n%b\r\n" % (len(part), part) for part in (body[:7], body[7:])) + b"0\r\n\r\n"
-    client.ask(f"POST {KITES}", "Content-Type: application/json", "Transfer-Encoding: chunked")
+    client.request(f"POST {KITES}", "Content-Type: application/json", "Transfer-Encoding: chunked")
     client.send(chunks)
-    assert client.answer()[0] == 201
+    assert client.read_response()[0] == 201
 
 
 def test_fields_after_a_body_in_chunks_are_not_taken_for_those_of_the_head(client: Client) -> None:
     body = json.dumps(kite("trailed")).encode()
-    client.ask(
+    client.request(
         f"POST {KITES}", "Content-Type: application/json", "Impersonate-User: somebody", "Transfer-Encoding: chunked"
     )
     client.send(b"%x\r\n%b\r\n0\r\nImpersonate-Group: system:masters\r\n\r\n" % (len(body), body))
-    assert client.answer()[0] == 403
+    assert client.read_response()[0] == 403
 
 
 @pytest.mark.parametrize("field", ["Impersonate-Group: x", "Impersonate-Uid: 7", "Impersonate-Extra-Scopes: x"])
 def test_who_wants_anothers_rights_must_say_whose(client: Client, field: str) -> None:
-    client.ask(f"GET {KITES}/a", field)
-    code, body = client.answer()
+    client.request(f"GET {KITES}/a", field)
+    code, body = client.read_response()
     assert (code, "without impersonating a user name" in json.loads(body)["message"]) == (400, True)
 
 
 def test_a_client_that_waits_for_leave_to_send_a_body_gets_it(client: Client) -> None:
     body = json.dumps(kite("expected")).encode()
-    client.ask(f"POST {KITES}", "Expect: 100-continue", f"Content-Length: {len(body)}")
-    assert client.head() == (100, {})
+    client.request(f"POST {KITES}", "Expect: 100-continue", f"Content-Length: {len(body)}")
+    assert client.read_head() == (100, {})
     client.send(body)
-    assert client.answer()[0] == 201
+    assert client.read_response()[0] == 201
 
 
 def test_head_is_get_without_the_body(client: Client) -> None:
-    client.ask(f"GET {KITES}/a")
-    _, body = client.answer()
-    client.ask(f"HEAD {KITES}/a")
-    code, headers = client.head()
+    client.request(f"GET {KITES}/a")
+    _, body = client.read_response()
+    client.request(f"HEAD {KITES}/a")
+    code, headers = client.read_head()
     assert (code, headers["content-length"]) == (200, str(len(body)))
-    client.ask("GET /healthz")
-    assert client.answer() == (200, b"ok")
+    client.request("GET /healthz")
+    assert client.read_response() == (200, b"ok")
 
 
 @pytest.mark.parametrize("method", ["FETCH", "get", "CONNECT", "OPTIONS", "TRACE", "PROPFIND"])
 def test_methods_that_are_no_verbs_are_refused_as_such(client: Client, method: str) -> None:
-    client.ask(f"{method} {KITES}/a")
-    code, body = client.answer()
+    client.request(f"{method} {KITES}/a")
+    code, body = client.read_response()
     assert (code, json.loads(body)["message"]) == (405, ' is not supported on resources of kind "kites.example.com"')
-    client.ask("GET /healthz")
-    assert client.answer() == (200, b"ok")
+    client.request("GET /healthz")
+    assert client.read_response() == (200, b"ok")
 
 
 def test_a_broken_escape_ends_the_connection(client: Client) -> None:
-    client.ask(f"GET {KITES}/%zz")
-    code, headers = client.head()
+    client.request(f"GET {KITES}/%zz")
+    code, headers = client.read_head()
     assert (code, headers["content-type"], headers["connection"]) == (400, "text/plain; charset=utf-8", "close")
     assert client.file.read() == b"400 Bad Request"
 
 
 def test_http_1_0_is_answered_and_closed(client: Client) -> None:
     client.send(f"GET /version HTTP/1.0\r\nAuthorization: Bearer {client.token}\r\n\r\n".encode())
-    code, headers = client.head()
+    code, headers = client.read_head()
     assert (code, headers["connection"]) == (200, "close")
     client.file.read()
 
 
 def test_a_wish_for_another_protocol_is_ignored(client: Client) -> None:
-    client.ask("GET /healthz", "Connection: Upgrade", "Upgrade: h2c")
-    assert client.answer() == (200, b"ok")
-    client.ask("GET /healthz")
-    assert client.answer() == (200, b"ok")
+    client.request("GET /healthz", "Connection: Upgrade", "Upgrade: h2c")
+    assert client.read_response() == (200, b"ok")
+    client.request("GET /healthz")
+    assert client.read_response() == (200, b"ok")
 
 
 def test_a_head_without_end_is_cut_off(client: Client) -> None:
@@ -118,8 +118,8 @@ def send_headers_forever(client: Client) -> None:
 
 
 def test_a_body_that_is_too_long_is_refused_and_the_answer_arrives(client: Client) -> None:
-    client.ask(f"POST {KITES}", "Content-Type: application/json", body=b" " * (3 * 1024 * 1024 + 1))
-    code, body = client.answer()
+    client.request(f"POST {KITES}", "Content-Type: application/json", body=b" " * (3 * 1024 * 1024 + 1))
+    code, body = client.read_response()
     assert (code, json.loads(body)) == (
         413,
         {
@@ -136,15 +136,15 @@ def test_a_body_that_is_too_long_is_refused_and_the_answer_arrives(client: Clien
 
 def test_a_body_as_long_as_may_be_is_read(client: Client) -> None:
     body = json.dumps(kite("long")).encode()
-    client.ask(f"POST {KITES}", "Content-Type: application/json", body=body + b" " * (3 * 1024 * 1024 - len(body)))
-    assert client.answer()[0] == 201
+    client.request(f"POST {KITES}", "Content-Type: application/json", body=body + b" " * (3 * 1024 * 1024 - len(body)))
+    assert client.read_response()[0] == 201
 
 
 @pytest.mark.parametrize("opening", [b"[", b'{"a":'])
 @pytest.mark.parametrize("media_type", ["application/json", "application/yaml"])
 def test_nesting_without_end_is_refused(client: Client, opening: bytes, media_type: str) -> None:
-    client.ask(f"POST {KITES}", f"Content-Type: {media_type}", body=opening * 11_000)
-    assert client.answer()[0] == 400
+    client.request(f"POST {KITES}", f"Content-Type: {media_type}", body=opening * 11_000)
+    assert client.read_response()[0] == 400
 
 
 @pytest.mark.parametrize("seed", range(20))
@@ -156,7 +156,7 @@ def test_noise_does_no_harm(plain: Server, seed: int) -> None:
             one.send(b"POST /apis/example.com/v1/kites HTTP/1.1\r\n")
         one.send(noise.randbytes(noise.randrange(1, 5000)) + b"\r\n\r\n")
         one.socket.settimeout(0.5)
-        code, _ = one.head()
+        code, _ = one.read_head()
         assert code in (0, 400, 403, 405, 411)
     except (TimeoutError, ConnectionError, UnicodeDecodeError):
         pass
@@ -169,10 +169,10 @@ def test_noise_does_no_harm(plain: Server, seed: int) -> None:
 def test_noise_in_a_body_is_a_bad_request(client: Client, seed: int) -> None:
     body = random.Random(seed).randbytes(2000)
     for media_type in ("application/json", "application/yaml"):
-        client.ask(f"POST {KITES}", f"Content-Type: {media_type}", body=body)
-        assert client.answer()[0] == 400
-    client.ask(f"PATCH {KITES}/a", "Content-Type: application/merge-patch+json", body=body)
-    assert client.answer()[0] == 400
+        client.request(f"POST {KITES}", f"Content-Type: {media_type}", body=body)
+        assert client.read_response()[0] == 400
+    client.request(f"PATCH {KITES}/a", "Content-Type: application/merge-patch+json", body=body)
+    assert client.read_response()[0] == 400
 
 
 def test_silent_clients_hurt_nobody_and_have_to_go(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -186,13 +186,13 @@ def test_silent_clients_hurt_nobody_and_have_to_go(monkeypatch: pytest.MonkeyPat
         began = time.perf_counter()
         good = Client(server)
         for _ in range(20):
-            good.ask("GET /healthz")
-            assert good.answer() == (200, b"ok")
+            good.request("GET /healthz")
+            assert good.read_response() == (200, b"ok")
         assert time.perf_counter() - began < 1
         for one in (*silent, *slow):
-            assert one.head() == (0, {})
-        good.ask("GET /healthz")
-        assert good.answer() == (200, b"ok")
+            assert one.read_head() == (0, {})
+        good.request("GET /healthz")
+        assert good.read_response() == (200, b"ok")
         for one in (*silent, *slow, good):
             one.close()
 
@@ -202,9 +202,9 @@ def test_where_there_are_too_many_the_longest_silent_has_to_go(monkeypatch: pyte
     with Server(tls=False) as server:
         silent = [Client(server) for _ in range(10)]
         good = Client(server)
-        good.ask("GET /healthz")
-        assert good.answer() == (200, b"ok")
-        assert silent[0].head() == (0, {})
+        good.request("GET /healthz")
+        assert good.read_response() == (200, b"ok")
+        assert silent[0].read_head() == (0, {})
         for one in (*silent, good):
             one.close()
 
@@ -246,16 +246,16 @@ def test_requests_that_resemble_each_other_are_told_apart(client: Client) -> Non
     for _ in range(2):
         for request, code in exchanges:
             client.send(request)
-            assert client.answer()[0] == code
+            assert client.read_response()[0] == code
     client.send(b"".join(request for request, _ in exchanges))
-    assert [client.answer()[0] for _ in exchanges] == [code for _, code in exchanges]
+    assert [client.read_response()[0] for _ in exchanges] == [code for _, code in exchanges]
     for request, code in exchanges:
         client.send(request[:40])
         time.sleep(0.002)
         client.send(request[40:])
-        assert client.answer()[0] == code
+        assert client.read_response()[0] == code
     client.send(asked(f"GET {KITES}/a HTTP/1.0", mine))
-    code, headers = client.head()
+    code, headers = client.read_head()
     assert (code, headers["connection"]) == (200, "close")
 
 
@@ -301,16 +301,16 @@ def test_what_is_sent_together_is_answered_in_its_order(client: Client) -> None:
         name = f"together-{number}"
         body = json.dumps(kite(name)).encode()
         for query, code in (("?dryRun=All", 201), ("", 201), ("", 409), ("?dryRun=No", 422)):
-            client.ask(
+            client.request(
                 f"POST {KITES}{query}", "Content-Type: application/json", f"Audit-Id: {len(expected)}", body=body
             )
             expected.append((code, str(len(expected))))
-        client.ask(f"GET {KITES}/{name}", f"Audit-Id: {len(expected)}")
+        client.request(f"GET {KITES}/{name}", f"Audit-Id: {len(expected)}")
         expected.append((200, str(len(expected))))
-        client.ask(f"DELETE {KITES}/{name}", f"Audit-Id: {len(expected)}")
+        client.request(f"DELETE {KITES}/{name}", f"Audit-Id: {len(expected)}")
         expected.append((200, str(len(expected))))
     for code, audit_id in expected:
-        found, headers = client.head()
+        found, headers = client.read_head()
         client.file.read(int(headers["content-length"]))
         assert (found, headers["audit-id"]) == (code, audit_id)
 
@@ -325,9 +325,9 @@ def test_a_request_may_be_on_its_way_while_the_one_before_is_answered(client: Cl
         before = f"{first} {KITES}?dryRun=All HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {client.token}\r\n"
         before += f"Content-Length: {len(body)}\r\n\r\n" if first == "POST" else "\r\n"
         client.send(before.encode() + (body if first == "POST" else b"") + head + body[:cut])
-        assert client.answer()[0] == (201 if first == "POST" else 200)
+        assert client.read_response()[0] == (201 if first == "POST" else 200)
         client.send(body[cut:])
-        assert client.answer()[0] == 201
+        assert client.read_response()[0] == 201
 
 
 def test_who_asks_for_leave_while_the_one_before_is_answered_gets_it_then(client: Client) -> None:
@@ -335,10 +335,10 @@ def test_who_asks_for_leave_while_the_one_before_is_answered_gets_it_then(client
     line = f"Host: x\r\nAuthorization: Bearer {client.token}\r\n"
     asked = f"POST {KITES} HTTP/1.1\r\n{line}Expect: 100-continue\r\nContent-Length: {len(body)}\r\n\r\n"
     client.send(f"GET {KITES} HTTP/1.1\r\n{line}\r\n{asked}".encode())
-    assert client.answer()[0] == 200
-    assert client.head()[0] == 100
+    assert client.read_response()[0] == 200
+    assert client.read_head()[0] == 100
     client.send(body)
-    assert client.answer()[0] == 201
+    assert client.read_response()[0] == 201
 
 
 class Line(asyncio.Transport):
@@ -375,12 +375,12 @@ class Late:
         self._answer = answer
         self._as_task = as_task
 
-    async def answer(self, incoming: Incoming) -> Outgoing:
+    async def answer(self, incoming: HttpRequest) -> Outgoing:
         del incoming
         await self.let
         return self._answer
 
-    def begin(self, incoming: Incoming) -> Outcome | Underway:
+    def begin(self, incoming: HttpRequest) -> Outcome | Underway:
         work = self.answer(incoming)
         return (
             work if self._as_task else Course([]).go_on(Exchange(incoming), work, work.send(None), time.perf_counter())

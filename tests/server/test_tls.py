@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.server.tls import Identity
+from crdkit.server.tls import GeneratedCertificate
 
 SERVE = """
 import sys
@@ -57,6 +57,6 @@ def test_an_identity_that_nobody_would_trust_is_made_anew(tmp_path: Path, name: 
 
 
 def authority_of(directory: Path) -> bytes:
-    identity = Identity(directory, "127.0.0.1")
+    identity = GeneratedCertificate(directory, "127.0.0.1")
     identity.serving_context()
-    return identity.authority.read_bytes()
+    return identity.ca_file.read_bytes()

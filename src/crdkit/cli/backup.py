@@ -41,8 +41,8 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
 
 
 async def _back_up_etcd(etcd: EtcdSettings, file: Path, kube: KubeVersion) -> int:
-    from crdkit.server.stores import visited  # noqa: PLC0415
+    from crdkit.server.stores import open_etcd  # noqa: PLC0415
     from crdkit.storage.backup import back_up  # noqa: PLC0415
 
-    async with visited(etcd, kube) as driver:
+    async with open_etcd(etcd, kube) as driver:
         return await back_up(driver, file)

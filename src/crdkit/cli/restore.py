@@ -47,8 +47,8 @@ def restore(
 
 
 async def _restore_etcd(file: Path, etcd: EtcdSettings, kube: KubeVersion, *, replace: bool) -> int:
-    from crdkit.server.stores import visited  # noqa: PLC0415
+    from crdkit.server.stores import open_etcd  # noqa: PLC0415
     from crdkit.storage.backup import restore  # noqa: PLC0415
 
-    async with visited(etcd, kube) as driver:
+    async with open_etcd(etcd, kube) as driver:
         return await restore(file, driver, replace=replace)

@@ -20,7 +20,7 @@ from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
     from crdkit.server.run import Address, Settings
-    from crdkit.server.tls import Identity
+    from crdkit.server.tls import GeneratedCertificate
     from crdkit.storage.etcd.settings import EtcdSettings
 
 
@@ -196,7 +196,7 @@ def _is_guest(directory: Path) -> bool:
     return False
 
 
-def _begun_identity(directory: Path, host: str) -> Identity:
+def _begun_identity(directory: Path, host: str) -> GeneratedCertificate:
     """The server's identity, which another process makes while this one loads the server."""
     from crdkit.server.tls import own_identity  # noqa: PLC0415 (--help loads no server)
 

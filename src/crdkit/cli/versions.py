@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 if TYPE_CHECKING:
-    from crdkit.server.askers import Asker
+    from crdkit.server.askers import VersionUsage
 
 HEAD: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 
@@ -31,13 +31,13 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     """
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import json  # noqa: PLC0415 (--help loads no server)
-    from crdkit.server.askers import askers, lines_of  # noqa: PLC0415
+    from crdkit.server.askers import read_audit_log, summarize_usage  # noqa: PLC0415
 
     plural, dot, group = name.partition(".")
     if not dot:
         msg = f"{name} is no name of a definition: that is its plural and its group, as in crontabs.example.com"
         raise click.BadParameter(msg, param_hint="NAME")
-    found, events, unread = askers(lines_of(log), group, plural)
+    found, events, unread = summarize_usage(read_audit_log(log), group, plural)
     if not events:
         reporting.fail(f"{log} holds no audit events")
     if unread:
@@ -50,7 +50,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
         click.echo(f"{log} tells of nobody who asked for {name}.", err=True)
 
 
-def _table(found: list[Asker]) -> str:
+def _table(found: list[VersionUsage]) -> str:
     rows = [
         HEAD,
         *((one.version, str(one.requests), one.last[:19], one.user or "-", one.agent or "-") for one in found),

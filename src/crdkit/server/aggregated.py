@@ -10,15 +10,15 @@ from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind
-from crdkit.server.discovery import Catalogue, verbs
+from crdkit.server.discovery import Catalog, verbs
 
 
-def core_document(catalogue: Catalogue, kube: KubeVersion) -> JsonObject:
+def core_document(catalogue: Catalog, kube: KubeVersion) -> JsonObject:
     """The aggregated form of ``/api``."""
     return _document([_group("", _builtin_versions(catalogue, ""), kube)])
 
 
-def document(catalogue: Catalogue, kube: KubeVersion) -> JsonObject:
+def document(catalogue: Catalog, kube: KubeVersion) -> JsonObject:
     """The aggregated form of ``/apis``: the built-in groups, then those of definitions by their names."""
     groups = [_group(name, _builtin_versions(catalogue, name), kube) for name in catalogue.builtin_groups()]
     groups += [
@@ -40,14 +40,14 @@ def _group(name: str, versions: list[JsonObject], kube: KubeVersion) -> JsonObje
     return {"metadata": metadata, "versions": versions}
 
 
-def _builtin_versions(catalogue: Catalogue, group: str) -> list[JsonObject]:
+def _builtin_versions(catalogue: Catalog, group: str) -> list[JsonObject]:
     found: dict[str, list[JsonObject]] = {}
     for kind in catalogue.builtin(group):
         found.setdefault(kind.version, []).append(_builtin_resource(kind))
     return [_version(name, resources) for name, resources in found.items()]
 
 
-def _defined_versions(catalogue: Catalogue, group: str) -> list[JsonObject]:
+def _defined_versions(catalogue: Catalog, group: str) -> list[JsonObject]:
     names = {
         version.name
         for each in catalogue.defined(group)

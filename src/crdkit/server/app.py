@@ -26,7 +26,7 @@ from crdkit.server import asgi, deadlines, negotiation, requestinfo, storagefail
 from crdkit.server.exchange import NOSNIFF, Exchange
 from crdkit.server.health import PATHS as HEALTH_PATHS
 from crdkit.server.health import Health
-from crdkit.server.message import BODY_LIMIT, PROTOBUF, Answer, Documents, Incoming, Outgoing
+from crdkit.server.message import BODY_LIMIT, PROTOBUF, HttpRequest, HttpResponse, Outgoing, PathHandler
 from crdkit.server.negotiation import Endpoint, Media
 from crdkit.server.observing import Observer
 from crdkit.server.requestinfo import RequestInfo
@@ -55,7 +55,7 @@ class Application:
         authenticator: Authenticator,
         authorizer: Authorizer,
         *,
-        documents: Sequence[Documents] = (),
+        documents: Sequence[PathHandler] = (),
         observers: Sequence[Observer] = (),
     ) -> None:
         self._registry = registry
@@ -78,13 +78,13 @@ class Application:
         for stream in tuple(self._watches):
             stream.end()
 
-    async def answer(self, incoming: Incoming) -> Outgoing:
+    async def answer(self, incoming: HttpRequest) -> Outgoing:
         """Answer a request, in a task. Raises nothing: a bug becomes a 500 that tells no more than that, and is logged."""
         began = perf_counter()
         exchange = Exchange(incoming)
         return await self._course.in_time(exchange, self._outcome(exchange), began)
 
-    def begin(self, incoming: Incoming) -> Outcome | Underway:
+    def begin(self, incoming: HttpRequest) -> Outcome | Underway:
         return self.answer(incoming)
 
     async def _outcome(self, exchange: Exchange) -> Outgoing:
@@ -157,12 +157,12 @@ class Application:
         exchange.user = user
         return user
 
-    async def _document(self, incoming: Incoming) -> Answer:
+    async def _document(self, incoming: HttpRequest) -> HttpResponse:
         path = incoming.path
         if path.startswith(HEALTH_PATHS) and (health := await self._health.answer(path, incoming.query)):
             return health
         for documents in self._documents:
-            if (answer := await documents.answer(incoming)) is not None:
+            if (answer := await documents.handle(incoming)) is not None:
                 return answer
         raise self._router.missing(path)
 

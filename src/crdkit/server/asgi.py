@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server import target
-from crdkit.server.message import BODY_LIMIT, TEXT, Headers, Incoming, Outgoing, Stream
+from crdkit.server.message import BODY_LIMIT, TEXT, Headers, HttpRequest, Outgoing, Stream
 from crdkit.server.underway import Outcome, Underway
 
 Scope = MutableMapping[str, Any]
@@ -21,11 +21,11 @@ BAD_REQUEST: Final = Outgoing(400, f"Content-Type: {TEXT}\r\nConnection: close\r
 
 
 class Answerer(Protocol):
-    def begin(self, incoming: Incoming) -> Outcome | Underway:
+    def begin(self, incoming: HttpRequest) -> Outcome | Underway:
         """Answer as far as that goes without waiting for anybody: the answer, what is underway to it, or what a task has to await."""
         ...
 
-    async def answer(self, incoming: Incoming) -> Outgoing: ...
+    async def answer(self, incoming: HttpRequest) -> Outgoing: ...
 
 
 async def serve(application: Answerer, scope: Scope, receive: Receive, send: Send) -> None:
@@ -63,7 +63,7 @@ async def _answer(application: Answerer, scope: Scope, receive: Receive) -> Outg
     body = await _read(receive)
     client = scope.get("client") or ("",)
     return await application.answer(
-        Incoming(scope["method"], path, parameters, Headers(list(scope["headers"])), body, address=client[0])
+        HttpRequest(scope["method"], path, parameters, Headers(list(scope["headers"])), body, address=client[0])
     )
 
 

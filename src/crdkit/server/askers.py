@@ -17,7 +17,7 @@ _BEGINNING: Final = b'{"kind":"Event","apiVersion":"audit.k8s.io/'
 
 
 @record(frozen=False)
-class Asker:
+class VersionUsage:
     """A user with a program, and how often it asked for a version."""
 
     version: str
@@ -31,13 +31,13 @@ class Asker:
 class Told(NamedTuple):
     """What a log tells of a definition, and how much of the log was fit to tell."""
 
-    askers: list[Asker]
+    askers: list[VersionUsage]
     events: int
     unread: int
     """Lines that are no events, or not whole ones."""
 
 
-def lines_of(log: Path) -> Iterator[bytes]:
+def read_audit_log(log: Path) -> Iterator[bytes]:
     """The lines of a log and of the file before it. Raises `OSError` where there is none."""
     for path in (earlier(log), log):
         if path == log or path.exists():
@@ -45,9 +45,9 @@ def lines_of(log: Path) -> Iterator[bytes]:
                 yield from file
 
 
-def askers(lines: Iterable[bytes], group: str, plural: str) -> Told:
+def summarize_usage(lines: Iterable[bytes], group: str, plural: str) -> Told:
     """Who asked for objects of a definition, by version; the most frequent first. Lines that are no events are passed over."""
-    found: dict[tuple[str, str, str], Asker] = {}
+    found: dict[tuple[str, str, str], VersionUsage] = {}
     needle = group.encode()
     events = unread = 0
     for line in lines:
@@ -65,7 +65,7 @@ def askers(lines: Iterable[bytes], group: str, plural: str) -> Told:
             continue
         user = event.get("impersonatedUser") or event.get("user") or {}
         key = (about.get("apiVersion", ""), user.get("username", ""), event.get("userAgent", ""))
-        asker = found.setdefault(key, Asker(*key))
+        asker = found.setdefault(key, VersionUsage(*key))
         asker.requests += 1
         asker.last = max(asker.last, event.get("stageTimestamp", ""))
     return Told(

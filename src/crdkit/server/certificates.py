@@ -27,7 +27,7 @@ YEARS: Final = dt.timedelta(days=10 * 365)
 SKEW: Final = dt.timedelta(days=1)
 
 
-def make(directory: Path, hosts: Sequence[str]) -> None:
+def generate(directory: Path, hosts: Sequence[str]) -> None:
     """Put an identity for these hosts in place, whole: another server may be doing the same. Raises `OSError`."""
     directory.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
     unfinished = Path(tempfile.mkdtemp(prefix=f".{directory.name}-", dir=directory.parent))
@@ -109,4 +109,4 @@ def _pem_key(key: ec.EllipticCurvePrivateKey) -> bytes:
 
 
 if __name__ == "__main__":
-    make(Path(sys.argv[1]), sys.argv[2:])
+    generate(Path(sys.argv[1]), sys.argv[2:])

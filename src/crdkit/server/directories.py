@@ -10,7 +10,7 @@ from typing import Final
 NAME: Final = "crdkit"
 STORE: Final = "store"
 """The directory within the data directory that objects are kept in."""
-IDENTITY: Final = "certificates"
+CERTIFICATES: Final = "certificates"
 """Another one in it, with the files that follow."""
 AUTHORITY: Final = "ca.crt"
 CERTIFICATE: Final = "server.crt"

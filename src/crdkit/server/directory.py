@@ -12,8 +12,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server import aggregated, discovery, negotiation
-from crdkit.server.discovery import Catalogue, Definitions
-from crdkit.server.message import JSON, PROTOBUF, YAML, Answer, Incoming
+from crdkit.server.discovery import Catalog, CRDLister
+from crdkit.server.message import JSON, PROTOBUF, YAML, HttpRequest, HttpResponse
 from crdkit.server.rendering import to_protobuf, to_yaml
 from crdkit.server.routing import method_not_allowed
 
@@ -28,22 +28,22 @@ class Found(NamedTuple):
     read_only: bool = False
 
 
-class Directory:
+class DiscoveryHandler:
     """Serves ``/api``, ``/apis`` and what is below, down to the versions. What it made is kept until a definition changes."""
 
     def __init__(
-        self, definitions: Definitions, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = ""
+        self, definitions: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = ""
     ) -> None:
         self._definitions = definitions
         self._kinds = kinds
         self._kube = kube
         self._address = address
         self._generation = -1
-        self._catalogue = Catalogue(kinds, ())
+        self._catalogue = Catalog(kinds, ())
         self._found: dict[tuple[str, ...], Found] = {}
         self._aggregated: dict[tuple[str, str], bytes] = {}
 
-    async def answer(self, incoming: Incoming) -> Answer | None:
+    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         """The document at a path; None where there is none. Raises `Refusal` for other media types and methods."""
         parts = tuple(incoming.path.strip("/").split("/"))
         if parts[0] not in ("api", "apis") or len(parts) > 3 or not incoming.path.startswith("/a"):
@@ -58,13 +58,13 @@ class Directory:
         if found.read_only:
             _check_read(incoming, accept)
         media_type = plain_type(accept)
-        return Answer(await _encoded(found.content, media_type), content_type=media_type)
+        return HttpResponse(await _encoded(found.content, media_type), content_type=media_type)
 
     def _follow(self) -> None:
         """Forget what was built from definitions that have changed since."""
         if self._generation != self._definitions.generation:
             self._generation = self._definitions.generation
-            self._catalogue = Catalogue(self._kinds, self._definitions.all())
+            self._catalogue = Catalog(self._kinds, self._definitions.all())
             self._found = {}
             self._aggregated = {}
 
@@ -91,7 +91,7 @@ class Directory:
             case _:
                 return None
 
-    async def _answer_aggregated(self, root: str, media_type: str, incoming: Incoming) -> Answer:
+    async def _answer_aggregated(self, root: str, media_type: str, incoming: HttpRequest) -> HttpResponse:
         """The document of everything, with a tag by which clients tell whether it has changed."""
         if root == "api" and incoming.method != "GET":
             raise method_not_allowed()
@@ -102,12 +102,12 @@ class Directory:
         headers = (("ETag", tag), ("Vary", "Accept"))
         kind = media_type + AGGREGATED_SUFFIX
         if incoming.headers.get(b"if-none-match") == tag:
-            return Answer(b"", 304, kind, "public", headers)
+            return HttpResponse(b"", 304, kind, "public", headers)
         if (body := kept.get((root, media_type))) is None:
             body = kept[root, media_type] = await _encoded(plain, media_type)
-        return Answer(body, 200, kind, "public", headers)
+        return HttpResponse(body, 200, kind, "public", headers)
 
-    def _aggregate(self, root: str, catalogue: Catalogue) -> bytes:
+    def _aggregate(self, root: str, catalogue: Catalog) -> bytes:
         """Everything in one document: for a worker thread."""
         make = aggregated.core_document if root == "api" else aggregated.document
         return json.encode(make(catalogue, self._kube))
@@ -121,7 +121,7 @@ def _defined(content: JsonObject | None) -> Found | None:
     return None if content is None else Found(json.encode(content))
 
 
-def _check_read(incoming: Incoming, accept: str) -> None:
+def _check_read(incoming: HttpRequest, accept: str) -> None:
     if incoming.method != "GET":
         raise method_not_allowed()
     if not negotiation.accepts_any(accept, negotiation.OBJECT_TYPES):

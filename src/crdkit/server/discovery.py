@@ -14,7 +14,7 @@ VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", 
 TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
 
 
-class Definitions(Protocol):
+class CRDLister(Protocol):
     """The definitions that stand now. ``generation`` changes with every change of them."""
 
     @property
@@ -22,7 +22,7 @@ class Definitions(Protocol):
     def all(self) -> list[Definition]: ...
 
 
-class Catalogue:
+class Catalog:
     """What is served: the built-in kinds and the definitions of one moment, found by their groups."""
 
     def __init__(self, kinds: Iterable[BuiltinKind], definitions: Iterable[Definition]) -> None:
@@ -64,20 +64,20 @@ def api_versions(address: str) -> JsonObject:
     }
 
 
-def group_list(catalogue: Catalogue) -> JsonObject:
+def group_list(catalogue: Catalog) -> JsonObject:
     """``/apis``: the built-in groups, then those of definitions by their names."""
     names = (*catalogue.builtin_groups(), *catalogue.defined_groups())
     found = (_group(catalogue, name) for name in names)
     return {"kind": "APIGroupList", "apiVersion": "v1", "groups": [each for each in found if each is not None]}
 
 
-def group(catalogue: Catalogue, name: str) -> JsonObject | None:
+def group(catalogue: Catalog, name: str) -> JsonObject | None:
     """``/apis/G``."""
     found = _group(catalogue, name)
     return None if found is None else {"kind": "APIGroup", "apiVersion": "v1", **found}
 
 
-def _group(catalogue: Catalogue, name: str) -> JsonObject | None:
+def _group(catalogue: Catalog, name: str) -> JsonObject | None:
     names = group_versions(catalogue, name)
     if not names:
         return None
@@ -85,14 +85,14 @@ def _group(catalogue: Catalogue, name: str) -> JsonObject | None:
     return {"name": name, "versions": versions, "preferredVersion": versions[0]}
 
 
-def group_versions(catalogue: Catalogue, name: str) -> list[str]:
+def group_versions(catalogue: Catalog, name: str) -> list[str]:
     """The versions of a group by their priority: the real server takes those of definitions too whose names are not accepted."""
     builtin = dict.fromkeys(kind.version for kind in catalogue.builtin(name))
     defined = {version.name for each in catalogue.defined(name) for version in each.versions if version.served}
     return [*builtin, *ranked(sorted(defined.difference(builtin)))]
 
 
-def builtin_resource_list(catalogue: Catalogue, group_name: str, version: str) -> JsonObject | None:
+def builtin_resource_list(catalogue: Catalog, group_name: str, version: str) -> JsonObject | None:
     """``/api/v1``, or ``/apis/G/V`` of a built-in group."""
     kinds = [kind for kind in catalogue.builtin(group_name) if kind.version == version]
     if not kinds:
@@ -103,7 +103,7 @@ def builtin_resource_list(catalogue: Catalogue, group_name: str, version: str) -
     return _resource_list(f"{group_name}/{version}", resources)
 
 
-def resource_list(catalogue: Catalogue, group_name: str, version: str) -> JsonObject | None:
+def resource_list(catalogue: Catalog, group_name: str, version: str) -> JsonObject | None:
     """``/apis/G/V`` of definitions."""
     found = catalogue.resources(group_name, version)
     if not found:

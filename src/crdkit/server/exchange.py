@@ -14,7 +14,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Reply
 from crdkit.server import negotiation, rendering, warnings
-from crdkit.server.message import JSON, NO_CACHE, TEXT, Answer, Incoming, Outgoing
+from crdkit.server.message import JSON, NO_CACHE, TEXT, HttpRequest, HttpResponse, Outgoing
 from crdkit.server.negotiation import PLAIN_JSON
 from crdkit.server.requestinfo import RequestInfo
 
@@ -74,7 +74,7 @@ class Exchange:
         "warnings",
     )
 
-    def __init__(self, incoming: Incoming) -> None:
+    def __init__(self, incoming: HttpRequest) -> None:
         headers = incoming.headers
         self.incoming = incoming
         self.accept = headers.accept
@@ -130,10 +130,10 @@ class Exchange:
             and not self.user_agent.startswith(negotiation.HUMANS)
         )
 
-    async def document(self, answer: Answer) -> Outgoing:
+    async def document(self, answer: HttpResponse) -> Outgoing:
         """A document as it stands, but for indentation."""
         body = answer.body
-        if answer.fixed:
+        if answer.encoded:
             return Outgoing(answer.code, self.head(answer.content_type, answer.cache_control, answer.headers), body)
         if answer.content_type.startswith(JSON) and body[:1] == b"{":
             pretty = negotiation.wants_indentation(self.incoming.query, negotiation.Media(), self.user_agent)

@@ -13,7 +13,7 @@ from crdkit.meta.histogram import Durations, cumulative
 from crdkit.meta.offload import offload
 from crdkit.registry.registry import Registry
 from crdkit.server import conversions
-from crdkit.server.message import Answer, Incoming
+from crdkit.server.message import HttpRequest, HttpResponse
 from crdkit.server.metrics import BOUNDS, Key, Metrics
 
 PATH: Final = "/metrics"
@@ -33,7 +33,7 @@ class Exposition:
     def __init__(self, metrics: Metrics, registry: Registry, dropped: Dropped) -> None:
         self._metrics, self._registry, self._dropped = metrics, registry, dropped
 
-    async def answer(self, incoming: Incoming) -> Answer | None:
+    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         if incoming.path != PATH:
             return None
         series = self._metrics.series()
@@ -43,7 +43,7 @@ class Exposition:
             *conversions.families(self._registry.definitions.conversions.series()),
             _dropped(self._dropped()),
         ]
-        return Answer(await offload(_text, series, families), content_type=CONTENT_TYPE)
+        return HttpResponse(await offload(_text, series, families), content_type=CONTENT_TYPE)
 
 
 def _text(series: Mapping[Key, Durations], families: list[Metric]) -> bytes:

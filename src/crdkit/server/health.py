@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.meta.begun import within_task
 from crdkit.registry.request import Query
-from crdkit.server.message import TEXT, Answer
+from crdkit.server.message import TEXT, HttpResponse
 from crdkit.storage.cache import Cache
 from crdkit.storage.errors import StorageClosed, StorageError
 
@@ -46,7 +46,7 @@ class Health:
         self._stopping = stopping
         self._cache = cache
 
-    async def answer(self, path: str, query: Query) -> Answer | None:
+    async def answer(self, path: str, query: Query) -> HttpResponse | None:
         """Any method is answered alike; None for a check that is not known."""
         root, slash, name = path[1:].partition("/")
         checks = CHECKS.get(root, ())
@@ -96,5 +96,5 @@ def _line(check: str, *, excluded: bool, failed: bool) -> str:
     return f"[+]{check} {'excluded: ' if excluded else ''}ok\n"
 
 
-def _text(text: str, code: int = 200) -> Answer:
-    return Answer(text.encode(), code, content_type=TEXT, headers=NOSNIFF)
+def _text(text: str, code: int = 200) -> HttpResponse:
+    return HttpResponse(text.encode(), code, content_type=TEXT, headers=NOSNIFF)

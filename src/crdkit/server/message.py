@@ -62,7 +62,7 @@ class Headers:
 
 
 @record(frozen=False)
-class Incoming:
+class HttpRequest:
     """A request as a transport has read it. ``body`` is None when it was longer than a body may be."""
 
     method: str
@@ -93,7 +93,7 @@ class Outgoing:
 
 
 @record(frozen=False)
-class Answer:
+class HttpResponse:
     """A document that is served whole. It is indented (if it is JSON) and compressed for those who want that, unless it is ``fixed``."""
 
     body: bytes
@@ -101,12 +101,12 @@ class Answer:
     content_type: str = JSON
     cache_control: str = NO_CACHE
     headers: Sequence[tuple[str, str]] = ()
-    fixed: bool = False
+    encoded: bool = False
 
 
-class Documents(Protocol):
+class PathHandler(Protocol):
     """Serves documents under paths of its own: discovery, OpenAPI. Any method arrives here; HEAD is answered like GET."""
 
-    async def answer(self, incoming: Incoming) -> Answer | None:
+    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         """The document at ``incoming.path``; None where there is none, so that others are asked. May raise `Refusal`, `PlainRefusal`."""
         ...

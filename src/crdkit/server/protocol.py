@@ -29,7 +29,7 @@ from crdkit.server.connections import (
     Connections,
 )
 from crdkit.server.knownheads import KnownHead
-from crdkit.server.message import BODY_LIMIT, TEXT, Headers, Incoming, Outgoing
+from crdkit.server.message import BODY_LIMIT, TEXT, Headers, HttpRequest, Outgoing
 from crdkit.server.sending import GONE, PIECE, Sending, status_line
 from crdkit.server.underway import Outcome, Underway
 
@@ -59,7 +59,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
         self._transport: asyncio.Transport
         self._sending: Sending
         self._parser = httptools.HttpRequestParser(self)
-        self._waiting: deque[tuple[Incoming | None, bool]] = deque()
+        self._waiting: deque[tuple[HttpRequest | None, bool]] = deque()
         self._headers = Headers(())
         self._known: KnownHead | None = None
         self._begun = False
@@ -146,7 +146,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
         if line is None:
             return False
         method, path, query = line
-        incoming = Incoming(method, path, query, known.headers, body, self._certified, self._address)
+        incoming = HttpRequest(method, path, query, known.headers, body, self._certified, self._address)
         if self.busy or self._waiting or self._sending.writable is not None or self._transport.is_closing():
             self._enqueue(incoming, keep_alive=True)
         else:
@@ -238,12 +238,12 @@ class HttpProtocol(asyncio.BufferedProtocol):
         except target.MalformedTarget:
             self._enqueue(None, keep_alive=False)
             return
-        incoming = Incoming(
+        incoming = HttpRequest(
             method.decode("ascii", "replace"), path, query, headers, body, self._certified, self._address
         )
         self._enqueue(incoming, keep_alive=keep_alive)
 
-    def _enqueue(self, incoming: Incoming | None, *, keep_alive: bool) -> None:
+    def _enqueue(self, incoming: HttpRequest | None, *, keep_alive: bool) -> None:
         """Answer a request as soon as those before it are answered, and no more of them wait to be read than may."""
         if self.busy or self._waiting or self._sending.writable is not None:
             self._waiting.append((incoming, keep_alive))
@@ -254,7 +254,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
 
     # Answers
 
-    def _start(self, incoming: Incoming | None, *, keep_alive: bool) -> None:
+    def _start(self, incoming: HttpRequest | None, *, keep_alive: bool) -> None:
         if incoming is None:
             self._break_off(400, BAD_REQUEST)
             return
@@ -271,7 +271,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
         else:
             self._answer(begun, incoming, keep_alive=keep_alive)
 
-    def _take_outcome(self, outcome: Outcome, incoming: Incoming, *, keep_alive: bool) -> None:
+    def _take_outcome(self, outcome: Outcome, incoming: HttpRequest, *, keep_alive: bool) -> None:
         """Answer a request that has waited."""
         try:
             self._answer(outcome, incoming, keep_alive=keep_alive)
@@ -279,7 +279,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
             logger.exception("an answer could not be sent")
             self._transport.abort()
 
-    def _answer(self, outcome: Outcome, incoming: Incoming, *, keep_alive: bool) -> None:
+    def _answer(self, outcome: Outcome, incoming: HttpRequest, *, keep_alive: bool) -> None:
         """Send an answer that is there and not long, unless the client has left meanwhile; have a task see to all others."""
         if not isinstance(outcome, Outgoing):
             self._go_on_with(outcome, incoming, keep_alive=keep_alive)
@@ -293,7 +293,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
             self._transport.write(b"".join((*self._sending.head(outcome, len(body), keep_alive=keep_alive), body)))
         self._finished(keep_alive=keep_alive)
 
-    def _go_on_with(self, answering: Coroutine[Any, Any, Outgoing], incoming: Incoming, *, keep_alive: bool) -> None:
+    def _go_on_with(self, answering: Coroutine[Any, Any, Outgoing], incoming: HttpRequest, *, keep_alive: bool) -> None:
         """Have a task wait for the answer, and send it."""
         self.deadline = math.inf
         self._task = self._loop.create_task(

@@ -10,7 +10,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.registry import Registry
 from crdkit.server import health, negotiation
-from crdkit.server.message import JSON, Answer, Incoming
+from crdkit.server.message import JSON, HttpRequest, HttpResponse
 from crdkit.server.routing import method_not_allowed
 
 ISSUER: Final = "https://kubernetes.default.svc.cluster.local"
@@ -41,26 +41,26 @@ class RootDocuments:
         self._kube = kube
         self._version = b""
 
-    async def answer(self, incoming: Incoming) -> Answer | None:
+    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         match incoming.path:
             case "/version" | "/version/":
                 return self._answer_version(incoming)
             case "/" | "/index.html":
-                return Answer(json.encode({"paths": self._paths()}))
+                return HttpResponse(json.encode({"paths": self._paths()}))
             case "/.well-known/openid-configuration":
-                return Answer(json.encode(_openid()))
+                return HttpResponse(json.encode(_openid()))
             case "/openid/v1/jwks":
-                return Answer(json.encode({"keys": []}), content_type="application/jwk-set+json")
+                return HttpResponse(json.encode({"keys": []}), content_type="application/jwk-set+json")
             case _:
                 return None
 
-    def _answer_version(self, incoming: Incoming) -> Answer:
+    def _answer_version(self, incoming: HttpRequest) -> HttpResponse:
         if incoming.method != "GET":
             raise method_not_allowed()
         if not negotiation.accepts_any(incoming.headers.get(b"accept"), (JSON,)):
             raise negotiation.not_produced((JSON,))
         self._version = self._version or json.encode(version_document(self._kube))
-        return Answer(self._version)
+        return HttpResponse(self._version)
 
     def _paths(self) -> list[str]:
         paths = set(SERVED)

@@ -34,13 +34,13 @@ from crdkit.server.auditlog import AuditLog
 from crdkit.server.connections import HEAD_SECONDS, Connections
 from crdkit.server.descriptors import connection_limit
 from crdkit.server.directories import STORE
-from crdkit.server.directory import Directory
+from crdkit.server.directory import DiscoveryHandler
 from crdkit.server.documents import LaterDocuments
-from crdkit.server.message import Documents
+from crdkit.server.message import PathHandler
 from crdkit.server.metrics import Metrics
 from crdkit.server.protocol import HttpProtocol
 from crdkit.server.stores import controllers_of, open_store
-from crdkit.server.tls import Identity, own_identity
+from crdkit.server.tls import GeneratedCertificate, own_identity
 from crdkit.server.warming import warm_up
 from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.settings import EtcdSettings
@@ -66,7 +66,7 @@ class Settings:
     directory: Path
     guest: bool = False
     """Whether the directory is another server's, who keeps his kubeconfig there: this one's is named by its port then."""
-    identity: Identity | None = None
+    identity: GeneratedCertificate | None = None
     """What clients know the server by, if it shares that with other servers, or it is begun already."""
     host: str = LOOPBACK
     port: int = 6443
@@ -202,7 +202,9 @@ class Server:
 
     def _assemble(self) -> Application:
         host = self._address.url.partition("://")[2]
-        directory = Directory(self.registry.definitions, self.registry.kinds(), self._settings.kube, address=host)
+        directory = DiscoveryHandler(
+            self.registry.definitions, self.registry.kinds(), self._settings.kube, address=host
+        )
         registry = self.registry
         metrics = Metrics(partial(_is_served, registry))
         documents = (
@@ -215,7 +217,7 @@ class Server:
             registry, self._authenticator, self._gate.authorizer, documents=documents, observers=observers
         )
 
-    def _exposition(self, metrics: Metrics) -> Documents:
+    def _exposition(self, metrics: Metrics) -> PathHandler:
         from crdkit.server.exposition import Exposition  # noqa: PLC0415 (its library is not needed before somebody asks for it)
 
         return Exposition(metrics, self.registry, lambda: {name: log.dropped for name, log in self._logs.items()})
@@ -246,7 +248,7 @@ class Server:
         return Address(f"{'https' if settings.encrypted else 'http'}://{host}:{port}", token, settings.directory / name)
 
     def _publish(self) -> None:
-        authority = self._identity.authority.read_bytes() if self._settings.encrypted else None
+        authority = self._identity.ca_file.read_bytes() if self._settings.encrypted else None
         kubeconfig.write(
             self._address.kubeconfig, url=self._address.url, token=self._address.token, authority=authority
         )
@@ -262,7 +264,7 @@ def _logs(settings: Settings) -> dict[str, AccessLog | AuditLog]:
     return logs
 
 
-def _openapi(registry: Registry) -> Documents:
+def _openapi(registry: Registry) -> PathHandler:
     from crdkit.server.openapi.serving import OpenApi  # noqa: PLC0415 (most of what is served never asks for it)
 
     return OpenApi(registry.definitions, registry.kinds(), registry.kube)

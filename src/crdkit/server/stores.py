@@ -43,7 +43,7 @@ async def open_store(
 
 
 @asynccontextmanager
-async def visited(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver]:
+async def open_etcd(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver]:
     """The store in an etcd for somebody who does not serve it, and leaves its history alone. Raises `StorageError`."""
     driver = await open_store(None, replace(etcd, compacts=False), kube)
     try:

@@ -10,14 +10,14 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from crdkit.server.directories import AUTHORITY, CERTIFICATE, HOSTS, IDENTITY
+from crdkit.server.directories import AUTHORITY, CERTIFICATE, CERTIFICATES, HOSTS
 
 PATIENCE: Final = 30.0
 """Seconds that another process has to make certificates."""
 LOCAL: Final = ("localhost", "127.0.0.1", "::1")
 
 
-class Identity:
+class GeneratedCertificate:
     """The identity kept in a directory: made anew if it is for other hosts or nobody could trust it. Servers may share one.
 
     Certificates are made in another process: their library takes 13 MiB here, which nothing would use again. They are made here where the
@@ -30,7 +30,7 @@ class Identity:
         self._making: subprocess.Popen[bytes] | None = None
 
     @property
-    def authority(self) -> Path:
+    def ca_file(self) -> Path:
         """The certificate that clients trust."""
         return self._directory / AUTHORITY
 
@@ -59,7 +59,7 @@ class Identity:
         if context is None:
             from crdkit.server import certificates  # noqa: PLC0415 (its library takes longer to load than all else)
 
-            certificates.make(self._directory, self._hosts)
+            certificates.generate(self._directory, self._hosts)
             context = _context(self._directory)
         if client_authorities is not None:
             _trust(context, client_authorities)
@@ -83,7 +83,7 @@ class Identity:
             return None
         try:
             context = _context(self._directory)
-            _greet(context, self.authority)
+            _greet(context, self.ca_file)
         except OSError:  # which those of TLS are, too
             return None
         return context
@@ -96,9 +96,9 @@ class Identity:
             return False
 
 
-def own_identity(directory: Path, host: str) -> Identity:
+def own_identity(directory: Path, host: str) -> GeneratedCertificate:
     """That of a server which has a data directory to itself."""
-    return Identity(directory / IDENTITY, host)
+    return GeneratedCertificate(directory / CERTIFICATES, host)
 
 
 def _context(directory: Path) -> ssl.SSLContext:

@@ -20,12 +20,12 @@ from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 from crdkit.scheme.kinds import kinds
 from crdkit.server import target
-from crdkit.server.directories import IDENTITY, default_cache_directory
-from crdkit.server.message import Headers, Incoming
+from crdkit.server.directories import CERTIFICATES, default_cache_directory
+from crdkit.server.message import Headers, HttpRequest
 from crdkit.server.process import new_event_loop
 from crdkit.server.run import LOOPBACK, Address, Settings
 from crdkit.server.run import Server as _Server
-from crdkit.server.tls import Identity
+from crdkit.server.tls import GeneratedCertificate
 from crdkit.testing import manifests
 from crdkit.testing.manifests import Manifest
 
@@ -97,11 +97,11 @@ class Server:
     @property
     def certificate_authority(self) -> Path:
         """What clients trust the server by."""
-        return self._identity.authority
+        return self._identity.ca_file
 
     def start(self) -> Self:
         self._directory = Path(tempfile.mkdtemp(prefix="crdkit-"))
-        self._identity = Identity(_certificates(self._directory), LOOPBACK)
+        self._identity = GeneratedCertificate(_certificates(self._directory), LOOPBACK)
         started: Future[Address] = Future()
         self._thread = threading.Thread(target=self._run, args=(started,), name="crdkit server", daemon=True)
         self._thread.start()
@@ -189,7 +189,7 @@ class Server:
         return await self._answer(method, decoded, query, headers, content)
 
     async def _answer(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
-        outgoing = await self._server.application.answer(Incoming(method, path, query, headers, content))
+        outgoing = await self._server.application.answer(HttpRequest(method, path, query, headers, content))
         body = outgoing.body.joined() if isinstance(outgoing.body, ChunkedBody) else outgoing.body
         if not isinstance(body, bytes):
             await body.aclose()
@@ -256,5 +256,5 @@ def _certificates(directory: Path) -> Path:
     try:
         kept.parent.mkdir(parents=True, exist_ok=True)
     except OSError:
-        return directory / IDENTITY
+        return directory / CERTIFICATES
     return kept

@@ -9,22 +9,22 @@ import pytest
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
-from crdkit.server.message import Answer, Headers, Incoming, Query
+from crdkit.server.message import Headers, HttpRequest, HttpResponse, Query
 from crdkit.server.openapi.serving import OpenApi
-from tests.server.kites import Shelf, kite, version
+from tests.server.kites import FakeCRDLister, kite, version
 
 KITES = "/openapi/v3/apis/example.com/v1"
 GNOSTIC = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
-def served(shelf: Shelf | None = None) -> OpenApi:
-    return OpenApi(shelf or Shelf(kite()), kinds(V1_36), V1_36)
+def served(shelf: FakeCRDLister | None = None) -> OpenApi:
+    return OpenApi(shelf or FakeCRDLister(kite()), kinds(V1_36), V1_36)
 
 
-async def ask(openapi: OpenApi, path: str, accept: str = "", query: str = "", **headers: str) -> Answer:
+async def ask(openapi: OpenApi, path: str, accept: str = "", query: str = "", **headers: str) -> HttpResponse:
     fields = [(b"accept", accept.encode())] if accept else []
     fields += [(name.replace("_", "-").encode(), value.encode()) for name, value in headers.items()]
-    answer = await openapi.answer(Incoming("GET", path, Query.parse(query), Headers(fields)))
+    answer = await openapi.handle(HttpRequest("GET", path, Query.parse(query), Headers(fields)))
     assert answer is not None
     return answer
 
@@ -71,7 +71,7 @@ async def test_a_missing_document_is_nothing_at_all(path: str) -> None:
 
 @pytest.mark.parametrize("path", ["/openapi", "/openapi/v1", "/openapi/v", "/version"])
 async def test_other_paths_are_not_its_own(path: str) -> None:
-    assert await served().answer(Incoming("GET", path, Query.parse(""), Headers([]))) is None
+    assert await served().handle(HttpRequest("GET", path, Query.parse(""), Headers([]))) is None
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ async def test_documents_are_compressed_for_those_who_can_read_that() -> None:
 
 
 async def test_documents_follow_the_definitions() -> None:
-    shelf = Shelf(kite())
+    shelf = FakeCRDLister(kite())
     openapi = served(shelf)
     before = await url(openapi)
     shelf.put(kite(version(schema={"type": "object", "description": "Kites fly."})))
@@ -116,7 +116,7 @@ async def test_documents_follow_the_definitions() -> None:
 
 
 async def test_what_is_no_part_of_a_document_leaves_its_hash_alone() -> None:
-    shelf = Shelf(kite())
+    shelf = FakeCRDLister(kite())
     openapi = served(shelf)
     before = await url(openapi)
     shelf.put(kite(conditions=("Established", "NamesAccepted", "Terminating")))

@@ -17,8 +17,8 @@ from crdkit.meta.offload import offload
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.discovery import Definitions
-from crdkit.server.message import JSON, TEXT, Answer, Incoming
+from crdkit.server.discovery import CRDLister
+from crdkit.server.message import JSON, TEXT, HttpRequest, HttpResponse
 from crdkit.server.negotiation import parse_accept, wants_gzip
 from crdkit.server.openapi import documents, gnostic, v2
 from crdkit.server.rendering import compress
@@ -96,7 +96,7 @@ class Tags:
 class OpenApi:
     """Serves ``/openapi/v2``, ``/openapi/v3`` and the documents that the latter lists."""
 
-    def __init__(self, definitions: Definitions, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
+    def __init__(self, definitions: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
         self._definitions = definitions
         self._kinds = tuple(kinds)
         self._kube = kube
@@ -105,7 +105,7 @@ class OpenApi:
         self._parts: dict[str, Part] = {}
         self._built: dict[tuple[str, str], Built] = {}
 
-    async def answer(self, incoming: Incoming) -> Answer | None:
+    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         """The document at a path; None for paths that are no business of OpenAPI."""
         path = incoming.path
         if not path.startswith("/openapi/"):
@@ -145,20 +145,20 @@ class OpenApi:
         found |= {key: Part(self._tags.of_kinds(each), kinds=tuple(each)) for key, each in kinds.items()}
         return dict(sorted(found.items()))
 
-    async def _index(self, incoming: Incoming) -> Answer:
+    async def _index(self, incoming: HttpRequest) -> HttpResponse:
         paths = {key: {"serverRelativeURL": _url(key, part.tag)} for key, part in self._parts.items()}
         return await self._tagged(incoming, Built(json.encode({"paths": paths})), self._tags.of_all(self._parts), TEXT)
 
-    async def _v3(self, incoming: Incoming, key: str) -> Answer:
+    async def _v3(self, incoming: HttpRequest, key: str) -> HttpResponse:
         media_type = _accepted(incoming, V3_TYPES)
         if media_type is None:
-            return Answer(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
+            return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
         part = self._parts.get(key)
         if part is None:
-            return Answer(b"", 404, NO_TYPE, headers=(VARY_ACCEPT,))
+            return HttpResponse(b"", 404, NO_TYPE, headers=(VARY_ACCEPT,))
         asked = incoming.query.first("hash")
         if asked and asked != part.tag:
-            return Answer(b"", 301, media_type, headers=(VARY_ACCEPT, ("Location", _url(key, part.tag))))
+            return HttpResponse(b"", 301, media_type, headers=(VARY_ACCEPT, ("Location", _url(key, part.tag))))
         if (built := self._built.get((key, part.tag))) is None:
             built = self._built[key, part.tag] = Built(await offload(part.build, self._kube))
         answer = await self._tagged(incoming, built, part.tag, media_type)
@@ -167,10 +167,10 @@ class OpenApi:
             answer.headers = (*answer.headers, ("Expires", formatdate(time() + YEAR, usegmt=True)))
         return answer
 
-    async def _v2(self, incoming: Incoming) -> Answer:
+    async def _v2(self, incoming: HttpRequest) -> HttpResponse:
         media_type = _accepted(incoming, V2_TYPES)
         if media_type is None:
-            return Answer(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
+            return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
         parts, tag = self._parts, self._tags.of_all(self._parts)
         if (built := self._built.get((media_type, tag))) is None:
             built = self._built[media_type, tag] = Built(await offload(self._build_v2, parts, media_type))
@@ -178,17 +178,19 @@ class OpenApi:
         answer.headers = (("Vary", "Accept-Encoding"), *answer.headers)
         return answer
 
-    async def _tagged(self, incoming: Incoming, built: Built, tag: str, content_type: str) -> Answer:
+    async def _tagged(self, incoming: HttpRequest, built: Built, tag: str, content_type: str) -> HttpResponse:
         """A document with its tag; nothing but that where the client says it has it already."""
         quoted = f'"{tag}"'
         headers = (VARY_ACCEPT, ("ETag", quoted))
         if incoming.headers.get(b"if-none-match") == quoted:
-            return Answer(b"", 304, content_type, headers=headers, fixed=True)
+            return HttpResponse(b"", 304, content_type, headers=headers, encoded=True)
         if len(built.plain) <= COMPRESS_OVER or not wants_gzip(incoming.headers.get(b"accept-encoding")):
-            return Answer(built.plain, 200, content_type, headers=headers, fixed=True)
+            return HttpResponse(built.plain, 200, content_type, headers=headers, encoded=True)
         if built.compressed is None:
             built.compressed = await compress(built.plain)
-        return Answer(built.compressed, 200, content_type, headers=(*headers, ("Content-Encoding", "gzip")), fixed=True)
+        return HttpResponse(
+            built.compressed, 200, content_type, headers=(*headers, ("Content-Encoding", "gzip")), encoded=True
+        )
 
     def _build_v2(self, parts: Mapping[str, Part], media_type: str) -> bytes:
         """The document of everything: for a worker thread."""
@@ -201,7 +203,7 @@ def _url(key: str, tag: str) -> str:
     return f"{INDEX}/{quote(key)}?hash={tag}"
 
 
-def _accepted(incoming: Incoming, offered: Mapping[str, str]) -> str | None:
+def _accepted(incoming: HttpRequest, offered: Mapping[str, str]) -> str | None:
     """What the best clause of Accept gets: the type that is answered, by the types that may be asked for."""
     for clause in parse_accept(incoming.headers.get(b"accept") or "*/*"):
         for asked, given in offered.items():
