@@ -19,7 +19,7 @@ from benchmarks.driving import MERGE_PATCH
 from benchmarks.requests import seed
 from benchmarks.rows import Row
 from benchmarks.serving import Client, as_installed, served
-from crdkit.server import certificates
+from crdkit.server.http import certificates
 
 OBJECTS: Final = 1000
 BATCH: Final = 100

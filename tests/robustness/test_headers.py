@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from crdkit.server import negotiation
+from crdkit.server.endpoints import negotiation
 
 
 def test_an_accept_header_of_many_clauses_is_read_at_once() -> None:

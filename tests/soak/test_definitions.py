@@ -11,7 +11,7 @@ from crdkit.registry.customresource import CustomResource
 from crdkit.registry.rendering import Renderings
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.structural import Structural
-from crdkit.server.metrics import SWEEP_EVERY
+from crdkit.server.observability.metrics import SWEEP_EVERY
 from crdkit.server.openapi.serving import Built, Part
 from crdkit.testing.server import Server
 

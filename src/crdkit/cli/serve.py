@@ -19,8 +19,8 @@ from crdkit.cli.etcd import etcd_options
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
+    from crdkit.server.http.tls import GeneratedCertificate
     from crdkit.server.run import Address, Settings
-    from crdkit.server.tls import GeneratedCertificate
     from crdkit.storage.etcd.settings import EtcdSettings
 
 
@@ -198,7 +198,7 @@ def _is_guest(directory: Path) -> bool:
 
 def _begun_identity(directory: Path, host: str) -> GeneratedCertificate:
     """The server's identity, which another process makes while this one loads the server."""
-    from crdkit.server.tls import own_identity  # noqa: PLC0415 (--help loads no server)
+    from crdkit.server.http.tls import own_identity  # noqa: PLC0415 (--help loads no server)
 
     identity = own_identity(directory, host)
     identity.begin()

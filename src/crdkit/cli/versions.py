@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 if TYPE_CHECKING:
-    from crdkit.server.askers import VersionUsage
+    from crdkit.server.observability.version_usage import VersionUsage
 
 HEAD: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 
@@ -31,7 +31,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     """
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import json  # noqa: PLC0415 (--help loads no server)
-    from crdkit.server.askers import read_audit_log, summarize_usage  # noqa: PLC0415
+    from crdkit.server.observability.version_usage import read_audit_log, summarize_usage  # noqa: PLC0415
 
     plural, dot, group = name.partition(".")
     if not dot:

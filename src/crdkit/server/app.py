@@ -22,18 +22,19 @@ from crdkit.registry import bodies
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Reply, Request, WatchReply
 from crdkit.registry.resource import Resource
-from crdkit.server import asgi, deadlines, negotiation, requestinfo, storagefailures
+from crdkit.server import deadlines, storagefailures
+from crdkit.server.discovery.root import RootDocuments
+from crdkit.server.endpoints import asgi, negotiation, request_info
+from crdkit.server.endpoints.messages import BODY_LIMIT, PROTOBUF, HttpRequest, HttpResponse, Outgoing, PathHandler
+from crdkit.server.endpoints.negotiation import Endpoint, Media
+from crdkit.server.endpoints.request_info import RequestInfo
+from crdkit.server.endpoints.routing import READS_OF_MANY, Router, need_name
+from crdkit.server.endpoints.watch_stream import WatchStream
 from crdkit.server.exchange import NOSNIFF, Exchange
-from crdkit.server.health import PATHS as HEALTH_PATHS
-from crdkit.server.health import Health
-from crdkit.server.message import BODY_LIMIT, PROTOBUF, HttpRequest, HttpResponse, Outgoing, PathHandler
-from crdkit.server.negotiation import Endpoint, Media
+from crdkit.server.observability.health import PATHS as HEALTH_PATHS
+from crdkit.server.observability.health import Health
 from crdkit.server.observing import Observer
-from crdkit.server.requestinfo import RequestInfo
-from crdkit.server.root import RootDocuments
-from crdkit.server.routing import READS_OF_MANY, Router, need_name
 from crdkit.server.underway import Course, Outcome, Underway
-from crdkit.server.watching import WatchStream
 from crdkit.storage.errors import StorageError
 
 logger = logging.getLogger(__name__)
@@ -90,7 +91,7 @@ class Application:
     async def _outcome(self, exchange: Exchange) -> Outgoing:
         incoming = exchange.incoming
         try:
-            info = exchange.info = requestinfo.parse(incoming.method, incoming.path, incoming.query)
+            info = exchange.info = request_info.parse(incoming.method, incoming.path, incoming.query)
             return await self._answer(exchange, info)
         except Refusal as refusal:
             return await exchange.refuse(refusal)

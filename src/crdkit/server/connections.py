@@ -10,7 +10,7 @@ import contextlib
 import time
 from typing import Final, Protocol
 
-from crdkit.server.asgi import Answerer
+from crdkit.server.endpoints.asgi import Answerer
 
 HEAD_SECONDS: Final = 10.0
 """For a handshake and again for a request's head: more than any client needs that means well."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from crdkit.server.message import HttpRequest, HttpResponse, PathHandler
+from crdkit.server.endpoints.messages import HttpRequest, HttpResponse, PathHandler
 
 
 class LaterDocuments:

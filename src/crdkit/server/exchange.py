@@ -13,10 +13,10 @@ from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Reply
-from crdkit.server import negotiation, rendering, warnings
-from crdkit.server.message import JSON, NO_CACHE, TEXT, HttpRequest, HttpResponse, Outgoing
-from crdkit.server.negotiation import PLAIN_JSON
-from crdkit.server.requestinfo import RequestInfo
+from crdkit.server.endpoints import negotiation, rendering, warnings
+from crdkit.server.endpoints.messages import JSON, NO_CACHE, TEXT, HttpRequest, HttpResponse, Outgoing
+from crdkit.server.endpoints.negotiation import PLAIN_JSON
+from crdkit.server.endpoints.request_info import RequestInfo
 
 NOSNIFF: Final = ("X-Content-Type-Options", "nosniff")
 

@@ -8,7 +8,7 @@ from typing import Final, cast
 
 from crdkit.gocompat import json
 from crdkit.scheme.protobuf import envelope
-from crdkit.server.message import PROTOBUF
+from crdkit.server.endpoints.messages import PROTOBUF
 
 CONTENT_TYPE: Final = f"{PROTOBUF};stream=watch"
 

@@ -6,8 +6,8 @@ import re
 from functools import lru_cache
 
 from crdkit.registry.request import Query
-from crdkit.server import target
-from crdkit.server.message import Headers
+from crdkit.server.endpoints import target
+from crdkit.server.endpoints.messages import Headers
 
 _request_line = re.compile(rb"(GET|POST|PUT|PATCH|DELETE) (/[A-Za-z0-9/._~%?&=:+,-]*) HTTP/1\.1").fullmatch
 _length = re.compile(rb"\r\ncontent-length: *([0-9]+)\r\n", re.IGNORECASE).search

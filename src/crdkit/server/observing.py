@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Protocol
 
+from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.exchange import Exchange
-from crdkit.server.requestinfo import RequestInfo
 
 
 class Observer(Protocol):

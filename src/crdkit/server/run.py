@@ -28,20 +28,20 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.registry import Registry
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.server import kubeconfig
-from crdkit.server.accesslog import AccessLog
 from crdkit.server.app import Application
-from crdkit.server.auditlog import AuditLog
 from crdkit.server.connections import HEAD_SECONDS, Connections
 from crdkit.server.descriptors import connection_limit
 from crdkit.server.directories import STORE
-from crdkit.server.directory import DiscoveryHandler
+from crdkit.server.discovery.handler import DiscoveryHandler
 from crdkit.server.documents import LaterDocuments
-from crdkit.server.message import PathHandler
-from crdkit.server.metrics import Metrics
-from crdkit.server.protocol import HttpProtocol
+from crdkit.server.endpoints.messages import PathHandler
+from crdkit.server.http.protocol import HttpProtocol
+from crdkit.server.http.tls import GeneratedCertificate, own_identity
+from crdkit.server.observability.access_log import AccessLog
+from crdkit.server.observability.audit_log import AuditLog
+from crdkit.server.observability.metrics import Metrics
 from crdkit.server.stores import controllers_of, open_store
-from crdkit.server.tls import GeneratedCertificate, own_identity
-from crdkit.server.warming import warm_up
+from crdkit.server.warmup import warm_up
 from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.client import HttpCaller
@@ -218,7 +218,7 @@ class Server:
         )
 
     def _exposition(self, metrics: Metrics) -> PathHandler:
-        from crdkit.server.exposition import Exposition  # noqa: PLC0415 (its library is not needed before somebody asks for it)
+        from crdkit.server.observability.exposition import Exposition  # noqa: PLC0415 (its library is not needed before somebody asks for it)
 
         return Exposition(metrics, self.registry, lambda: {name: log.dropped for name, log in self._logs.items()})
 

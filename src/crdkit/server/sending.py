@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
 from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.server.message import Outgoing, Stream
+from crdkit.server.endpoints.messages import Outgoing, Stream
 
 if TYPE_CHECKING:
     from crdkit.server.connections import Connections

@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.meta.status import Refusal, failure, internal_error
 from crdkit.registry.request import Query
-from crdkit.server.requestinfo import RequestInfo
+from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
 
 _READS: Final = frozenset(("get", "list", "watch"))

@@ -10,8 +10,8 @@ from typing import Any
 from crdkit.meta.begun import let_go, resumed
 from crdkit.server import deadlines
 from crdkit.server.deadlines import Deadlines
+from crdkit.server.endpoints.messages import Outgoing
 from crdkit.server.exchange import Exchange
-from crdkit.server.message import Outgoing
 from crdkit.server.observing import Observer
 
 Outcome = Outgoing | Coroutine[Any, Any, Outgoing]

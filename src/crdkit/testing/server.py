@@ -19,13 +19,13 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 from crdkit.scheme.kinds import kinds
-from crdkit.server import target
 from crdkit.server.directories import CERTIFICATES, default_cache_directory
-from crdkit.server.message import Headers, HttpRequest
+from crdkit.server.endpoints import target
+from crdkit.server.endpoints.messages import Headers, HttpRequest
+from crdkit.server.http.tls import GeneratedCertificate
 from crdkit.server.process import new_event_loop
 from crdkit.server.run import LOOPBACK, Address, Settings
 from crdkit.server.run import Server as _Server
-from crdkit.server.tls import GeneratedCertificate
 from crdkit.testing import manifests
 from crdkit.testing.manifests import Manifest
 

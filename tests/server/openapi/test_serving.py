@@ -9,7 +9,7 @@ import pytest
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
-from crdkit.server.message import Headers, HttpRequest, HttpResponse, Query
+from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
 from crdkit.server.openapi.serving import OpenApi
 from tests.server.kites import FakeCRDLister, kite, version
 

@@ -17,11 +17,11 @@ from crdkit.meta.offload import offload
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.discovery import CRDLister
-from crdkit.server.message import JSON, TEXT, HttpRequest, HttpResponse
-from crdkit.server.negotiation import parse_accept, wants_gzip
+from crdkit.server.discovery.documents import CRDLister
+from crdkit.server.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
+from crdkit.server.endpoints.negotiation import parse_accept, wants_gzip
+from crdkit.server.endpoints.rendering import compress
 from crdkit.server.openapi import documents, gnostic, v2
-from crdkit.server.rendering import compress
 
 V2_PROTOBUF: Final = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 V2_TYPES: Final = {
