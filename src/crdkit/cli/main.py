@@ -7,6 +7,8 @@ from typing import Final
 
 import click
 
+from crdkit.meta import codegen
+
 COMMANDS: Final = {
     "backup": "crdkit.cli.backup",
     "cel": "crdkit.cli.cel",
@@ -40,3 +42,7 @@ class _Commands(click.Group):
 @click.version_option(package_name="crdkit")
 def main() -> None:
     """The Kubernetes API server for CustomResourceDefinitions."""
+    try:
+        codegen.mode()
+    except ValueError as error:
+        raise click.UsageError(str(error)) from error

@@ -1,0 +1,26 @@
+"""The setting that selects between interpreted and generated code for schemas and CEL expressions.
+
+Generated Python runs several times faster than the interpreters, but compiling it costs as much as hundreds of
+interpreted runs. Both give the same results; ``always`` and ``never`` exist for testing and troubleshooting.
+"""
+
+from __future__ import annotations
+
+import math
+import os
+from typing import Final
+
+ENVIRONMENT_VARIABLE: Final = "CRDKIT_CODEGEN"
+
+
+def mode() -> str:
+    """Return ``auto`` (the default), ``always`` or ``never``. Raises `ValueError` for any other setting."""
+    value = os.environ.get(ENVIRONMENT_VARIABLE) or "auto"
+    if value not in ("auto", "always", "never"):
+        raise ValueError(f"{ENVIRONMENT_VARIABLE} must be auto, always or never, not {value!r}")
+    return value
+
+
+def threshold(auto: int) -> float:
+    """Return how many runs to interpret before generating code; ``auto`` is the number for the default mode."""
+    return {"auto": auto, "always": 0, "never": math.inf}[mode()]
