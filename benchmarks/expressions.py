@@ -59,7 +59,7 @@ _TIMES: Final = frozenset(("self.spec.due > timestamp('2030-01-01T00:00:00Z')",)
 
 def _object() -> dict[str, Any]:
     schema, obj = CompiledSchema(parcels.schema(), kube=DEFAULT), parcels.parcel()
-    schema.read(obj)
+    schema.coerce(obj)
     schema.default(obj)
     obj["metadata"] = {"name": obj["metadata"]["name"]}
     return obj
@@ -76,7 +76,7 @@ def crdkit_engine() -> Callable[[str], Evaluate]:
         schema["properties"]["spec"]["properties"]["notes"].pop(_RULES)
         rules = CompiledSchema(schema, kube=DEFAULT).rules
         assert rules is not None
-        return lambda: not rules.check(obj).errors
+        return lambda: not rules.validate(obj).errors
 
     return compiled
 

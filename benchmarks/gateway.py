@@ -10,7 +10,7 @@ from typing import Any, Final
 import yaml
 
 from benchmarks.rows import Row, Skipped
-from crdkit.definitions import preparing, validation
+from crdkit.crd import preparing, validation
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
 from crdkit.registry.definitionresource import read_definition

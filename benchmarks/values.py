@@ -11,7 +11,7 @@ from typing import Any
 
 from benchmarks import parcels
 from benchmarks.rows import Row, microseconds
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.gocompat import json
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
@@ -41,7 +41,7 @@ class Steps:
 
     def _completed(self) -> JsonObject:
         obj = parcels.parcel()
-        assert self._schema.read(obj) == ["spec.unknown"]
+        assert self._schema.coerce(obj) == ["spec.unknown"]
         self._schema.default(obj)
         return obj
 
@@ -51,12 +51,12 @@ class Steps:
         assert rules is not None
         return {
             "decode": lambda: json.decode_strict(self._text),
-            "prune": lambda: self._schema.read(self._obj),
+            "prune": lambda: self._schema.coerce(self._obj),
             "default": lambda: self._schema.default(self._obj),
             "validate": lambda: self._schema.validate(self._obj),
-            "rules": lambda: rules.check(self._obj),
+            "rules": lambda: rules.validate(self._obj),
             "validate, changed": lambda: self._schema.validate(self._obj, self._bare),
-            "rules, changed": lambda: rules.check(self._obj, self._bare),
+            "rules, changed": lambda: rules.validate(self._obj, self._bare),
             "ownership": self._own,
             "encode": lambda: self._style.parts(self._obj).text(),
         }
@@ -67,7 +67,7 @@ class Steps:
 
 
 def _manager() -> FieldManager:
-    definition = Definition(read_definition(parcels.definition(), DEFAULT), 1, DEFAULT)
+    definition = CRD(read_definition(parcels.definition(), DEFAULT), 1, DEFAULT)
     version = definition.version("v1")
     assert version is not None
     return kinds.custom(version)
@@ -88,11 +88,11 @@ def measure_compiling(seconds: float) -> Iterator[Row]:
 
     def compile_and_judge() -> None:
         schema, obj = CompiledSchema(parcels.schema(), kube=DEFAULT), parcels.parcel()
-        schema.read(obj)
+        schema.coerce(obj)
         schema.default(obj)
         assert not schema.validate(obj)
         assert schema.rules is not None
-        assert not schema.rules.check(obj).errors
+        assert not schema.rules.validate(obj).errors
 
     yield Row("schema to first object", microseconds(compile_and_judge, seconds) / 1000, "ms", goal=15)
 

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple, cast
 
 import pytest
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.managedfields import entries, kinds
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.manager import FieldManager, keep_times, without_managers
@@ -35,7 +35,7 @@ def definition(
     status: bool = False,
     scale: str = "",
     unserved: Collection[str] = (),
-) -> Definition:
+) -> CRD:
     """A definition of Things whose versions have these schemas of ``spec``."""
     subresources: Json = {"status": {}} if status else {}
     if scale:
@@ -55,7 +55,7 @@ def definition(
         "spec": {"group": "g", "versions": versions},
         "status": {"acceptedNames": names},
     }
-    return Definition(raw, 1, kube)
+    return CRD(raw, 1, kube)
 
 
 STATUS = {"type": "object", "properties": {"phase": {"type": "string"}, "replicas": {"type": "integer"}}}
@@ -91,7 +91,7 @@ class Story:
             versions or {"v1": schema}, self.kube, status=self._status, unserved=self._unserved
         )
 
-    def version(self, name: str) -> DefinitionVersion:
+    def version(self, name: str) -> CRDVersion:
         found = self.definition.version(name)
         assert found is not None
         return found

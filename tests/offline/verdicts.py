@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from crdkit.definitions import decoding
+from crdkit.crd import decoding
 from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.definition import Definition, judge_definition
@@ -52,7 +52,7 @@ def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tall
         tally.definitions += 1
         yield from _differences(f"{project}/{name}", wanted, verdict, tally)
         if verdict.object is not None:
-            spec = _digest(decoding.written(verdict.object, kube=kube)["spec"])
+            spec = _digest(decoding.normalize(verdict.object, kube=kube)["spec"])
             if spec != wanted.get("spec"):
                 yield Difference(f"{project}/{name}: stored spec", wanted.get("spec"), spec)
             found = Definition.accepted(verdict, kube)

@@ -7,7 +7,7 @@ import logging
 
 import pytest
 
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.meta.version import V1_36
 from crdkit.registry.definitionresource import read_definition
 from crdkit.resources.stored_values import StoredValueDecoder
@@ -89,7 +89,7 @@ def test_a_definition_of_v1beta1_is_one_of_v1() -> None:
 def test_unknown_fields_are_kept_where_they_were(said: dict[str, object]) -> None:
     value = shown(KEY, old(**said, validation={"openAPIV3Schema": {"properties": {"spec": {"$ref": "#/x"}}}}))
     assert value["spec"]["preserveUnknownFields"] is True
-    definition = Definition(read_definition(value, V1_36), 1, V1_36)
+    definition = CRD(read_definition(value, V1_36), 1, V1_36)
     obj = {
         "apiVersion": "example.com/v1",
         "kind": "Shirt",
@@ -98,7 +98,7 @@ def test_unknown_fields_are_kept_where_they_were(said: dict[str, object]) -> Non
         "more": [None],
     }
     compiled = definition.storage_version.compiled
-    assert compiled.read(obj) == []
+    assert compiled.coerce(obj) == []
     compiled.default(obj)
     assert compiled.validate(obj) == []
     assert obj["more"] == [None]

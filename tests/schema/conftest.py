@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.schema import source
+from crdkit.schema.validation import source
 
 
 @pytest.fixture(scope="package", autouse=True)

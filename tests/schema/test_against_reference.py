@@ -89,12 +89,12 @@ def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
     schema, obj = case
     assume(has_sound_defaults(schema))
     rules = compiled(schema)
-    rules.read(obj)
+    rules.coerce(obj)
     rules.default(obj)
     if rules.validate(obj):
         return
     again = json.decode(json.encode(obj))
-    assert rules.read(again) == []
+    assert rules.coerce(again) == []
     rules.default(again)
     assert text(again) == text(json.decode(json.encode(obj)))
     assert rules.validate(again) == []

@@ -9,7 +9,7 @@ import pytest
 from crdkit.meta.version import V1_33, V1_36
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.embedded import CoercionError
-from tests.schema.checking import errors_of, schema_of
+from tests.schema.helpers import errors_of, schema_of
 
 RESOURCE = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
 POD = {"apiVersion": "v1", "kind": "Pod"}
@@ -52,7 +52,7 @@ def test_metadata_is_rewritten() -> None:
     rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     metadata = {"name": "p", "x": 1, "labels": {}, "creationTimestamp": None}
     obj = {"metadata": {"name": "a", "zz": 1}, "spec": {"v": {**POD, "metadata": metadata}, "w": 1}}
-    assert rules.read(obj) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
+    assert rules.coerce(obj) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
     assert obj == {"metadata": {"name": "a"}, "spec": {"v": {**POD, "metadata": {"name": "p"}}}}
 
 
@@ -73,14 +73,14 @@ def test_metadata_is_rewritten() -> None:
 def test_wrong_types_cannot_be_read(resource: dict[str, Any], text: str) -> None:
     rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     with pytest.raises(CoercionError) as refused:
-        rules.coerce({"spec": {"v": resource}})
+        rules.coerce_all_metadata({"spec": {"v": resource}})
     assert str(refused.value) == text
 
 
 def test_what_is_stored_is_read_however_it_is() -> None:
     rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     obj = {"metadata": {"name": 5, "uid": "u"}, "spec": {"v": {"kind": 1, "metadata": {"name": 5, "namespace": "n"}}}}
-    assert rules.coerce(obj, drop_invalid=True) == []
+    assert rules.coerce_all_metadata(obj, drop_invalid=True) == []
     assert obj == {"metadata": {"uid": "u"}, "spec": {"v": {"metadata": {"namespace": "n"}}}}
 
 

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 
 from crdkit.meta.version import V1_36
-from crdkit.schema import source
 from crdkit.schema.compiled import CompiledSchema
+from crdkit.schema.validation import source
 from tests.schema.strategies import cases
 
 Case = tuple[dict[str, Any], dict[str, Any]]

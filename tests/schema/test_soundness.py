@@ -38,7 +38,7 @@ def sound(compiled: CompiledSchema, obj: dict[str, Any]) -> dict[str, Any] | Non
 
 def _completed(compiled: CompiledSchema, obj: dict[str, Any]) -> dict[str, Any] | None:
     obj = copy.deepcopy(obj)
-    compiled.complete(obj)
+    compiled.prune_and_default(obj)
     return obj if compiled.validate(obj) == [] else None
 
 
@@ -77,7 +77,7 @@ def test_what_differs_is_enough(change: tuple[dict[str, Any], dict[str, Any], di
     before = copy.deepcopy(old)
     new = merged(old, patch)
     expected = copy.deepcopy(new)
-    unknown = compiled.complete(expected)
+    unknown = compiled.prune_and_default(expected)
     untouched = copy.deepcopy(new)
     if compiled.complete_beside(new, changes_of(new, old)):
         assert unknown == []
@@ -100,7 +100,7 @@ def test_nulls_that_are_applied_stay(change: tuple[dict[str, Any], dict[str, Any
     assert old is not None
     new = merged(old, patch)
     expected = copy.deepcopy(new)
-    compiled.fill(expected)
+    compiled.apply_defaults(expected)
     if compiled.fill_beside(new, changes_of(new, old)):
         assert text(new) == text(expected)
 
@@ -140,7 +140,7 @@ def test_items_that_keep_their_places_are_judged_one_by_one(live: list[Any], app
     new, differs = merge_object(type_, old, {**HEAD, "ports": copy.deepcopy(applied)})
     assert bool(differs) is (text(new) != text(old))
     expected = copy.deepcopy(new)
-    compiled.fill(expected)
+    compiled.apply_defaults(expected)
     assert compiled.fill_beside(new, differs)
     assert text(new) == text(expected)
     assert compiled.is_valid(new, differs) is (compiled.validate(expected) == [])

@@ -11,9 +11,10 @@ from hypothesis import strategies as st
 
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.schema import compiled, source, survey
+from crdkit.schema import compiled, survey
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.survey import Survey
+from crdkit.schema.validation import source
 from tests.schema.strategies import (
     BRANCHES,
     JSON,
@@ -119,7 +120,7 @@ def surveying(schema: dict[str, Any], kube: KubeVersion = V1_36) -> CompiledSche
 def check(schema: dict[str, Any], obj: dict[str, Any], kube: KubeVersion = V1_36) -> Survey | None:
     """Have an object surveyed; all comes out as without."""
     expected, full = copy.deepcopy(obj), CompiledSchema(schema, kube=kube)
-    unknown = full.complete(expected)
+    unknown = full.prune_and_default(expected)
     quick = surveying(schema, kube)
     found, told = quick.take_in(obj)
     assert found == unknown
@@ -139,7 +140,7 @@ def test_a_survey_comes_out_as_all_that_it_stands_for(
     schema, (obj,) = case
     assume(has_sound_defaults(schema))
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("crdkit.schema.source._NODES_PER_SOURCE", nodes)
+        patch.setattr("crdkit.schema.validation.source._NODES_PER_SOURCE", nodes)
         check(schema, obj, kube)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_36, KubeVersion
 
@@ -23,7 +23,7 @@ def kite(
     conditions: Sequence[str] = ("NamesAccepted", "Established"),
     kube: KubeVersion = V1_36,
     **names: Json,
-) -> Definition:
+) -> CRD:
     """A definition whose names are accepted; ``conditions`` are those that are true."""
     told = {"plural": plural, "singular": kind.lower(), "kind": kind, "listKind": f"{kind}List", **names}
     raw = {
@@ -31,19 +31,19 @@ def kite(
         "spec": {"group": group, "scope": scope, "names": told, "versions": list(versions or (version(),))},
         "status": {"acceptedNames": told, "conditions": [{"type": each, "status": "True"} for each in conditions]},
     }
-    return Definition(raw, 1, kube)
+    return CRD(raw, 1, kube)
 
 
 class FakeCRDLister:
     """An index of definitions that tests change by hand."""
 
-    def __init__(self, *definitions: Definition) -> None:
+    def __init__(self, *definitions: CRD) -> None:
         self.generation = 1
         self.definitions = list(definitions)
 
-    def all(self) -> list[Definition]:
+    def all(self) -> list[CRD]:
         return list(self.definitions)
 
-    def put(self, *definitions: Definition) -> None:
+    def put(self, *definitions: CRD) -> None:
         self.definitions = list(definitions)
         self.generation += 1

@@ -6,7 +6,7 @@ import gc
 from collections import Counter
 from typing import Any
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.rendering import Renderings
 from crdkit.schema.compiled import CompiledSchema
@@ -16,7 +16,7 @@ from crdkit.server.openapi.serving import Built, Part
 from crdkit.testing.server import Server
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-WATCHED = (Definition, DefinitionVersion, CustomResource, CompiledSchema, Structural, Renderings, Built, Part)
+WATCHED = (CRD, CRDVersion, CustomResource, CompiledSchema, Structural, Renderings, Built, Part)
 MERGE = "application/merge-patch+json"
 COUNT = 200
 

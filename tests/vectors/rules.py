@@ -10,11 +10,11 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks import check_schema
-from crdkit.schema.rules.checks import DefinitionRules
-from crdkit.schema.rules.compiling import NewEnvironments, Types, compile_rule
-from crdkit.schema.rules.costs import most_in_a_request
-from crdkit.schema.rules.described import describe
-from crdkit.schema.rules.ruleset import BUDGET, SchemaRules
+from crdkit.schema.rules.cel_schema import to_cel_schema
+from crdkit.schema.rules.checks import RuleChecker
+from crdkit.schema.rules.compiler import NewEnvironments, RuleTypes, compile_rule
+from crdkit.schema.rules.costs import max_occurrences
+from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
 from crdkit.schema.structural import build
 
 Answer = dict[str, Any]
@@ -28,7 +28,7 @@ _TYPE_NAME = re.compile(r"selfType\d+")
 def tree_answer(vector: Answer, kube: KubeVersion) -> Answer:
     """What a definition with this schema is told, and if that is nothing, what the rules say of an object."""
     schema = vector["schema"]
-    found = check_schema(schema, ROOT / "$", kube=kube, status_subresource=False, rules=DefinitionRules(kube))
+    found = check_schema(schema, ROOT / "$", kube=kube, status_subresource=False, rules=RuleChecker(kube))
     answer: Answer = {"crdErrors": _sorted(_told(found, kube))}
     if not found and "self" in vector:
         answer["validate"] = _validated(vector, SchemaRules.of(build(schema), kube), ROOT, kube)
@@ -40,7 +40,7 @@ def rule_answer(vector: Answer, kube: KubeVersion) -> Answer:
     """What a rule at the root of a schema comes to as part of a definition, and what it says of a value at ``spec``."""
     rule = {field: vector[field] for field in _RULE_FIELDS if field in vector}
     node = build({**vector["schema"], "x-kubernetes-validations": [rule]})
-    types = Types(describe(node))
+    types = RuleTypes(to_cel_schema(node))
     compiled = compile_rule(rule, node, types, NewEnvironments(kube))
     answer: Answer = {"usesOldSelf": compiled.uses_old_self}
     if compiled.error:
@@ -50,7 +50,7 @@ def rule_answer(vector: Answer, kube: KubeVersion) -> Answer:
     if not vector["rule"].strip():
         answer |= {"maxCardinality": 0, "maxCost": 0}
     if compiled.expression is not None:
-        answer["maxCardinality"] = most_in_a_request(types.declared.min_size)
+        answer["maxCardinality"] = max_occurrences(types.declared.min_size)
         answer["maxCost"] = compiled.expression.estimate(types.provider).high
     if compiled.message_expression is not None:
         answer["messageExpressionMaxCost"] = compiled.message_expression.estimate(types.provider).high
@@ -66,7 +66,7 @@ def _validated(vector: Answer, rules: SchemaRules | None, at: Any, kube: KubeVer
     if rules is None:
         return {"errors": [], "remaining": budget}
     old = vector.get("oldSelf") if vector.get("hasOldSelf", "oldSelf" in vector) else None
-    outcome = rules.examine(vector["self"], old, at, budget=budget)
+    outcome = rules.validate_value(vector["self"], old, at, budget=budget)
     return {"errors": _told(outcome.errors, kube), "remaining": outcome.budget}
 
 

@@ -14,8 +14,8 @@ from typing import Final, NamedTuple
 from crdkit.access.user import MASTERS, User
 from crdkit.builtin import migrations
 from crdkit.builtin.migrations import FAILED, RUNNING, SUCCEEDED
-from crdkit.definitions import migrating
-from crdkit.definitions.conditions import Condition, with_conditions
+from crdkit.crd import migration as migrating
+from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.status import PlainRefusal, Refusal
@@ -183,7 +183,10 @@ class StorageMigration:
             failure = str(error)
         await asyncio.sleep(end - asyncio.get_running_loop().time())
         await self._change_definition(
-            target, lambda definition: migrating.finish(definition, time.now(), succeeded=failure is None, begun=begun)
+            target,
+            lambda definition: migrating.finish(
+                definition, time.now(), succeeded=failure is None, started_at_generation=begun
+            ),
         )
         await self._change(name, lambda migration: ended(migration, time.now(), failure))
 
@@ -191,7 +194,7 @@ class StorageMigration:
         """Tell the definition that it is migrated, if it is there; the generation at which that began."""
         if (definition := self._registry.definitions.get(target.definition)) is None:
             return None
-        if (begun := migrating.begun_at(definition.raw)) is None:
+        if (begun := migrating.start_generation(definition.raw)) is None:
             begun = definition.raw["metadata"].get("generation")
         await self._change_definition(target, lambda definition: migrating.begin(definition, name, time.now()))
         return begun

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, TypeAlias
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.gocompat import fmt
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.fieldpath import sets
@@ -34,7 +34,7 @@ async def relabel(obj: JsonObject, api_version: str) -> JsonObject:
 class CustomVersions:
     """The versions of a definition, served or not. Between two of them an object is converted by way of a third, ``hub``."""
 
-    def __init__(self, definition: Definition, convert: Convert, hub: str) -> None:
+    def __init__(self, definition: CRD, convert: Convert, hub: str) -> None:
         self._definition = definition
         self._convert = convert
         self._hub = hub
@@ -55,7 +55,7 @@ class CustomVersions:
             obj = await self._convert(obj, self._hub)
         return await self._convert(obj, api_version)
 
-    def _version(self, api_version: str) -> DefinitionVersion:
+    def _version(self, api_version: str) -> CRDVersion:
         group, _, name = api_version.rpartition("/")
         version = self._definition.version(name) if group == self._definition.group else None
         if version is None:
@@ -85,9 +85,9 @@ class BuiltinVersions:
         raise UnknownVersion(api_version)
 
 
-def custom(version: DefinitionVersion, convert: Convert = relabel, *, subresource: str = "") -> FieldManager:
+def custom(version: CRDVersion, convert: Convert = relabel, *, subresource: str = "") -> FieldManager:
     """The manager of a definition's version: of its objects (``""``), or of their ``status``. For their scale see `scaling`."""
-    definition = version.definition
+    definition = version.crd
     return FieldManager(
         api_version=version.api_version,
         kind=definition.names.kind,
@@ -98,13 +98,13 @@ def custom(version: DefinitionVersion, convert: Convert = relabel, *, subresourc
     )
 
 
-def _reset_in_main(version: DefinitionVersion) -> Mapping[str, FieldSet]:
+def _reset_in_main(version: CRDVersion) -> Mapping[str, FieldSet]:
     return {version.api_version: _STATUS} if version.has_status else {}
 
 
-def _reset_through_status(version: DefinitionVersion) -> Mapping[str, FieldSet]:
+def _reset_through_status(version: CRDVersion) -> Mapping[str, FieldSet]:
     """Owners in words of versions that are neither served nor stored lose what requests only seem to change."""
-    definition = version.definition
+    definition = version.crd
     fields = _SPEC_AND_METADATA if definition.kube.has(Feature.STATUS_RESETS_METADATA) else _SPEC
     if not definition.kube.has(Feature.STATUS_RESETS_ALL_VERSIONS):
         return {version.api_version: fields}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from crdkit.definitions.definition import DefinitionVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.managedfields import entries
 from crdkit.managedfields.entries import Managers, Owned
 from crdkit.managedfields.fieldpath import sets
@@ -58,11 +58,11 @@ class ScaleFieldManager(FieldManager):
 class ScaleOwners:
     """Carries owners over between an object of a definition and its Scale, which is told of those of the replicas only."""
 
-    def __init__(self, version: DefinitionVersion) -> None:
+    def __init__(self, version: CRDVersion) -> None:
         self._api_version = version.api_version
         self._paths: Mapping[str, Path | None] = {
             other.api_version: _path(other.scale.spec_path) if other.scale is not None else None
-            for other in version.definition.versions
+            for other in version.crd.versions
         }
 
     def of_scale(self, parent: list[JsonObject]) -> list[JsonObject]:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.definitions.definition import Definition as StoredDefinition
+from crdkit.crd.model import CRD as StoredDefinition
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion

@@ -6,14 +6,14 @@ from collections.abc import Coroutine
 from typing import Any, TypeVar
 
 from crdkit.conversion.converter import ConversionFailed, Converter
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.types import JsonObject
 from crdkit.registry.metadata import metadata_of
 
 T = TypeVar("T")
 
 
-def version_of(definition: Definition, api_version: str) -> DefinitionVersion:
+def version_of(definition: CRD, api_version: str) -> CRDVersion:
     """The version of a definition that is meant by its name alone or with its group, be it served or not. Raises `ValueError`."""
     group, _, name = api_version.rpartition("/")
     found = definition.version(name) if group in ("", definition.group) else None
@@ -24,7 +24,7 @@ def version_of(definition: Definition, api_version: str) -> DefinitionVersion:
     return found
 
 
-async def convert(definition: Definition, obj: JsonObject, wanted: str, converter: Converter) -> JsonObject:
+async def convert(definition: CRD, obj: JsonObject, wanted: str, converter: Converter) -> JsonObject:
     """An object, which is used up, in the version wanted: completed in its own version, converted, and pruned in the other.
 
     Raises `ConversionFailed`, and `ValueError` for an object that is none of the definition's.
@@ -34,13 +34,13 @@ async def convert(definition: Definition, obj: JsonObject, wanted: str, converte
         msg = f"{definition.name} defines {definition.names.kind}, not {obj.get('kind')!r}"
         raise ValueError(msg)
     metadata_of(obj)
-    source.compiled.read(obj)
+    source.compiled.coerce(obj)
     source.compiled.default(obj)
     if source is target:
         return obj
     (converted,) = await converter.convert([obj], target.api_version)
     try:
-        target.compiled.read(converted)
+        target.compiled.coerce(converted)
     except ValueError as error:
         raise ConversionFailed(str(error)) from error
     return converted

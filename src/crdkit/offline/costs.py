@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field
 from typing import Final
 
-from crdkit.definitions import decoding
-from crdkit.definitions.decoding import DecodeError
+from crdkit.crd import decoding
+from crdkit.crd.decoding import DecodeError
 from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
@@ -19,8 +19,8 @@ from crdkit.offline.checking import Input
 from crdkit.offline.definition import is_definition
 from crdkit.offline.documents import Document, Unreadable
 from crdkit.offline.reports import counted
+from crdkit.schema.rules.cost_report import Bound, CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
-from crdkit.schema.rules.pricing import Bound, Price, Remedy, price_rules
 from crdkit.schema.structural import NotStructural
 
 _LONGEST_TEXT: Final = 72
@@ -33,7 +33,7 @@ class VersionCosts:
     file: str
     definition: str
     version: str
-    prices: tuple[Price, ...] = ()
+    prices: tuple[CostEstimate, ...] = ()
     lines: tuple[int, ...] = ()
     error: str = ""
 
@@ -85,7 +85,7 @@ def _definition(file: str, document: Document, kube: KubeVersion) -> Iterator[Ve
             continue
         at = (ROOT / "spec" / "versions").index(index) / "schema" / "openAPIV3Schema"
         try:
-            prices = tuple(price_rules(schema, at, kube))
+            prices = tuple(estimate_rules(schema, at, kube))
         except NotStructural as error:
             yield VersionCosts(file, name, version["name"], error=str(error))
         else:
@@ -124,26 +124,26 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
         yield f"  {counted(len(ordered) - len(shown), 'expression')} of less than 1% each cost {_share(rest / SCHEMA_LIMIT)} the budget together"
 
 
-def _price_lines(price: Price, line: int) -> Iterator[str]:
-    yield f"  line {line}: {_field(price.at)}: {textwrap.shorten(price.text, _LONGEST_TEXT, placeholder=' ...')}"
+def _price_lines(price: CostEstimate, line: int) -> Iterator[str]:
+    yield f"  line {line}: {_field(price.at)}: {textwrap.shorten(price.expression, _LONGEST_TEXT, placeholder=' ...')}"
     if price.error:
         yield textwrap.indent(price.error, "    ")
         return
-    times = f"{price.each:,} x {price.often:,} times = " if price.often != 1 else ""
+    times = f"{price.per_evaluation:,} x {price.cardinality:,} times = " if price.cardinality != 1 else ""
     yield (
         f"    {times}{price.total:,}: {_share(price.share_of_rule)} the budget of a rule,"
         f" {_share(price.share_of_schema)} that of the schema"
     )
-    for remedy in price.remedies:
+    for remedy in price.suggestions:
         yield f"    {_remedy(remedy, price)}"
 
 
-def _remedy(remedy: Remedy, price: Price) -> str:
+def _remedy(remedy: Suggestion, price: CostEstimate) -> str:
     names = ", ".join(f"{bound.keyword} of {_field(bound.at)}{_now(bound)}" for bound in remedy.bounds)
-    if remedy.enough is not None:
-        return f"would fit with {remedy.enough:,} as {names}"
+    if remedy.max_value is not None:
+        return f"would fit with {remedy.max_value:,} as {names}"
     if price.total > EXPRESSION_LIMIT:
-        return f"would still cost {remedy.least:,} with 1 as {names}"
+        return f"would still cost {remedy.min_cost:,} with 1 as {names}"
     return f"most depends on {names}"
 
 
@@ -193,8 +193,8 @@ def _version_json(version: VersionCosts) -> JsonObject:
     return {**told, "cost": version.total, "limit": SCHEMA_LIMIT, "refused": version.is_refused, "expressions": rules}
 
 
-def _price_json(price: Price, line: int) -> JsonObject:
-    told: JsonObject = {"path": str(price.at), "line": line, "text": price.text}
+def _price_json(price: CostEstimate, line: int) -> JsonObject:
+    told: JsonObject = {"path": str(price.at), "line": line, "text": price.expression}
     if price.error:
         return {**told, "error": price.error}
     remedies = [
@@ -202,16 +202,16 @@ def _price_json(price: Price, line: int) -> JsonObject:
             "bounds": [
                 {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in remedy.bounds
             ],
-            "costWithOne": remedy.least,
-            "enough": remedy.enough,
+            "costWithOne": remedy.min_cost,
+            "enough": remedy.max_value,
         }
-        for remedy in price.remedies
+        for remedy in price.suggestions
     ]
     shares = {"shareOfRule": price.share_of_rule, "shareOfSchema": price.share_of_schema}
     return {
         **told,
-        "each": price.each,
-        "often": price.often,
+        "each": price.per_evaluation,
+        "often": price.cardinality,
         "cost": price.total,
         "limit": EXPRESSION_LIMIT,
         **shares,

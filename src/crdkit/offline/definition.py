@@ -11,8 +11,8 @@ from typing import Any
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.function import Convert, FunctionConverter
 from crdkit.conversion.none import NoneConverter
-from crdkit.definitions import decoding, status
-from crdkit.definitions.definition import Definition as StoredDefinition
+from crdkit.crd import decoding, status
+from crdkit.crd.model import CRD as StoredDefinition
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import copied
@@ -96,7 +96,7 @@ class Definition:
     def accepted(cls, verdict: Verdict, kube: KubeVersion) -> Definition:
         """The definition of a verdict that accepts it."""
         assert verdict.object is not None
-        return cls(StoredDefinition(_settled(verdict.object), 0, kube), verdict.warnings)
+        return cls(StoredDefinition(_settled(verdict.object, kube), 0, kube), verdict.warnings)
 
     def __repr__(self) -> str:
         return f"<Definition {self.name} {', '.join(self.versions)}>"
@@ -188,10 +188,10 @@ class Definition:
                 resource.compiled.default(obj)  # a status that was dropped may have a default
             return
         obj["apiVersion"] = storage.api_version
-        storage.compiled.read(obj)
+        storage.compiled.coerce(obj)
         storage.compiled.default(obj)
         obj["apiVersion"] = resource.api_version
-        resource.compiled.read(obj)
+        resource.compiled.coerce(obj)
 
     def convert(self, obj: JsonObject, version: str, using: Convert | None = None) -> JsonObject:
         """The object as a server shows it in another version, which need not be served; ``version`` may have the group before it.
@@ -263,7 +263,7 @@ class Definition:
             msg = f"the older object's apiVersion {old.get('apiVersion')!r} is none of {self.name}"
             raise ValueError(msg)
         metadata_of(old)
-        version.compiled.read(old, drop_invalid=True)
+        version.compiled.coerce(old, drop_invalid=True)
         version.compiled.default(old)
         old["metadata"].setdefault("generation", 1)
         if self.namespaced:
@@ -273,7 +273,7 @@ class Definition:
                 msg = f"{self.name} converts {name} to {resource.version} by a webhook"
                 raise NeedsWebhook(msg)
             old["apiVersion"] = resource.api_version
-            resource.compiled.read(old)
+            resource.compiled.coerce(old)
         return old
 
 
@@ -284,11 +284,11 @@ def judge_definition(
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
     judging = Judging(DefinitionResource(kube).main, copied(raw), validation)
     verdict = judging.create() if old is None else judging.update(copied(old))
-    return verdict if verdict.object is None else replace(verdict, object=decoding.written(verdict.object, kube=kube))
+    return verdict if verdict.object is None else replace(verdict, object=decoding.normalize(verdict.object, kube=kube))
 
 
-def _settled(raw: JsonObject) -> JsonObject:
+def _settled(raw: JsonObject, kube: KubeVersion) -> JsonObject:
     """A new definition once its names are accepted and it is established, alone in its group."""
-    while (after := status.next_status(raw, [raw], time.now())) is not None:
+    while (after := status.next_status(raw, [raw], time.now(), kube)) is not None:
         raw = after
     return raw

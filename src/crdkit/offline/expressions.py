@@ -18,8 +18,8 @@ from crdkit.gocompat import fmt
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.rules.compiling import OLD_SELF, SELF, Types
-from crdkit.schema.rules.described import as_resource, describe, is_visible
+from crdkit.schema.rules.cel_schema import as_resource, is_visible, to_cel_schema
+from crdkit.schema.rules.compiler import OLD_SELF, SELF, RuleTypes
 from crdkit.schema.structural import NotStructural, Structural, build
 
 _STEP: Final = re.compile(r"\.?(?P<name>[^.\[\]']+)|\['(?P<quoted>[^']*)'\]|\[(?P<item>\d+|\*?)\]")
@@ -111,13 +111,13 @@ class Asked:
         self._given = given
         self._kube = kube
         self._schema: JsonObject | None = None
-        types: Types | None = None
+        types: RuleTypes | None = None
         if given.place is not None:
             if not is_visible(given.place.node):
                 msg = "rules cannot see values of this type"
                 raise NoSuchPlace(msg)
-            self._schema = describe(as_resource(given.place.node, is_root=given.place.is_root))
-            types = Types(self._schema, SELF)
+            self._schema = to_cel_schema(as_resource(given.place.node, is_root=given.place.is_root))
+            types = RuleTypes(self._schema, SELF)
         variables: dict[str, Type] = types.variables(optional=False) if types else {SELF: DYN, OLD_SELF: DYN}
         self._types = types
         self.expression: Expression = environment(kube).compile(text, variables, types.provider if types else None)

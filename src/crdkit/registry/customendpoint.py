@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Final
 
 from crdkit.admission.attributes import Kind, Place, Variant
-from crdkit.definitions.definition import without_schema
+from crdkit.crd.model import empty_schema
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
@@ -98,14 +98,14 @@ class CustomEndpoint(Endpoint):
         _require_kind(patched)
         known = self._schema_of(patched)
         if known is not None:
-            known.fill(patched)
+            known.apply_defaults(patched)
         return patched
 
     def taken(self, view: JsonObject) -> JsonObject:
         """Metadata of wrong types is dropped."""
         known = self._schema_of(view)
         metadata_of(view)
-        (without_schema(self.resource.kube) if known is None else known).coerce_applied(view)
+        (empty_schema(self.resource.kube) if known is None else known).coerce_applied(view)
         return view
 
     def prune(self, obj: JsonObject) -> None:
@@ -123,7 +123,7 @@ class CustomEndpoint(Endpoint):
         """An applied null stays, to be judged."""
         compiled = self.resource.compiled
         compiled.coerce_applied(view)
-        compiled.fill(view)
+        compiled.apply_defaults(view)
 
     def as_applied(self, view: JsonObject) -> JsonObject:
         hidden = {"metadata", "status"} if self.resource.has_status else {"metadata"}
@@ -135,7 +135,7 @@ class CustomEndpoint(Endpoint):
         if not compiled.has_embedded:
             return {}
         content: JsonObject = copied({name: view[name] for name in settable})
-        compiled.fill(content)
+        compiled.apply_defaults(content)
         return {name: content[name] for name in settable}
 
     def field_manager(self) -> FieldManager:
@@ -235,8 +235,8 @@ def _complete(resource: CustomResource, obj: JsonObject) -> list[str]:
     if group != resource.group or obj.get("kind") != resource.kind:
         return resource.compiled.coerce_metadata(obj)
     known = resource.definition.version(version)
-    schema = known.compiled if known is not None else without_schema(resource.kube)
-    return schema.complete(obj)
+    schema = known.compiled if known is not None else empty_schema(resource.kube)
+    return schema.prune_and_default(obj)
 
 
 def _told(unknown: list[str]) -> list[str]:

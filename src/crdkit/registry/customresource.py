@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.conversion.converter import ConversionFailed, Converter
 from crdkit.conversion.none import NoneConverter
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.gocompat import fmt, json
 from crdkit.gocompat.fmt import quote
 from crdkit.managedfields import versions
@@ -39,7 +39,7 @@ NONE: Final = NoneConverter()
 _RULES_NOT_RUN: Final = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation"
 DEFINITIONS: Final = "/registry/apiextensions.k8s.io/customresourcedefinitions/"
 
-Current = Callable[[str], Definition | None]
+Current = Callable[[str], CRD | None]
 """Finds the definition of a name as it stands now."""
 
 
@@ -51,13 +51,13 @@ class CustomResource(Resource):
 
     def __init__(
         self,
-        version: DefinitionVersion,
+        version: CRDVersion,
         current: Current,
         converter: Converter = NONE,
         *,
         stored: Callable[[], CustomResource | None] = lambda: None,
     ) -> None:
-        definition = version.definition
+        definition = version.crd
         accepted = definition.names
         super().__init__(
             kube=definition.kube,
@@ -124,17 +124,17 @@ class CustomResource(Resource):
         obj: JsonObject = json.decode(value)
         stored = self._stored_schema(obj)
         obj["kind"] = self.kind
-        stored.complete(obj, drop_invalid=True)
+        stored.prune_and_default(obj, drop_invalid=True)
         if not obj["metadata"].get("generation"):
             obj["metadata"]["generation"] = 1
         return obj
 
-    async def _converted(self, objects: Sequence[JsonObject], version: DefinitionVersion) -> list[JsonObject]:
+    async def _converted(self, objects: Sequence[JsonObject], version: CRDVersion) -> list[JsonObject]:
         """Objects of another version as they are in this one; those given are not used any more. Raises a `Refusal`."""
         try:
             converted = await self._converter.convert(objects, version.api_version)
             for obj in converted:
-                version.compiled.read(obj)
+                version.compiled.coerce(obj)
         except (ConversionFailed, ValueError) as error:
             raise unknown(str(error)) from error
         return converted
@@ -311,7 +311,7 @@ class CustomResource(Resource):
             raise Impatient
         if (rules := compiled.rules) is None:
             return found
-        outcome = rules.check(new, old, patience=patience)
+        outcome = rules.validate(new, old, inline_budget=patience)
         if outcome.warnings:
             warnings += [error.text(self.kube) for error in outcome.warnings]
         return found + outcome.errors

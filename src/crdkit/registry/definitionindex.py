@@ -10,8 +10,8 @@ from typing import Final
 from crdkit.conversion.calls import Calls
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.strategies import Strategies
-from crdkit.definitions.bundles import has_valid_bundle
-from crdkit.definitions.definition import Definition
+from crdkit.crd.ca_bundle import has_valid_ca_bundle
+from crdkit.crd.model import CRD
 from crdkit.gocompat import json
 from crdkit.meta.changes import same
 from crdkit.meta.status import internal_error
@@ -36,7 +36,7 @@ class DefinitionIndex:
         self._cache = cache
         self._kube = kube
         self._conversion = conversion
-        self._by_name: dict[str, Definition] = {}
+        self._by_name: dict[str, CRD] = {}
         self._serving: dict[str, _Serving] = {}
         self._lingering: dict[_Serving, asyncio.TimerHandle] = {}
         self._unsubscribe: Callable[[], None] | None = None
@@ -57,13 +57,13 @@ class DefinitionIndex:
             serving.end()
         self._lingering.clear()
 
-    def all(self) -> list[Definition]:
+    def all(self) -> list[CRD]:
         return list(self._by_name.values())
 
-    def get(self, name: str) -> Definition | None:
+    def get(self, name: str) -> CRD | None:
         return self._by_name.get(name)
 
-    def served(self) -> list[Definition]:
+    def served(self) -> list[CRD]:
         """The definitions whose objects are served, in the order of their names."""
         return sorted(
             (definition for definition in self._by_name.values() if definition.served),
@@ -78,7 +78,7 @@ class DefinitionIndex:
             return None
         found = self._serving[name].version(version)
         if found is not None and not (
-            definition.fully_named and (definition.established or has_valid_bundle(definition.conversion))
+            definition.fully_named and (definition.established or has_valid_ca_bundle(definition.conversion))
         ):
             raise internal_error("error resolving resource")
         return found
@@ -88,7 +88,7 @@ class DefinitionIndex:
         serving = self._serving.get(name)
         return serving.made() if serving is not None else []
 
-    def converter(self, definition: Definition) -> Converter:
+    def converter(self, definition: CRD) -> Converter:
         """What converts the objects of a definition between its versions."""
         return self._conversion.converter(definition.name, definition.conversion, self._kube)
 
@@ -104,7 +104,7 @@ class DefinitionIndex:
             self._put(Entry(event.key, event.value, event.revision))
 
     def _put(self, entry: Entry) -> None:
-        definition = Definition(read_stored(entry.value, self._kube), entry.revision, self._kube)
+        definition = CRD(read_stored(entry.value, self._kube), entry.revision, self._kube)
         name = definition.name
         serving = self._serving.get(name)
         if serving is None or not serving.serves(definition):
@@ -136,15 +136,13 @@ class DefinitionIndex:
 class _Serving:
     """What is made of a definition's spec and accepted names: kept while these stay, whatever else of it changes."""
 
-    def __init__(
-        self, definition: Definition, current: Callable[[str], Definition | None], converter: Converter
-    ) -> None:
+    def __init__(self, definition: CRD, current: Callable[[str], CRD | None], converter: Converter) -> None:
         self.definition = definition
         self._current = current
         self._converter = converter
         self._versions: dict[str, CustomResource] = {}
 
-    def serves(self, definition: Definition) -> bool:
+    def serves(self, definition: CRD) -> bool:
         mine = self.definition
         return mine.uid == definition.uid and same(mine.spec, definition.spec) and mine.names == definition.names
 
@@ -162,7 +160,7 @@ class _Serving:
 
     def take_over(self, former: _Serving) -> None:
         """Use what was found out about objects before the definition changed, as far as it still holds."""
-        self.definition.take_over(former.definition)
+        self.definition.reuse_compiled(former.definition)
         version = self.definition.storage_version
         before = former._versions.get(version.name)
         if before is None or json.encode(before.served.raw) != json.encode(version.raw):

@@ -7,9 +7,9 @@ import threading
 from collections.abc import Awaitable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Protocol
 
-from crdkit.definitions import decoding, defaulting, preparing, status, warnings
-from crdkit.definitions.decoding import DecodeError
-from crdkit.definitions.schemas import nodes, schemas_of
+from crdkit.crd import decoding, defaulting, preparing, status, warnings
+from crdkit.crd.decoding import DecodeError
+from crdkit.crd.schemas import nodes, schemas_of
 from crdkit.gocompat import json
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
@@ -96,7 +96,7 @@ class DefinitionResource(Resource):
         return await offload_if(is_long(value), self._load, value)
 
     def _load(self, value: bytes) -> JsonObject:
-        return decoding.written(read_stored(value, self.kube), kube=self.kube)
+        return decoding.normalize(read_stored(value, self.kube), kube=self.kube)
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
         return await offload_if(is_long(entry.value), self.read_plain, entry, revision)
@@ -111,7 +111,7 @@ class DefinitionResource(Resource):
         return await offload_if(_has_many_nodes(obj), self._dump, obj)
 
     def _dump(self, obj: JsonObject) -> Parts:
-        written = decoding.written(obj, kube=self.kube)
+        written = decoding.normalize(obj, kube=self.kube)
         parts = self.style.parts(written)
         self._keep_read(parts, written)
         return parts
@@ -121,19 +121,19 @@ class DefinitionResource(Resource):
 
         What is decoded and written is decoded into itself, but defaults come back.
         """
-        defaulting.default(written)
+        defaulting.set_defaults(written)
         _stored_definitions.keep(self.stored_head + parts.text(), self.kube, written)
 
     def dump_around(self, spec: bytes, obj: JsonObject) -> Parts:
         """The same for an object whose spec was stored with that text, and read: it is neither written nor read anew."""
-        written = decoding.written({**obj, "spec": {}}, kube=self.kube)
+        written = decoding.normalize({**obj, "spec": {}}, kube=self.kube)
         parts = self.style.parts_around(spec, written)
         self._keep_read(parts, {**written, "spec": obj["spec"]})
         return parts
 
     def spec_text(self, stored: bytes, raw: JsonObject) -> bytes:
         """The text of the spec of a stored definition, which is read as ``raw``: between what is known, or else as it is written."""
-        around = self.style.parts_around(_HOLE, decoding.written({**raw, "spec": {}}, kube=self.kube))
+        around = self.style.parts_around(_HOLE, decoding.normalize({**raw, "spec": {}}, kube=self.kube))
         before, _, after = (self.stored_head + around.text()).partition(_HOLE)
         if stored.startswith(before) and stored.endswith(after):
             return stored[len(before) : -len(after)]
@@ -150,7 +150,7 @@ class DefinitionResource(Resource):
         preparing.prepare_create(obj)
 
     def check_create(self, obj: JsonObject) -> list[FieldError]:
-        from crdkit.definitions import validation  # noqa: PLC0415 (not needed before a definition is written)
+        from crdkit.crd import validation  # noqa: PLC0415 (not needed before a definition is written)
 
         return validation.validate_create(obj, kube=self.kube)
 
@@ -198,7 +198,7 @@ def check_plain_preconditions(about: GroupResource, metadata: JsonObject, option
 def read_definition(raw: JsonObject, kube: KubeVersion) -> JsonObject:
     """A stored definition in the form in which it is checked and changed."""
     definition: JsonObject = decoding.decode(raw, kube=kube).value
-    defaulting.default(definition)
+    defaulting.set_defaults(definition)
     return definition
 
 
@@ -265,7 +265,7 @@ class DefinitionEndpoint(Endpoint):
             raise bodies.wrong_version(f"{group}/{version}", self.api_version)
         definition: JsonObject = decoded.value
         definition["apiVersion"], definition["kind"] = self.api_version, self.kind
-        defaulting.default(definition)
+        defaulting.set_defaults(definition)
         return definition
 
     def redecode(self, patched: JsonObject, options: WriteOptions, *, converted: bool = False) -> list[str]:
@@ -277,14 +277,14 @@ class DefinitionEndpoint(Endpoint):
         except DecodeError as error:
             raise Undecodable(str(error)) from error
         definition = decoded.value
-        defaulting.default(definition)
+        defaulting.set_defaults(definition)
         patched.clear()
         patched.update(definition)
         problems = decoded.converter_errors if converted else decoded.strict_errors
         return problems if options.field_validation != IGNORE else []
 
     def view(self, obj: JsonObject) -> JsonObject:
-        return decoding.written(obj, kube=self.resource.kube)
+        return decoding.normalize(obj, kube=self.resource.kube)
 
     def completed(self, patched: JsonObject) -> JsonObject:
         return self.view(super().completed(patched))
@@ -308,7 +308,7 @@ class DefinitionEndpoint(Endpoint):
         preparing.prepare_update(new, old, kube=self.resource.kube)
 
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        from crdkit.definitions import validation  # noqa: PLC0415 (likewise)
+        from crdkit.crd import validation  # noqa: PLC0415 (likewise)
 
         kube = self.resource.kube
         return self.resource.check_common_metadata(new, old) + validation.validate_update(new, old, kube=kube)
@@ -333,7 +333,7 @@ class DefinitionStatusEndpoint(DefinitionEndpoint):
         preparing.prepare_status_update(new, old)
 
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        from crdkit.definitions import validation  # noqa: PLC0415 (likewise)
+        from crdkit.crd import validation  # noqa: PLC0415 (likewise)
 
         kube = self.resource.kube
         return self.resource.check_common_metadata(new, old) + validation.validate_status_update(new, old, kube=kube)

@@ -86,7 +86,7 @@ class ForeignObjects:
                 return style.parts_beside(source.metadata, obj)
             before = json.decode(b"{" + source.metadata.text())
             obj["metadata"] = _changed(before, obj["metadata"])
-        compiled.read(obj, beside=before)
+        compiled.coerce(obj, beside=before)
         return style.parts(obj)
 
 

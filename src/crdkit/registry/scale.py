@@ -10,8 +10,8 @@ from crdkit.admission.attributes import Kind, Variant
 from crdkit.builtin.registered import REGISTERED
 from crdkit.builtin.schemas.autoscaling import V1 as AUTOSCALING
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.definitions.definition import AGE, Scale
-from crdkit.definitions.definition import Column as PrinterColumn
+from crdkit.crd.model import AGE_COLUMN, Scale
+from crdkit.crd.model import PrinterColumn as PrinterColumn
 from crdkit.gocompat import json
 from crdkit.managedfields.scale import ScaleFieldManager, ScaleOwners
 from crdkit.managedfields.typed.schema import Type
@@ -62,7 +62,7 @@ _TABLE: Final = custom_table(
     (
         PrinterColumn("Desired", "integer", ".spec.replicas", description="Number of desired replicas"),
         PrinterColumn("Available", "integer", ".status.replicas", description="Number of actual replicas"),
-        AGE,
+        AGE_COLUMN,
     )
 )
 

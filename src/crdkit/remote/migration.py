@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Final, NamedTuple
 
-from crdkit.definitions import versions
+from crdkit.crd import versions
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.remote.client import MERGE_PATCH, Client, Refused
@@ -122,7 +122,9 @@ def migrate(
 
 
 def _served(definition: JsonObject) -> list[str]:
-    return versions.ranked([version["name"] for version in definition["spec"]["versions"] if version["served"]])
+    return versions.sort_by_priority(
+        [version["name"] for version in definition["spec"]["versions"] if version["served"]]
+    )
 
 
 def _plural(definition: JsonObject) -> str:

@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import Final
 
 from crdkit.access.gate import Gate
-from crdkit.definitions import decoding, v1beta1
+from crdkit.crd import decoding, v1beta1
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.protobuf_wire import ProtobufError
@@ -92,7 +92,7 @@ class StoredValueDecoder:
         return {"kind": message.kind, "apiVersion": message.api_version, **decoded}
 
     def _written(self, definition: JsonObject) -> JsonObject:
-        return decoding.written(read_definition(definition, self._kube), kube=self._kube)
+        return decoding.normalize(read_definition(definition, self._kube), kube=self._kube)
 
     @cached_property
     def _resources(self) -> dict[tuple[str, str], BuiltinResource]:

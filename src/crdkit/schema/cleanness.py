@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import TypeAlias
 
 from crdkit.meta.types import Json
-from crdkit.schema.source import Source
 from crdkit.schema.structural import Structural
+from crdkit.schema.validation.source import Source
 
 IsClean: TypeAlias = Callable[[Json], bool]
 

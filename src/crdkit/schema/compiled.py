@@ -12,27 +12,28 @@ from crdkit.meta.errors import ErrorKind, FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema import embedded, source
+from crdkit.schema import embedded
 from crdkit.schema.cleanness import IsClean, compile_cleanness
 from crdkit.schema.completion import Complete, compile_completion, completion_steps
+from crdkit.schema.correlation import examine_update
+from crdkit.schema.default_pruning import with_pruned_defaults
 from crdkit.schema.defaulting import Default, compile_defaulting, copy_json
-from crdkit.schema.defaultpruning import with_pruned_defaults
-from crdkit.schema.listtypes import check_list_types
-from crdkit.schema.metadata import is_plain, is_plain_beside, is_plain_changed, read_metadata
+from crdkit.schema.list_types import check_list_types
+from crdkit.schema.metadata import decode_metadata, is_canonical, is_plain_beside, is_plain_changed
 from crdkit.schema.nulls import DropNulls, compile_null_dropping
 from crdkit.schema.pruning import META_FIELDS, compile_node, compile_pruning
 from crdkit.schema.quickpruning import compile_quick_pruning
-from crdkit.schema.ratcheting import examine_update
 from crdkit.schema.soundness import Soundness
-from crdkit.schema.source import worthwhile
 from crdkit.schema.structural import NotStructural, Structural, build
 from crdkit.schema.survey import NotPlain, Survey, Walk, compile_survey
-from crdkit.schema.validation.examination import examine
-from crdkit.schema.validation.predicate import IsValid, compile_validation
-from crdkit.schema.validation.reading import INT32_MAX, Reading
+from crdkit.schema.validation import source
+from crdkit.schema.validation.dialect import INT32_MAX, Reading
+from crdkit.schema.validation.generator import IsValid, compile_validation
+from crdkit.schema.validation.interpreter import examine
+from crdkit.schema.validation.source import worthwhile
 
 if TYPE_CHECKING:
-    from crdkit.schema.rules.ruleset import SchemaRules
+    from crdkit.schema.rules.rule_set import SchemaRules
 
 _BLOCKING: Final = frozenset(
     (ErrorKind.TYPE_INVALID, ErrorKind.REQUIRED, ErrorKind.NOT_SUPPORTED, ErrorKind.TOO_LONG, ErrorKind.TOO_MANY)
@@ -69,7 +70,7 @@ class CompiledSchema:
                 raise
             return Structural(preserve_unknown_fields=True)
 
-    def make_ready(self) -> Iterator[None]:
+    def precompile(self) -> Iterator[None]:
         """Make what a first object needs, in steps of which none takes long."""
         for part in ("structural", "has_embedded", "_prune", "_completion_steps", "rules"):
             getattr(self, part)
@@ -85,7 +86,7 @@ class CompiledSchema:
     def has_embedded(self) -> bool:
         return embedded.has_embedded(self.structural)
 
-    def read(self, obj: JsonObject, *, drop_invalid: bool = False, beside: JsonObject | None = None) -> list[str]:
+    def coerce(self, obj: JsonObject, *, drop_invalid: bool = False, beside: JsonObject | None = None) -> list[str]:
         """All that happens to an object as it is read, in a real server's order: `coerce` of its metadata, `prune`, nulls, embedded metadata.
 
         Returns the paths of unknown fields, each group in its order: in the metadata, in the object (sorted), in embedded metadata.
@@ -103,10 +104,10 @@ class CompiledSchema:
             self._drop_nulls(obj)
         return unknown + self._coerce_embedded(obj, drop_invalid=drop_invalid)
 
-    def complete(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
+    def prune_and_default(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
         """What `read` and then `default` do, in one go where nothing comes between them."""
         if self.has_embedded:
-            unknown = self.read(obj, drop_invalid=drop_invalid)
+            unknown = self.coerce(obj, drop_invalid=drop_invalid)
         else:
             unknown = self.coerce_metadata(obj, drop_invalid=drop_invalid)
             unknown += sorted(self._prune(obj))
@@ -121,7 +122,7 @@ class CompiledSchema:
         self._surveys += 1
         walk = self._survey if self._surveys > source.WALKED else None
         if walk is None:
-            return self.complete(obj), None
+            return self.prune_and_default(obj), None
         unknown = self.coerce_metadata(obj)
         outline: list[Hashable] = []
         found: list[str] = []
@@ -145,7 +146,7 @@ class CompiledSchema:
     def _survey(self) -> Walk | None:
         return None if self._keeps_unknown or self.has_embedded else compile_survey(self.structural, self._reading)
 
-    def coerce(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
+    def coerce_all_metadata(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
         """Bring the metadata of an object and of resources within it into the form that a real server keeps; returns unknown fields' paths.
 
         Raises `ValueError` with the text for the client where a field of theirs is of a wrong type; ``drop_invalid`` drops it instead.
@@ -164,9 +165,9 @@ class CompiledSchema:
         if "metadata" not in obj:
             return []
         given = obj["metadata"]
-        if given.__class__ is dict and is_plain(given):
+        if given.__class__ is dict and is_canonical(given):
             return []
-        metadata, unknown = read_metadata(given, self.kube, drop_invalid=drop_invalid)
+        metadata, unknown = decode_metadata(given, self.kube, drop_invalid=drop_invalid)
         obj["metadata"] = metadata
         return [f"metadata.{path}" for path in unknown]
 
@@ -221,7 +222,7 @@ class CompiledSchema:
     def _fill(self) -> Default:
         return compile_defaulting(self.structural) or _do_nothing
 
-    def fill(self, obj: JsonObject) -> None:
+    def apply_defaults(self, obj: JsonObject) -> None:
         """Fill defaults in, and leave the nulls that are not allowed: they are there to be refused."""
         self._fill(obj)
 
@@ -364,7 +365,7 @@ class CompiledSchema:
     @cached_property
     def rules(self) -> SchemaRules | None:
         """The rules that objects are held to; None if there are none."""
-        from crdkit.schema.rules.ruleset import SchemaRules  # noqa: PLC0415 (schemas without rules need no expression language)
+        from crdkit.schema.rules.rule_set import SchemaRules  # noqa: PLC0415 (schemas without rules need no expression language)
 
         return SchemaRules.of(self.structural, self.kube) if self.has_rules else None
 

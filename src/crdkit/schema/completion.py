@@ -11,8 +11,8 @@ from typing import TypeAlias
 from crdkit.meta.types import Json
 from crdkit.schema.defaulting import compile_defaulting, copy_json
 from crdkit.schema.nulls import compile_null_dropping
-from crdkit.schema.source import Source
 from crdkit.schema.structural import Structural
+from crdkit.schema.validation.source import Source
 
 Complete: TypeAlias = Callable[[Json], None]
 

@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.meta.features import Feature
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
-from crdkit.schema import numbers
+from crdkit.schema.validation import go_numbers as numbers
 
 _FIRST_FORMATS: Final = frozenset(
     (

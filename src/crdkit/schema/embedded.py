@@ -11,7 +11,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.differences import differences
-from crdkit.schema.metadata import read_metadata
+from crdkit.schema.metadata import decode_metadata
 from crdkit.schema.structural import Structural
 from crdkit.scheme.decode_errors import DecodeError
 
@@ -74,7 +74,7 @@ class _Coercer:
 
     def _coerce_metadata(self, resource: JsonObject, at: FieldPath) -> None:
         try:
-            metadata, unknown = read_metadata(resource["metadata"], self.kube, drop_invalid=self.drop_invalid)
+            metadata, unknown = decode_metadata(resource["metadata"], self.kube, drop_invalid=self.drop_invalid)
         except DecodeError as error:
             if self.drop_invalid:
                 return
@@ -136,7 +136,7 @@ def _kind_faults(text: str) -> Iterator[str]:
 
 def _check_metadata(value: Json, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     try:
-        metadata = read_metadata(value, kube).value
+        metadata = decode_metadata(value, kube).value
     except DecodeError as error:
         yield errors.invalid(at, value, str(error))
         return

@@ -27,13 +27,13 @@ class Metadata(NamedTuple):
     unknown: list[str]
 
 
-def read_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = False) -> Metadata:
+def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = False) -> Metadata:
     """Read what an object has as its metadata; what is already as it would be written is returned as it is.
 
     Raises `DecodeError` with Go's text where a field is of a wrong type; with ``drop_invalid`` such a field is dropped,
     unless the whole is no object.
     """
-    if metadata.__class__ is dict and is_plain(metadata):
+    if metadata.__class__ is dict and is_canonical(metadata):
         return Metadata(metadata, [])
     try:
         return _decode(metadata, kube)
@@ -82,7 +82,7 @@ def _is_readable(name: str, value: Json, kube: KubeVersion) -> bool:
     return True
 
 
-def is_plain(metadata: JsonObject) -> bool:
+def is_canonical(metadata: JsonObject) -> bool:
     """Whether decoding and writing would change nothing. Only sure of what is common; False costs no more than a decoding."""
     for name, value in metadata.items():
         kind = value.__class__

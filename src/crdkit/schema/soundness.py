@@ -15,8 +15,8 @@ from crdkit.schema.cleanness import IsClean, compile_cleanness, is_scalar
 from crdkit.schema.completion import Complete, compile_completion
 from crdkit.schema.defaulting import Default, compile_defaulting
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.predicate import IsValid, compile_validation
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.generator import IsValid, compile_validation
 
 _CONTAINERS: Final = (dict, list)
 _METADATA: Final = "metadata"

@@ -19,9 +19,9 @@ from crdkit.schema.pruning import META_FIELDS, compile_node
 from crdkit.schema.quickpruning import dropping, is_fixed, pruning
 from crdkit.schema.structural import ABSENT, Structural
 from crdkit.schema.validation.conditions import Conditions
-from crdkit.schema.validation.examination import examine
-from crdkit.schema.validation.predicate import compile_validation
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.generator import compile_validation
+from crdkit.schema.validation.interpreter import examine
 
 Outline: TypeAlias = tuple[Hashable, ...]
 """The names of an object's fields, at every depth, with the keys of map lists and the items of sets: all that decides who owns what.

@@ -85,8 +85,9 @@ async def warm_up(registry: Registry) -> None:
 
 def _load(kube: KubeVersion) -> None:
     from crdkit.cel.environment import environment  # noqa: PLC0415
-    from crdkit.definitions import validation  # noqa: PLC0415
-    from crdkit.schema.rules import checks, ruleset  # noqa: PLC0415
+    from crdkit.crd import validation  # noqa: PLC0415
+    from crdkit.schema.rules import checks  # noqa: PLC0415
+    from crdkit.schema.rules import rule_set as ruleset  # noqa: PLC0415
 
     del checks, ruleset, validation
     environment(kube)

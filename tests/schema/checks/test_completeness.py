@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from tests.schema.checks.told import field, told
+from tests.schema.checks.helpers import field, told
 
 
 def test_what_a_junctor_of_the_root_names_stands_outside_too() -> None:

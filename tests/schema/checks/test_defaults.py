@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.told import field, spec, told
+from tests.schema.checks.helpers import field, spec, told
 
 FIELD: Final = "S.properties[spec].properties[v]"
 V: Final = f"{FIELD}.default"

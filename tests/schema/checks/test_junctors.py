@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.told import field, told
+from tests.schema.checks.helpers import field, told
 
 V = "S.properties[spec].properties[v]"
 PATTERN: list[JsonObject] = [{"type": "integer"}, {"type": "string"}]

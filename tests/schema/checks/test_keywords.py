@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.types import Json, JsonObject
-from tests.schema.checks.told import field, told
+from tests.schema.checks.helpers import field, told
 
 V = "S.properties[spec].properties[v]"
 

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.told import field, told
+from tests.schema.checks.helpers import field, told
 
 ONLY_NAMES = "S.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified"
 

@@ -15,11 +15,11 @@ from crdkit.meta.changes import WRITTEN, changes_of
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.schema.compiled import CompiledSchema
-from crdkit.schema.rules import changing, looking, ruleset
+from crdkit.schema.rules import changing, looking, rule_set
+from crdkit.schema.rules.interpreter import Lineage, Run, Subject
 from crdkit.schema.rules.plans import Rule
-from crdkit.schema.rules.running import Lineage, Run, Subject
-from tests.schema.rules.drawn import FIELDS, OBJECTS, SPECS, schemas
-from tests.schema.rules.ruled import rooted, ruled, rules_of
+from tests.schema.rules.helpers import rooted, ruled, rules_of
+from tests.schema.rules.strategies import FIELDS, OBJECTS, SPECS, schemas
 from tests.schema.rules.test_telling import told, warm
 
 Json = Any
@@ -31,7 +31,7 @@ class Noting(Run):
     """Notes the rules that do not hold."""
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(kube, ruleset.BUDGET)
+        super().__init__(kube, rule_set.BUDGET)
         self.noted: list[Json] = []
 
     def tell_violation(self, rule: Rule, subject: Subject) -> None:
@@ -89,11 +89,11 @@ def test_the_same_is_told(change: tuple[Json, Json, Json, Json, KubeVersion]) ->
     rules = CompiledSchema(schema, kube=kube).rules
     if rules is None:
         return
-    slow = rules.check(new, old)
+    slow = rules.validate(new, old)
     hot = warm(rules)
-    assert told(hot.check(created), kube) == ([], [])
+    assert told(hot.validate(created), kube) == ([], [])
     for _ in range(2):
-        assert told(hot.check(new, old, changes=changes_of(new, old)), kube) == told(slow, kube)
+        assert told(hot.validate(new, old, changes=changes_of(new, old)), kube) == told(slow, kube)
 
 
 FEW = {"type": "array", "items": {"type": "integer"}}
@@ -158,7 +158,7 @@ SCHEMA = rooted(
 def passes(old: Json, new: Json, changes: Json) -> bool:
     rules = warm(rules_of(SCHEMA))
     list(rules.make_ready())
-    return not rules.check({"spec": new}, {"spec": old}, changes=changes).errors
+    return not rules.validate({"spec": new}, {"spec": old}, changes=changes).errors
 
 
 def test_only_what_differs_is_looked_at() -> None:
@@ -172,8 +172,8 @@ def test_only_what_differs_is_looked_at() -> None:
 
 def test_rules_that_look_back_are_run_though_nothing_differs() -> None:
     rules, old, new = warm(rules_of(SCHEMA)), {"spec": {"w": "z"}}, {"spec": {"w": "z", "x": "a"}}
-    assert rules.check(new, old, changes={"spec": {"x": WRITTEN}}).errors != []
-    assert rules.check(old, old, changes={}).errors != []
+    assert rules.validate(new, old, changes={"spec": {"x": WRITTEN}}).errors != []
+    assert rules.validate(old, old, changes={}).errors != []
 
 
 @pytest.mark.parametrize(
@@ -183,16 +183,16 @@ def test_rules_that_look_back_are_run_though_nothing_differs() -> None:
 )
 def test_rules_to_which_it_matters_that_an_object_was_stored_are_run(rule: str, created: Json) -> None:
     rules = warm(rules_of(ruled({"type": "object", "properties": PLACES}, rule)))
-    assert rules.check(created).errors == []
+    assert rules.validate(created).errors == []
     old = json.decode(json.encode(created, sort=True))
-    assert rules.check({**old, "a": "x"}, old, changes={"a": WRITTEN}).errors != []
+    assert rules.validate({**old, "a": "x"}, old, changes={"a": WRITTEN}).errors != []
 
 
 def test_what_was_kept_back_once_is_told_again() -> None:
     rules = warm(rules_of(SCHEMA))
     for step in range(3):
         old, new = {"spec": {"v": "x", "x": str(step)}}, {"spec": {"v": "x", "x": str(step + 1)}}
-        found = rules.check(new, old, changes=changes_of(new, old) if step else None)
+        found = rules.validate(new, old, changes=changes_of(new, old) if step else None)
         assert [error.path for error in found.warnings] == ["spec.v"]
 
 
@@ -201,17 +201,17 @@ def test_dear_objects_have_all_rules_run() -> None:
     rules = warm(rules_of(rooted(l=ruled(FEW, pairs), v=ruled(TEXT, "self == 'y'"))))
     list(rules.make_ready())
     broken: Json = {"spec": {"v": "x", "l": []}}
-    assert rules.check(broken, broken, changes={}).warnings == []
-    assert rules.check({"spec": {"l": [1] * 100}}).errors == []
-    assert rules.check(broken, broken, changes={}).warnings != []
+    assert rules.validate(broken, broken, changes={}).warnings == []
+    assert rules.validate({"spec": {"l": [1] * 100}}).errors == []
+    assert rules.validate(broken, broken, changes={}).warnings != []
 
 
 def test_so_many_rules_that_all_together_might_be_too_dear_are_all_run(monkeypatch: pytest.MonkeyPatch) -> None:
     plan = rules_of(SCHEMA)._plan
     assert changing.parts(plan) == 3
-    monkeypatch.setattr(ruleset, "LIMIT", ruleset.BUDGET // 4)
+    monkeypatch.setattr(rule_set, "LIMIT", rule_set.BUDGET // 4)
     assert rules_of(SCHEMA)._changing is not None
-    monkeypatch.setattr(ruleset, "LIMIT", ruleset.BUDGET // 4 + 1)
+    monkeypatch.setattr(rule_set, "LIMIT", rule_set.BUDGET // 4 + 1)
     assert rules_of(SCHEMA)._changing is None
 
 

@@ -10,11 +10,11 @@ from hypothesis import strategies as st
 
 from crdkit.meta.offload import Impatient
 from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.schema.rules import ruleset
-from crdkit.schema.rules.ruleset import SchemaRules
-from crdkit.schema.rules.running import Outcome, Run
-from tests.schema.rules.drawn import OBJECTS, schemas
-from tests.schema.rules.ruled import rooted, ruled, rules_of
+from crdkit.schema.rules import rule_set
+from crdkit.schema.rules.interpreter import RuleResults, Run
+from crdkit.schema.rules.rule_set import SchemaRules
+from tests.schema.rules.helpers import rooted, ruled, rules_of
+from tests.schema.rules.strategies import OBJECTS, schemas
 
 Json = Any
 TEXT = {"type": "string"}
@@ -22,12 +22,12 @@ TEXT = {"type": "string"}
 
 def warm(rules: SchemaRules) -> SchemaRules:
     """Rules that have seen so many objects that they are compiled for speed."""
-    for _ in range(ruleset._OFTEN):
-        rules.check({})
+    for _ in range(rule_set._OFTEN):
+        rules.validate({})
     return rules
 
 
-def told(outcome: Outcome, kube: KubeVersion) -> tuple[list[str], list[str]]:
+def told(outcome: RuleResults, kube: KubeVersion) -> tuple[list[str], list[str]]:
     return [error.text(kube) for error in outcome.errors], [error.text(kube) for error in outcome.warnings]
 
 
@@ -38,18 +38,18 @@ def test_the_same_is_told(schema: Json, new: Json, old: Json, kube: KubeVersion)
         rules = rules_of(schema, kube)
     except AssertionError:
         return
-    slow, quick = rules.check(new, old), warm(rules).check(new, old)
+    slow, quick = rules.validate(new, old), warm(rules).validate(new, old)
     assert told(quick, kube) == told(slow, kube)
     if slow.errors or slow.warnings:
         assert quick.budget == slow.budget
 
 
-def outcome_of(schema: Json, spec: Json, old: Json = None) -> Outcome:
+def outcome_of(schema: Json, spec: Json, old: Json = None) -> RuleResults:
     """What is told of an object without running a single rule on its own."""
     rules = warm(rules_of(schema))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Run, "_run_rule", None)
-        return rules.check({"spec": spec}, None if old is None else {"spec": old})
+        return rules.validate({"spec": spec}, None if old is None else {"spec": old})
 
 
 def test_no_other_rule_is_run_again() -> None:
@@ -82,17 +82,17 @@ PAIRS = "self.all(a, self.all(b, self.all(c, a == b || b == c || true)))"
 def test_a_dear_message_takes_patience() -> None:
     rule = {"rule": "self.size() == 0", "messageExpression": f"{PAIRS} ? 'none' : ''"}
     rules, obj = warm(rules_of(rooted(v=ruled(DEAR, rule)))), {"spec": {"v": ["a"] * 30}}
-    assert [error.detail for error in rules.check(obj).errors] == ["none"]
+    assert [error.detail for error in rules.validate(obj).errors] == ["none"]
     with pytest.raises(Impatient):
-        rules.check(obj, patience=10_000)
+        rules.validate(obj, inline_budget=10_000)
 
 
 def test_a_budget_that_messages_use_up_is_told_as_ever(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ruleset, "BUDGET", 50_000)
+    monkeypatch.setattr(rule_set, "BUDGET", 50_000)
     rule = {"rule": "self.size() == 0", "messageExpression": f"{PAIRS} ? 'none' : ''"}
     schema = rooted(v={"type": "object", "additionalProperties": ruled(DEAR, rule)})
     rules, obj = rules_of(schema), {"spec": {"v": {str(number): ["a"] * 10 for number in range(20)}}}
-    slow, quick = rules.check(obj), warm(rules).check(obj)
+    slow, quick = rules.validate(obj), warm(rules).validate(obj)
     assert slow.budget < 0
     assert (quick.errors, quick.budget) == (slow.errors, slow.budget)
     assert "running out of cost budget" in slow.errors[-1].detail

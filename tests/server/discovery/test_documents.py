@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, NAMESPACE, storage_version_hash
@@ -15,7 +15,7 @@ SCALE: JsonObject = {"scale": {"specReplicasPath": ".spec.lines", "statusReplica
 READ_AND_WRITE = ["get", "patch", "update"]
 
 
-def catalogue(*definitions: Definition) -> Catalog:
+def catalogue(*definitions: CRD) -> Catalog:
     return Catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource
 from crdkit.scheme.kinds import EVENT
@@ -40,7 +40,7 @@ class Kinds:
         }
         self._builtin |= {resource.prefix: resource for resource in stored if resource.prefix not in self._builtin}
         self._gathered_at = -1
-        self._defined: dict[tuple[str, str], Definition] = {}
+        self._defined: dict[tuple[str, str], CRD] = {}
 
     def place(self, api_version: str, kind: str) -> Place | None:
         """Where the objects of a kind stand; None for one that is not served in that version."""
@@ -65,7 +65,7 @@ class Kinds:
         version = definition.storage_version if definition.storage_version.served else definition.served_versions[0]
         return self._definitions.resource(first, version.name, second)
 
-    def _gathered(self) -> dict[tuple[str, str], Definition]:
+    def _gathered(self) -> dict[tuple[str, str], CRD]:
         if self._gathered_at != self._definitions.generation:
             self._gathered_at = self._definitions.generation
             self._defined = {

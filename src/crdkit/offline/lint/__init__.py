@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, TypeVar
 
-from crdkit.definitions.definition import Definition
+from crdkit.crd.model import CRD
 from crdkit.offline.checking import Accepted, Input, Run, Settings
 from crdkit.offline.findings import Finding, Report, Severity
 from crdkit.offline.lint import nodes, versions, wholes
@@ -40,7 +40,7 @@ def lint(
         return report
     report.findings = [finding for finding in report.findings if not finding.message.startswith(_TOLD_BY_A_RULE)]
     skipped = frozenset(without)
-    before: list[Definition] = []
+    before: list[CRD] = []
     for accepted in run.accepted:
         definition = accepted.stored
         report.findings += _findings(accepted, _concerns(definition, before, skipped))
@@ -54,9 +54,7 @@ def _findings(accepted: Accepted, concerns: Iterable[tuple[Rule[Any], str, str]]
         yield Finding(accepted.subject, line, Severity.WARNING, at, detail, rule.id, rule.why, rule.fix)
 
 
-def _concerns(
-    definition: Definition, before: list[Definition], without: frozenset[str]
-) -> Iterator[tuple[Rule[Any], str, str]]:
+def _concerns(definition: CRD, before: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
     yield from _apply(wholes.RULES, definition, "", without)
     yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, before), "", without)
     for index, version in enumerate(definition.versions):

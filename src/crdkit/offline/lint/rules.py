@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Generic, NamedTuple, TypeAlias, TypeVar
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
@@ -69,10 +69,10 @@ class Node:
             yield from node.all()
 
 
-def root(version: DefinitionVersion) -> Node:
+def root(version: CRDVersion) -> Node:
     return Node(version.schema, "schema.openAPIV3Schema", "")
 
 
 NodeRule: TypeAlias = Rule[Node]
-VersionRule: TypeAlias = Rule[DefinitionVersion]
-DefinitionRule: TypeAlias = Rule[Definition]
+VersionRule: TypeAlias = Rule[CRDVersion]
+DefinitionRule: TypeAlias = Rule[CRD]

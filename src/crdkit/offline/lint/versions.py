@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.definitions.definition import DefinitionVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schemapaths
 from crdkit.offline.lint.rules import Concern, VersionRule, root, rule
 from crdkit.offline.lint.schemapaths import Outcome
-from crdkit.schema.formats_known import is_known_format
+from crdkit.schema.formats.recognized import is_known_format
 
 _COLUMN_TYPES: Final = {
     "integer": ("integer",),
@@ -26,7 +26,7 @@ _COLUMN_TYPES: Final = {
     " controllers that write to /status get a 404.",
     fix="Add subresources: {status: {}} to the version.",
 )
-def status_without_subresource(version: DefinitionVersion) -> Iterator[Concern]:
+def status_without_subresource(version: CRDVersion) -> Iterator[Concern]:
     """A status that is not kept apart."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Concern("schema.openAPIV3Schema.properties[status]", "there is a status, but no status subresource")
@@ -37,7 +37,7 @@ def status_without_subresource(version: DefinitionVersion) -> Iterator[Concern]:
     why="kubectl get shows an empty column where a path leads to nothing.",
     fix="Correct the column's jsonPath, or add the field to the schema.",
 )
-def column_path(version: DefinitionVersion) -> Iterator[Concern]:
+def column_path(version: CRDVersion) -> Iterator[Concern]:
     """Printer columns of fields that are not there."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         if schemapaths.find(version.schema, column.get("jsonPath", "")) is Outcome.NOWHERE:
@@ -50,7 +50,7 @@ def column_path(version: DefinitionVersion) -> Iterator[Concern]:
     why="A column is empty where the value is not of the column's type.",
     fix="Give the column the type of its field, or string, which shows all.",
 )
-def column_type(version: DefinitionVersion) -> Iterator[Concern]:
+def column_type(version: CRDVersion) -> Iterator[Concern]:
     """Printer columns of another type than their field."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         node = schemapaths.find(version.schema, column.get("jsonPath", ""))
@@ -67,7 +67,7 @@ def column_type(version: DefinitionVersion) -> Iterator[Concern]:
     " scaling does nothing.",
     fix="Correct the path, or add the field: replicas of type integer, the selector of type string.",
 )
-def scale_path(version: DefinitionVersion) -> Iterator[Concern]:
+def scale_path(version: CRDVersion) -> Iterator[Concern]:
     """Paths of the scale subresource that lead to no field, or one of another type."""
     if version.scale is None:
         return
@@ -90,7 +90,7 @@ def scale_path(version: DefinitionVersion) -> Iterator[Concern]:
     why="Clients are warned on each request, but not told what to use instead.",
     fix="Serve a newer version that is not deprecated, or say in deprecationWarning what to do.",
 )
-def deprecated_without_replacement(version: DefinitionVersion) -> Iterator[Concern]:
+def deprecated_without_replacement(version: CRDVersion) -> Iterator[Concern]:
     """A deprecated version with nothing to go to."""
     if (
         version.served
@@ -106,7 +106,7 @@ def deprecated_without_replacement(version: DefinitionVersion) -> Iterator[Conce
     why="kubectl explain and generated documentation have nothing to say.",
     fix="Add a description to the schema and its fields.",
 )
-def no_description(version: DefinitionVersion) -> Iterator[Concern]:
+def no_description(version: CRDVersion) -> Iterator[Concern]:
     """Fields that nobody explains: told once for a version."""
     known = (".apiVersion", ".kind", ".metadata")
     fields = [
@@ -127,10 +127,10 @@ def no_description(version: DefinitionVersion) -> Iterator[Concern]:
     why="A format that a server does not know is not checked at all.",
     fix="Correct the format, or check the values by a pattern or a rule.",
 )
-def unknown_format(version: DefinitionVersion) -> Iterator[Concern]:
+def unknown_format(version: CRDVersion) -> Iterator[Concern]:
     """Formats that are only decoration."""
     for node in root(version).all():
-        if node.schema.get("format") and not is_known_format(node.schema, version.definition.kube):
+        if node.schema.get("format") and not is_known_format(node.schema, version.crd.kube):
             yield Concern(f"{node.at}.format", f"the format {node.schema['format']!r} of {node.field} is not checked")
 
 

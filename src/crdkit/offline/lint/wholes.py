@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.offline.lint.rules import Concern, DefinitionRule, Rule, rule
 
@@ -52,7 +52,7 @@ _KUBECTL_NAMES: Final = frozenset(
     " pruned: such fields vanish without a word.",
     fix="Give the versions the same fields, or convert between them by a webhook.",
 )
-def conversion_loses_fields(definition: Definition) -> Iterator[Concern]:
+def conversion_loses_fields(definition: CRD) -> Iterator[Concern]:
     """Fields that only one of two versions has."""
     if definition.conversion.get("strategy") != "None":
         return
@@ -69,7 +69,7 @@ def conversion_loses_fields(definition: Definition) -> Iterator[Concern]:
             yield Concern(at, f"who writes {version.name} drops fields that only {storage.name} has: {_some(hidden)}")
 
 
-def _missing(version: DefinitionVersion, other: DefinitionVersion) -> list[str]:
+def _missing(version: CRDVersion, other: CRDVersion) -> list[str]:
     """The fields of a version that are lost in another; what is below a lost field is not told again."""
     lost: list[str] = []
     _compare(version.schema, other.schema, "", lost)
@@ -117,8 +117,8 @@ def _some(fields: Sequence[str]) -> str:
 class Neighbours:
     """A definition among those looked at before it."""
 
-    definition: Definition
-    before: Sequence[Definition]
+    definition: CRD
+    before: Sequence[CRD]
 
 
 @rule(
@@ -139,7 +139,7 @@ def short_name_taken(looked: Neighbours) -> Iterator[Concern]:
             yield Concern(at, f"the short name {name} is one of {other.name} too")
 
 
-def _names(definition: Definition) -> tuple[str, ...]:
+def _names(definition: CRD) -> tuple[str, ...]:
     names = definition.spec_names
     return (*names.short_names, names.plural, names.singular)
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from typing import Final
 
-from crdkit.definitions import definition as definitions
+from crdkit.crd import model as definitions
 from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.durations import human_duration
@@ -19,7 +19,7 @@ _INT64_MAX: Final = (1 << 63) - 1
 Cell = Callable[[JsonObject], Json]
 
 
-def custom_table(columns: Sequence[definitions.Column]) -> Table:
+def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
     """The table of a version: its name first. A column whose path is none is left out, and so are those after it."""
     heads: list[Column] = [NAME]
     cells: list[Cell] = [_name]

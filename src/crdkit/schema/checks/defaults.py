@@ -14,10 +14,10 @@ from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema import embedded, pruning
-from crdkit.schema.checks.places import RuleChecks
+from crdkit.schema.checks.rule_sites import RuleChecks
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.examination import examine
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.interpreter import examine
 
 _OF_EVERY_OBJECT: Final = frozenset(("metadata", "kind", "apiVersion"))
 _STAND_IN: Final = {"apiVersion": "validation/v1", "kind": "Validation"}

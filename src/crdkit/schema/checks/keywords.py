@@ -11,9 +11,9 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks.listtypes import check_list_and_map_types
-from crdkit.schema.checks.places import Place, Step
-from crdkit.schema.checks.ruletexts import check_rule_texts
+from crdkit.schema.checks.list_types import check_list_and_map_types
+from crdkit.schema.checks.rule_fields import check_rule_fields
+from crdkit.schema.checks.rule_sites import RuleSite, Step
 from crdkit.schema.structural import Structural
 
 TYPES: Final = ("array", "boolean", "integer", "number", "object", "string")
@@ -50,13 +50,13 @@ class KeywordChecks:
 
     def __init__(self, schema: JsonObject, at: FieldPath, *, structural: Structural | None, kube: KubeVersion) -> None:
         self.errors: list[FieldError] = []
-        self.places: list[Place] = []
+        self.places: list[RuleSite] = []
         self._kube = kube
-        root = Place(structural, at, Step.ROOT, None, None) if structural else None
+        root = RuleSite(structural, at, Step.ROOT, None, None) if structural else None
         self._visit(schema, at, _Surroundings(), root, is_root=True)
 
     def _visit(
-        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool = False
+        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None, *, is_root: bool = False
     ) -> None:
         before = len(self.errors)
         self.errors += _check_plain(schema, at, around)
@@ -66,11 +66,11 @@ class KeywordChecks:
         for child, child_at in _other_schemas(schema, at):
             self._visit(child, child_at, around, None)
         self.errors += check_list_and_map_types(schema, at)
-        self.errors += check_rule_texts(schema, at, kube=self._kube)
+        self.errors += check_rule_fields(schema, at, kube=self._kube)
         if place is not None and place.node.validations and len(self.errors) == before:
             self.places.append(place)
 
-    def _visit_values(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None) -> None:
+    def _visit_values(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None) -> None:
         values = schema.get("additionalProperties")
         if not isinstance(values, dict):
             return
@@ -83,7 +83,7 @@ class KeywordChecks:
         self._visit(values, below, around, _place(node, below, Step.VALUES, place, around))
 
     def _visit_properties(
-        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None, *, is_root: bool
+        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None, *, is_root: bool
     ) -> None:
         if schema.get("x-kubernetes-map-type") not in (None, "granular", "atomic"):
             around = around.within_uncorrelatable(at)
@@ -96,7 +96,7 @@ class KeywordChecks:
             node = place.node.properties.get(name) if place else None
             self._visit(child or {}, below, inner, _place(node, below, Step.PROPERTY, place, inner))
 
-    def _visit_items(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: Place | None) -> None:
+    def _visit_items(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None) -> None:
         items = schema.get("items")
         if items is None:
             return
@@ -112,9 +112,9 @@ class KeywordChecks:
 
 
 def _place(
-    node: Structural | None, at: FieldPath, step: Step, above: Place | None, around: _Surroundings
-) -> Place | None:
-    return None if node is None else Place(node, at, step, above, around.uncorrelatable)
+    node: Structural | None, at: FieldPath, step: Step, above: RuleSite | None, around: _Surroundings
+) -> RuleSite | None:
+    return None if node is None else RuleSite(node, at, step, above, around.uncorrelatable)
 
 
 def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:

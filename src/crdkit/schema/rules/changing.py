@@ -6,9 +6,9 @@ from typing import Final, TypeAlias
 
 from crdkit.meta.changes import Changes
 from crdkit.meta.types import JsonObject
+from crdkit.schema.rules.generator import Broken, QuickRules, Walk, compile_rules
 from crdkit.schema.rules.looking import fields_seen
 from crdkit.schema.rules.plans import Plan, Rule
-from crdkit.schema.rules.quick import Broken, QuickRules, Walk, compile_rules
 
 _MOST_CHOICES: Final = 8
 """So many selections of the rules of a node have a function of their own; for others all its rules are run."""

@@ -13,12 +13,12 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks.places import NOTHING_KNOWN, KnownRules, Place, Step
-from crdkit.schema.gotypes import rule_struct
-from crdkit.schema.rules.compiling import Compiled, NewEnvironments, Types, compile_rule, types_of
-from crdkit.schema.rules.costs import EXPRESSION_LIMIT, TotalCost, cardinality, exceeding, most_in_a_request
-from crdkit.schema.rules.described import as_resource, describe, is_visible
-from crdkit.schema.rules.ruleset import BUDGET, SchemaRules
+from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, RuleSite, Step
+from crdkit.schema.go_structs import rule_struct
+from crdkit.schema.rules.cel_schema import as_resource, is_visible, to_cel_schema
+from crdkit.schema.rules.compiler import CompiledRule, NewEnvironments, RuleTypes, compile_rule, types_of
+from crdkit.schema.rules.costs import EXPRESSION_LIMIT, TotalCost, cardinality, exceeding, max_occurrences
+from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
 from crdkit.schema.structural import Structural
 
 _NO_TYPES: Final = (
@@ -30,34 +30,36 @@ _NO_COMPILER: Final = f"rule compiler initialization error: {_NO_ITEMS}"
 _RULES: Final = "x-kubernetes-validations"
 
 
-class DefinitionRules:
-    """Checks the rules of one schema. ``judge_costs`` tells whether single expressions may be too dear."""
+class RuleChecker:
+    """Checks the rules of one schema. ``enforce_expression_limit`` tells whether single expressions may be too dear."""
 
-    def __init__(self, kube: KubeVersion, known: KnownRules = NOTHING_KNOWN, *, judge_costs: bool = True) -> None:
+    def __init__(
+        self, kube: KubeVersion, known: ExistingRules = NO_EXISTING_RULES, *, enforce_expression_limit: bool = True
+    ) -> None:
         self._kube = kube
         self._environments = NewEnvironments(kube, known)
-        self._judge_costs = judge_costs
+        self._judge_costs = enforce_expression_limit
         self._views = Views()
         self._budget = BUDGET
         self.total = TotalCost()
 
-    def compile(self, places: Sequence[Place]) -> list[FieldError]:
+    def compile(self, places: Sequence[RuleSite]) -> list[FieldError]:
         """All that is wrong with the rules at these places."""
         errors: list[FieldError] = []
         for place in places:
             errors += self._compile_place(place)
         return errors + (self.total.errors(_root(places[0]).at) if places else [])
 
-    def _compile_place(self, place: Place) -> list[FieldError]:
+    def _compile_place(self, place: RuleSite) -> list[FieldError]:
         view = self._views.of(place)
         if view is None:
             return [internal(place.at / _RULES, _NO_TYPES)]
         if _is_item_of_no_list(place):
             return [internal(place.at / _RULES, _NO_ITEMS)]
-        types = types_of(describe(view))
+        types = types_of(to_cel_schema(view))
         often = cardinality(place)
         if often is None:
-            often = most_in_a_request(types.declared.min_size)
+            often = max_occurrences(types.declared.min_size)
         errors: list[FieldError] = []
         for index, rule in enumerate(place.node.validations):
             judged = _Judged(
@@ -66,7 +68,7 @@ class DefinitionRules:
             errors += self._check_rule(judged, place, types, often)
         return errors
 
-    def _check_rule(self, judged: _Judged, place: Place, types: Types, often: int) -> list[FieldError]:
+    def _check_rule(self, judged: _Judged, place: RuleSite, types: RuleTypes, often: int) -> list[FieldError]:
         compiled, rule, errors = judged.compiled, judged.rule, judged.errors
         cost = 0
         if compiled.program is not None and compiled.expression is not None:
@@ -87,7 +89,7 @@ class DefinitionRules:
             judged.errors.append(forbidden(judged.at / name, exceeding(what, cost, EXPRESSION_LIMIT)))
         self.total.add(judged.at / name, cost)
 
-    def _check_old_self(self, judged: _Judged, place: Place) -> None:
+    def _check_old_self(self, judged: _Judged, place: RuleSite) -> None:
         rule, errors = judged.rule, judged.errors
         if judged.compiled.uses_old_self:
             if place.uncorrelatable is not None:
@@ -107,10 +109,10 @@ class DefinitionRules:
         rules = SchemaRules.of(node, self._kube, is_root=is_root)
         if rules is None or self._budget < 0:
             return []
-        outcome = rules.examine(default, default, at, budget=self._budget)
+        outcome = rules.validate_value(default, default, at, budget=self._budget)
         budget = outcome.budget
         if not outcome.errors:
-            outcome = rules.examine(default, None, at, budget=self._budget)
+            outcome = rules.validate_value(default, None, at, budget=self._budget)
         self._budget = min(budget, outcome.budget)
         return outcome.errors
 
@@ -120,7 +122,7 @@ class _Judged:
     """A rule, what became of it, its place, and what is wrong with it."""
 
     rule: JsonObject
-    compiled: Compiled
+    compiled: CompiledRule
     at: FieldPath
     errors: list[FieldError] = field(default_factory=list)
 
@@ -131,14 +133,14 @@ class Views:
     def __init__(self) -> None:
         self._views: dict[int, Structural | None] = {}
 
-    def of(self, place: Place) -> Structural | None:
+    def of(self, place: RuleSite) -> Structural | None:
         """The node that the types of a place are declared from; None where they are unknown."""
         if id(place) not in self._views:
             self._views[id(place)] = self._find(place)
         return self._views[id(place)]
 
-    def _find(self, place: Place) -> Structural | None:
-        above = place.above
+    def _find(self, place: RuleSite) -> Structural | None:
+        above = place.parent
         if above is not None and _has_rules_around(above):
             view = self.of(above)
             if view is None:
@@ -148,19 +150,19 @@ class Views:
         return as_resource(place.node, is_root=above is None) if is_visible(place.node) else None
 
 
-def _has_rules_around(place: Place) -> bool:
-    return bool(place.node.validations) or (place.above is not None and _has_rules_around(place.above))
+def _has_rules_around(place: RuleSite) -> bool:
+    return bool(place.node.validations) or (place.parent is not None and _has_rules_around(place.parent))
 
 
-def _is_item_of_no_list(place: Place) -> bool:
+def _is_item_of_no_list(place: RuleSite) -> bool:
     """Whether a node is declared as the items of what is no list, and rules above have nothing to see there."""
-    above = place.above
+    above = place.parent
     if place.step is not Step.ITEMS or above is None or not _has_rules_around(above):
         return False
     return above.node.type != "array" and above.node.values is None
 
 
-def _step(view: Structural, place: Place) -> Structural | None:
+def _step(view: Structural, place: RuleSite) -> Structural | None:
     """What rules above see at a place; None for a property whose name cannot be written in a rule."""
     if place.step is Step.ITEMS:
         return view.items
@@ -170,5 +172,5 @@ def _step(view: Structural, place: Place) -> Structural | None:
     return None if escape(name) is None else view.properties.get(name)
 
 
-def _root(place: Place) -> Place:
-    return place if place.above is None else _root(place.above)
+def _root(place: RuleSite) -> RuleSite:
+    return place if place.parent is None else _root(place.parent)

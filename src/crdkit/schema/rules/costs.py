@@ -10,7 +10,7 @@ from crdkit.cel.openapi.decl_types import MAX_REQUEST
 from crdkit.meta.errors import FieldError, forbidden
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
-from crdkit.schema.checks.places import Place
+from crdkit.schema.checks.rule_sites import RuleSite
 from crdkit.schema.structural import Structural
 
 EXPRESSION_LIMIT: Final = 10_000_000
@@ -36,11 +36,11 @@ def exceeding(what: str, cost: int, limit: int) -> str:
     return f"{what} exceeds budget by factor of {told} {_ADVICE}"
 
 
-def cardinality(place: Place) -> int | None:
+def cardinality(place: RuleSite) -> int | None:
     """How many values of a node an object can have; None where a list or map above has no bound."""
-    if place.above is None:
+    if place.parent is None:
         return 1
-    above, factor = cardinality(place.above), _fan_out(place.above.node)
+    above, factor = cardinality(place.parent), _fan_out(place.parent.node)
     return None if above is None or factor is None else min(above * factor, MAX)
 
 
@@ -53,7 +53,7 @@ def _fan_out(node: Structural) -> int | None:
     return 1
 
 
-def most_in_a_request(min_size: int) -> int:
+def max_occurrences(min_size: int) -> int:
     """How many values of that least size in bytes the largest request has room for, with a comma after each."""
     return MAX_REQUEST // (min_size + 1)
 

@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.cel.ast import Call, Fold, Ident, ListLiteral, Literal, Node, Select, children, walk
 from crdkit.cel.environment import Expression
 from crdkit.cel.types import Kind, Type
-from crdkit.schema.rules.compiling import OLD_SELF, SELF
+from crdkit.schema.rules.compiler import OLD_SELF, SELF
 
 _NUMBERS: Final = frozenset((Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DYN, Kind.ANY, Kind.PARAMETER))
 _OF_ANYTHING: Final = frozenset(("size", "_[_]"))

@@ -15,8 +15,8 @@ from crdkit.cel.values import Value
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.rules.compiling import OLD_SELF, Compiled, StoredEnvironments, compile_rule, types_of
-from crdkit.schema.rules.described import as_resource, describe, is_visible
+from crdkit.schema.rules.cel_schema import as_resource, is_visible, to_cel_schema
+from crdkit.schema.rules.compiler import OLD_SELF, CompiledRule, StoredEnvironments, compile_rule, types_of
 from crdkit.schema.structural import Structural
 
 
@@ -24,7 +24,7 @@ class Rule(NamedTuple):
     """A rule as it is written, and compiled."""
 
     text: JsonObject
-    compiled: Compiled
+    compiled: CompiledRule
 
 
 class Plan:
@@ -74,7 +74,7 @@ class Plan:
 
     @cached_property
     def _described(self) -> JsonObject:
-        return describe(as_resource(self.node, is_root=self._is_root))
+        return to_cel_schema(as_resource(self.node, is_root=self._is_root))
 
     @cached_property
     def read(self) -> Callable[[Json], Value]:
@@ -85,7 +85,7 @@ class Plan:
     def rules(self) -> list[Rule]:
         """The rules of the node."""
         is_own = self._view is self.node or self._is_root
-        types = types_of(self._described if is_own else describe(as_resource(self._view)))
+        types = types_of(self._described if is_own else to_cel_schema(as_resource(self._view)))
         environments = StoredEnvironments(self._kube)
         rules = [Rule(rule, compile_rule(rule, self.node, types, environments)) for rule in self.node.validations]
         self.met.add(self)

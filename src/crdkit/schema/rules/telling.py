@@ -7,9 +7,9 @@ from collections.abc import Callable, Container, Sequence
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.schema.rules.generator import Broken, Walk
+from crdkit.schema.rules.interpreter import Lineage, RuleResults, Run, Stopped, Subject
 from crdkit.schema.rules.plans import Plan
-from crdkit.schema.rules.quick import Broken, Walk
-from crdkit.schema.rules.running import Lineage, Outcome, Run, Stopped, Subject
 
 
 class Telling(Run):
@@ -34,7 +34,7 @@ class Telling(Run):
         self._rules_of = rules_of
         self._leading: Container[Plan | None] = ()
 
-    def visit(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> Outcome:
+    def visit(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> RuleResults:
         where = self._broken[0].plan
         if where.way is None or at is not ROOT or any(each.plan is not where for each in self._broken):
             self._leading = _leading(self._broken)

@@ -8,17 +8,17 @@ from operator import itemgetter
 from typing import Any, Final
 
 from crdkit.meta.types import Json
-from crdkit.schema import formats
-from crdkit.schema.listtypes import repeated
-from crdkit.schema.numbers import to_int64
+from crdkit.schema.formats import strings
+from crdkit.schema.list_types import repeated
 from crdkit.schema.patterns import Remembering, search
-from crdkit.schema.source import Source
 from crdkit.schema.structural import Structural
+from crdkit.schema.validation.dialect import INT32_MAX, Reading
 from crdkit.schema.validation.enums import is_admitted
-from crdkit.schema.validation.examination import examine
+from crdkit.schema.validation.go_numbers import to_int64
+from crdkit.schema.validation.interpreter import examine
 from crdkit.schema.validation.kinds import check_type
 from crdkit.schema.validation.numbers import has_faulty_bounds
-from crdkit.schema.validation.reading import INT32_MAX, Reading
+from crdkit.schema.validation.source import Source
 
 NAMES: Final = {"str": str, "int": int, "float": float, "bool": bool, "list": list, "dict": dict}
 """The types of values, by Python's names."""
@@ -58,7 +58,7 @@ class Conditions(Source, ABC):
             self.passes(search(schema.pattern), var)
         declared = self.reading.format(schema)
         if declared and self.reading.is_text_format(declared):
-            self.passes(Remembering(formats.check(declared)), var)
+            self.passes(Remembering(strings.check(declared)), var)
 
     def within(self, number: str, least: int | None, most: int | None) -> None:
         """Refuse a whole number, given by an expression, that is too small or too great."""

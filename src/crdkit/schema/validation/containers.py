@@ -9,8 +9,8 @@ from crdkit.meta import errors
 from crdkit.meta.types import Json, JsonObject
 from crdkit.schema.equality import same
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.faults import Fault, Report
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.report import Fault, Report
 
 Descend: TypeAlias = Callable[[str | int, Structural, Json, str], Report]
 """Validates a child: its key or index, schema, value and name."""

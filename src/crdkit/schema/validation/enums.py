@@ -8,8 +8,8 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.types import Json
 from crdkit.schema.equality import same
-from crdkit.schema.numbers import to_int64
-from crdkit.schema.validation.faults import Fault
+from crdkit.schema.validation.go_numbers import to_int64
+from crdkit.schema.validation.report import Fault
 
 
 def check_enum(values: Sequence[Json], value: Json, name: str) -> Iterator[Fault]:

@@ -8,7 +8,7 @@ from typing import TypeAlias
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.faults import Fault, Report
+from crdkit.schema.validation.report import Fault, Report
 
 Try: TypeAlias = Callable[[Structural], Report]
 """Validates the value at hand by a branch."""

@@ -9,8 +9,8 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.types import Json
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.faults import Fault
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.report import Fault
 
 JSON_TYPES: Final[dict[type, str]] = {
     bool: "boolean",

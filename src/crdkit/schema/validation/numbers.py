@@ -8,10 +8,10 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.schema.differences import Differences
-from crdkit.schema.numbers import MAX_FLOAT32, is_int64, to_int64
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.faults import Fault
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.go_numbers import MAX_FLOAT32, is_int64, to_int64
+from crdkit.schema.validation.report import Fault
 
 _INT32: Final = range(-(2**31), 2**31)
 

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
-from crdkit.schema import formats, patterns
+from crdkit.schema import patterns
+from crdkit.schema.formats import strings
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.faults import Fault
-from crdkit.schema.validation.reading import Reading
+from crdkit.schema.validation.dialect import Reading
+from crdkit.schema.validation.report import Fault
 
 
 def check_text(schema: Structural, value: str, name: str, reading: Reading) -> Iterator[Fault]:
@@ -24,7 +25,7 @@ def check_text(schema: Structural, value: str, name: str, reading: Reading) -> I
 
 
 def check_format(declared: str, value: str, name: str) -> Iterator[Fault]:
-    if not formats.check(declared)(value):
+    if not strings.check(declared)(value):
         detail = f"{name} in body must be of type {declared}: {fmt.quote(value)}"
         yield Fault(name, detail, errors.type_invalid("", value, detail))
 

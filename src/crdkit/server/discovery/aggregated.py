@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from crdkit.definitions.definition import DefinitionVersion
-from crdkit.definitions.versions import ranked
+from crdkit.crd.model import CRDVersion
+from crdkit.crd.versions import sort_by_priority
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -57,7 +57,7 @@ def _defined_versions(catalogue: Catalog, group: str) -> list[JsonObject]:
     }
     return [
         _version(name, [_defined_resource(each) for each in catalogue.resources(group, name)])
-        for name in ranked(sorted(names))
+        for name in sort_by_priority(sorted(names))
     ]
 
 
@@ -114,8 +114,8 @@ def _builtin_resource(kind: BuiltinKind) -> JsonObject:
     )
 
 
-def _defined_resource(version: DefinitionVersion) -> JsonObject:
-    definition = version.definition
+def _defined_resource(version: CRDVersion) -> JsonObject:
+    definition = version.crd
     names = definition.names
     told = _kind(definition.group, version.name, names.kind)
     parts = [_subresource("status", told, STATUS_VERBS)] if version.has_status else []

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Protocol
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
-from crdkit.definitions.versions import ranked
+from crdkit.crd.model import CRD, CRDVersion
+from crdkit.crd.versions import sort_by_priority
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind, storage_version_hash
 
@@ -19,17 +19,17 @@ class CRDLister(Protocol):
 
     @property
     def generation(self) -> int: ...
-    def all(self) -> list[Definition]: ...
+    def all(self) -> list[CRD]: ...
 
 
 class Catalog:
     """What is served: the built-in kinds and the definitions of one moment, found by their groups."""
 
-    def __init__(self, kinds: Iterable[BuiltinKind], definitions: Iterable[Definition]) -> None:
+    def __init__(self, kinds: Iterable[BuiltinKind], definitions: Iterable[CRD]) -> None:
         self._kinds: dict[str, list[BuiltinKind]] = {}
         for kind in kinds:
             self._kinds.setdefault(kind.group, []).append(kind)
-        self._definitions: dict[str, list[Definition]] = {}
+        self._definitions: dict[str, list[CRD]] = {}
         for definition in sorted(definitions, key=lambda each: each.name):
             self._definitions.setdefault(definition.group, []).append(definition)
 
@@ -44,15 +44,15 @@ class Catalog:
     def builtin(self, group: str) -> Sequence[BuiltinKind]:
         return self._kinds.get(group, ())
 
-    def defined(self, group: str) -> Sequence[Definition]:
+    def defined(self, group: str) -> Sequence[CRD]:
         """The definitions of a group, whether they are established or not."""
         return self._definitions.get(group, ())
 
-    def resources(self, group: str, version: str) -> list[DefinitionVersion]:
+    def resources(self, group: str, version: str) -> list[CRDVersion]:
         """What the established definitions of a group serve in that version, in the order of the plurals."""
         versions = (each.version(version) for each in self.defined(group) if each.established)
         found = [each for each in versions if each is not None and each.served]
-        return sorted(found, key=lambda each: each.definition.names.plural)
+        return sorted(found, key=lambda each: each.crd.names.plural)
 
 
 def api_versions(address: str) -> JsonObject:
@@ -89,7 +89,7 @@ def group_versions(catalogue: Catalog, name: str) -> list[str]:
     """The versions of a group by their priority: the real server takes those of definitions too whose names are not accepted."""
     builtin = dict.fromkeys(kind.version for kind in catalogue.builtin(name))
     defined = {version.name for each in catalogue.defined(name) for version in each.versions if version.served}
-    return [*builtin, *ranked(sorted(defined.difference(builtin)))]
+    return [*builtin, *sort_by_priority(sorted(defined.difference(builtin)))]
 
 
 def builtin_resource_list(catalogue: Catalog, group_name: str, version: str) -> JsonObject | None:
@@ -157,8 +157,8 @@ def _builtin_entries(kind: BuiltinKind) -> Iterator[JsonObject]:
         yield _entry(f"{kind.plural}/{part.name}", kind.kind, part.verbs, namespaced=kind.namespaced)
 
 
-def _defined_entries(version: DefinitionVersion) -> Iterator[JsonObject]:
-    definition = version.definition
+def _defined_entries(version: CRDVersion) -> Iterator[JsonObject]:
+    definition = version.crd
     names, namespaced = definition.names, definition.namespaced
     yield _entry(
         names.plural,
@@ -178,12 +178,12 @@ def _defined_entries(version: DefinitionVersion) -> Iterator[JsonObject]:
         )
 
 
-def verbs(definition: Definition) -> tuple[str, ...]:
+def verbs(definition: CRD) -> tuple[str, ...]:
     """What may be done with a definition's objects now."""
     return TERMINATING_VERBS if definition.terminating else VERBS
 
 
-def _version_hash(definition: Definition) -> str:
+def _version_hash(definition: CRD) -> str:
     """The hash of the storage version: a real server tells it only where that version is served."""
     stored = definition.storage_version
     return storage_version_hash(definition.group, stored.name, definition.spec_names.kind) if stored.served else ""

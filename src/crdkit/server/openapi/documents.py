@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.builtin.schemas.notation import META, PREFIX
 from crdkit.builtin.schemas.tables import type_name, types
-from crdkit.definitions.definition import DefinitionVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
@@ -33,7 +33,7 @@ def builtin_info(kube: KubeVersion) -> JsonObject:
     return {"title": "Kubernetes", "version": f"v{kube}.0+crdkit"}
 
 
-def defined(versions: Sequence[DefinitionVersion], kube: KubeVersion) -> JsonObject:
+def defined(versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
     """The document of a group's version, whose resources these versions of definitions define."""
     own = {name: schema for version in versions for name, schema in defined_types(version)}
     return _document(DEFINED_INFO, [served_by(version) for version in versions], own, kube)
@@ -70,9 +70,9 @@ def names_in(route: Route) -> Iterator[str]:
             yield operation.body.type_name
 
 
-def served_by(version: DefinitionVersion) -> Served:
+def served_by(version: CRDVersion) -> Served:
     """A definition's resource, as its paths need it. The names are those asked for: the real server shows these here."""
-    definition = version.definition
+    definition = version.crd
     names = definition.spec_names
     parts = (("scale", version.scale is not None), ("status", version.has_status))
     return Served(
@@ -87,7 +87,7 @@ def served_by(version: DefinitionVersion) -> Served:
     )
 
 
-def defined_types(version: DefinitionVersion) -> Iterator[tuple[str, JsonObject]]:
+def defined_types(version: CRDVersion) -> Iterator[tuple[str, JsonObject]]:
     """The types of a definition's version: that of its objects and that of their lists."""
     served = served_by(version)
     yield served.type_name, schemas.kind_v3(version)

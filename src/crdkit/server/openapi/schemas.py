@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.builtin.schemas.notation import API_VERSION, KIND, LIST_METADATA, META, OBJECT_METADATA, one, ref, string
-from crdkit.definitions.definition import DefinitionVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -65,27 +65,27 @@ def model_name(group: str, version: str, kind: str) -> str:
     return ".".join([*reversed(group.split(".")), version, kind])
 
 
-def kind_v3(version: DefinitionVersion) -> JsonObject:
+def kind_v3(version: CRDVersion) -> JsonObject:
     """The type of a definition's objects for OpenAPI v3."""
-    publish = _Publisher(version.definition.kube, v2=False)
+    publish = _Publisher(version.crd.kube, v2=False)
     return _with_kind(version, _as_kind(publish(version.schema)))
 
 
-def kind_v2(version: DefinitionVersion) -> JsonObject:
+def kind_v2(version: CRDVersion) -> JsonObject:
     """The type of a definition's objects for OpenAPI v2, written as v3 still.
 
     Clients of that document take a type with properties for a closed one, so a schema that keeps unknown fields names none.
     """
     schema = version.schema
-    if schema.get("x-kubernetes-preserve-unknown-fields") or version.definition.spec.get("preserveUnknownFields"):
+    if schema.get("x-kubernetes-preserve-unknown-fields") or version.crd.spec.get("preserveUnknownFields"):
         return _with_kind(version, {"type": "object"})
-    publish = _Publisher(version.definition.kube, v2=True)
+    publish = _Publisher(version.crd.kube, v2=True)
     return _with_kind(version, _as_kind(publish(_with_losses(schema))))
 
 
-def list_type(version: DefinitionVersion) -> JsonObject:
+def list_type(version: CRDVersion) -> JsonObject:
     """The type of lists, for OpenAPI v3."""
-    definition = version.definition
+    definition = version.crd
     names = definition.spec_names
     more = "More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md"
     properties = {
@@ -107,8 +107,8 @@ def list_type(version: DefinitionVersion) -> JsonObject:
     return _with_kind(version, schema, names.list_kind)
 
 
-def _with_kind(version: DefinitionVersion, schema: JsonObject, kind: str = "") -> JsonObject:
-    definition = version.definition
+def _with_kind(version: CRDVersion, schema: JsonObject, kind: str = "") -> JsonObject:
+    definition = version.crd
     told = {"group": definition.group, "version": version.name, "kind": kind or definition.spec_names.kind}
     schema["x-kubernetes-group-version-kind"] = [told]
     if version.selectable_fields:

@@ -11,7 +11,7 @@ from typing import Final
 from urllib.parse import quote
 from weakref import WeakKeyDictionary
 
-from crdkit.definitions.definition import Definition, DefinitionVersion
+from crdkit.crd.model import CRD, CRDVersion
 from crdkit.gocompat import json
 from crdkit.meta.offload import offload
 from crdkit.meta.records import record
@@ -46,7 +46,7 @@ class Part:
 
     tag: str
     kinds: tuple[BuiltinKind, ...] = ()
-    versions: tuple[DefinitionVersion, ...] = ()
+    versions: tuple[CRDVersion, ...] = ()
 
     def build(self, kube: KubeVersion) -> bytes:
         """The document: for a worker thread."""
@@ -68,18 +68,18 @@ class Tags:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._maker = f"{package_version('crdkit')} {kube}"
-        self._of_definitions: WeakKeyDictionary[Definition, bytes] = WeakKeyDictionary()
+        self._of_definitions: WeakKeyDictionary[CRD, bytes] = WeakKeyDictionary()
 
     def of_kinds(self, kinds: Sequence[BuiltinKind]) -> str:
         return self._tag([f"{kind.api_version} {kind.plural}".encode() for kind in kinds])
 
-    def of_versions(self, versions: Sequence[DefinitionVersion]) -> str:
-        return self._tag([version.name.encode() + self._of(version.definition) for version in versions])
+    def of_versions(self, versions: Sequence[CRDVersion]) -> str:
+        return self._tag([version.name.encode() + self._of(version.crd) for version in versions])
 
     def of_all(self, parts: Mapping[str, Part]) -> str:
         return self._tag([part.tag.encode() for part in parts.values()])
 
-    def _of(self, definition: Definition) -> bytes:
+    def _of(self, definition: CRD) -> bytes:
         found = self._of_definitions.get(definition)
         if found is None:
             found = self._of_definitions[definition] = sha512(json.encode(definition.spec)).digest()
@@ -131,12 +131,12 @@ class OpenApi:
         tags = {part.tag for part in parts.values()} | {self._tags.of_all(parts)}
         self._built = {key: built for key, built in self._built.items() if key[1] in tags}
 
-    def _divide(self, definitions: Sequence[Definition]) -> dict[str, Part]:
+    def _divide(self, definitions: Sequence[CRD]) -> dict[str, Part]:
         """What is served, by group and version: for a worker thread."""
         kinds: dict[str, list[BuiltinKind]] = {}
         for kind in self._kinds:
             kinds.setdefault(f"apis/{kind.api_version}" if kind.group else f"api/{kind.version}", []).append(kind)
-        versions: dict[str, list[DefinitionVersion]] = {}
+        versions: dict[str, list[CRDVersion]] = {}
         for definition in sorted(definitions, key=lambda each: each.name):
             if definition.established:
                 for version in definition.served_versions:

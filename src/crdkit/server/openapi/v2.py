@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.builtin.schemas.notation import PREFIX
 from crdkit.builtin.schemas.tables import types
-from crdkit.definitions.definition import DefinitionVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
@@ -27,7 +27,7 @@ _TOKEN: Final = {
 }
 
 
-def document(kinds: Sequence[BuiltinKind], versions: Sequence[DefinitionVersion], kube: KubeVersion) -> JsonObject:
+def document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
     """The document of everything that is served. Names of built-in types win over those of definitions."""
     resources = [*(served_builtin(kind) for kind in kinds), *(served_by(version) for version in versions)]
     found = [(served, route) for served in resources for route in routes(served, kube)]
@@ -49,7 +49,7 @@ def document(kinds: Sequence[BuiltinKind], versions: Sequence[DefinitionVersion]
     }
 
 
-def defined_types(version: DefinitionVersion) -> Iterator[tuple[str, JsonObject]]:
+def defined_types(version: CRDVersion) -> Iterator[tuple[str, JsonObject]]:
     """The types of a definition's version: that of its objects and that of their lists."""
     served = served_by(version)
     yield served.type_name, definition(schemas.kind_v2(version))
