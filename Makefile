@@ -1,55 +1,82 @@
-# Everything here works on a machine that has Python 3.11+ and make; the rest is installed into .venv.
+# Requires Python 3.11 or newer and make. Everything else is installed into .venv.
 VENV   := .venv
 BIN    := $(VENV)/bin
-SHARED ?= ../shared
 STAMP  := $(VENV)/.installed
+LOCK   := requirements-dev.lock
+PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
+PYTEST := pytest -n auto --maxprocesses 4 --dist worksteal
+SHARED ?= ../shared
 
-.PHONY: run test lint types unit compat compat-sync compat-accept bench soak clean
+# Tests that start server processes or third-party clients.
+INTEGRATION := tests/clients tests/compat tests/e2e tests/soak tests/test_benchmarks.py
+# The core packages, whose tests need no server process.
+QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-run: $(VENV)/.served ## install, start the server on the embedded store, and show how to point kubectl at it
+.PHONY: help run test check lint types coverage test-lowest fuzz soak compat compat-accept compat-sync bench lock clean
+
+run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
 
-test: lint types unit ## install, lint, check types, run all tests
+help: ## List the targets
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
-lint: $(STAMP)
+test: lint types ## Lint, check types and run all tests
+	$(BIN)/$(PYTEST)
+
+check: lint types ## Lint, check types and run the core tests (about a minute)
+	$(BIN)/$(PYTEST) -q $(QUICK)
+
+lint: $(STAMP) ## Check style, formatting and import contracts
 	$(BIN)/ruff check
 	$(BIN)/ruff format --check
 	$(BIN)/lint-imports --no-cache
 
-types: $(STAMP)
+types: $(STAMP) ## Run mypy in strict mode
 	$(BIN)/mypy
 
-unit: $(STAMP)
-	$(BIN)/pytest -n 2 --dist worksteal
+coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
+	$(BIN)/$(PYTEST) --ignore=tests/soak --timeout 900 --cov --cov-report=term --cov-report=html
 
-compat: $(STAMP) ## how much of the recorded conversations is answered as a real API server does
-	$(BIN)/python -m tests.compat
+test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions that pyproject.toml allows
+	$(BIN)/uv venv --quiet --clear --python 3.11 .venv-lowest
+	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[etcd]' --group test
+	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
-compat-accept: $(STAMP) ## add the cases that pass now to tests/compat/passing.txt
-	$(BIN)/python -m tests.compat --accept
+fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
+	$(BIN)/python -m tests.fuzz $(FUZZ)
 
-compat-sync: ## refresh the recorded conversations from where they are kept
-	scripts/compat-sync $(SHARED)/compat
-
-bench: $(STAMP) ## measure the server on this machine, and the expression language beside others if these can be had
-	-$(BIN)/python -m pip install --quiet --disable-pip-version-check --group bench
-	$(BIN)/python -m benchmarks
-
-$(VENV)/bin/python:
-	scripts/make-venv $(VENV)
-
-$(VENV)/.served: $(VENV)/bin/python pyproject.toml
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable .
-	touch $@
-
-$(STAMP): $(VENV)/bin/python pyproject.toml
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --upgrade 'pip>=25.1'
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable '.[etcd]' --group dev --group clients
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --group binaries
-	touch $@ $(VENV)/.served
-
-soak: $(STAMP) ## the long forms of what must hold for a long time: memory, watches, several servers on one etcd, whose leaders go; about an hour
+soak: $(STAMP) ## Run the long memory, watch and failover tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/test_lost_leader.py
 
-clean:
-	rm -rf $(VENV) .mypy_cache .ruff_cache .pytest_cache .hypothesis
+compat: $(STAMP) ## Replay the recorded conversations and print a score for each area
+	$(BIN)/python -m tests.compat
+
+compat-accept: $(STAMP) ## Add the cases that now pass to tests/compat/passing.txt
+	$(BIN)/python -m tests.compat --accept
+
+compat-sync: ## Import recordings from $(SHARED)/compat
+	scripts/compat-sync $(SHARED)/compat
+
+bench: $(STAMP) ## Run the benchmarks
+	-$(PIP) --group bench
+	$(BIN)/python -m benchmarks
+
+lock: ## Update the lock file after changing dependencies in pyproject.toml
+	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
+		pyproject.toml --all-extras --group dev --group clients --output-file $(LOCK)
+
+clean: ## Remove virtual environments and caches
+	rm -rf $(VENV) .venv-lowest .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov
+
+$(BIN)/python:
+	scripts/make-venv $(VENV)
+
+$(VENV)/.served: $(BIN)/python pyproject.toml
+	$(PIP) --editable .
+	touch $@
+
+$(STAMP): $(BIN)/python pyproject.toml $(LOCK)
+	$(PIP) --upgrade 'pip>=25.1'
+	$(PIP) --constraint $(LOCK) --editable '.[etcd]' --group dev --group clients
+	$(PIP) --no-deps --group binaries
+	touch $@ $(VENV)/.served
