@@ -8,8 +8,8 @@ import pytest
 
 from crdkit.cel.environment import Expression, environment
 from crdkit.cel.errors import CelError, CompileError, EvaluationError
-from crdkit.cel.openapi.adapters import reader
-from crdkit.cel.openapi.decl_types import Declarations, declare
+from crdkit.cel.openapi.adapters import value_adapter
+from crdkit.cel.openapi.decl_types import DeclTypeProvider, schema_decl_type
 from crdkit.cel.types import Type
 from crdkit.cel.values import Value
 from crdkit.meta.types import JsonObject
@@ -51,10 +51,10 @@ class Rule:
     """An expression over JSON that a schema describes."""
 
     def __init__(self, schema: JsonObject, text: str, kube: KubeVersion = DEFAULT) -> None:
-        declared = declare(schema, "Item")
+        declared = schema_decl_type(schema, "Item")
         assert declared is not None
-        self.declarations = Declarations(declared)
-        self.read = reader(schema, kube)
+        self.declarations = DeclTypeProvider(declared)
+        self.read = value_adapter(schema, kube)
         self.expression = environment(kube).compile(text, {"self": declared.type}, self.declarations)
 
     def evaluate(self, raw: Any) -> tuple[Value, int]:

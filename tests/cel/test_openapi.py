@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.openapi.decl_types import Declared, declare
+from crdkit.cel.openapi.decl_types import DeclType, schema_decl_type
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
 from crdkit.cel.values import Duration, Timestamp
@@ -86,8 +86,8 @@ def test_texts_that_are_not_of_the_format(read: object, text: str, message: str)
     assert str(failed.value) == message
 
 
-def declared(schema: dict[str, object], *, resource: bool = False) -> Declared:
-    found = declare(schema, "Item", resource=resource)
+def declared(schema: dict[str, object], *, resource: bool = False) -> DeclType:
+    found = schema_decl_type(schema, "Item", resource=resource)
     assert found is not None
     return found
 
@@ -121,7 +121,7 @@ def test_declared_types_and_sizes(schema: dict[str, object], type_: str, element
     "schema", [{}, {"type": "array"}, {"x-kubernetes-preserve-unknown-fields": True}, {"type": "array", "items": {}}]
 )
 def test_what_rules_cannot_see_has_no_type(schema: dict[str, object]) -> None:
-    assert declare(schema, "Item") is None
+    assert schema_decl_type(schema, "Item") is None
 
 
 def test_resources_have_kind_and_a_little_metadata() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.cel import types
 from crdkit.cel.comparison import compare, equal
-from crdkit.cel.costs import MAX, Interval, by_sizes, scale, tenths, traversal
+from crdkit.cel.costs import MAX_COST, Interval, by_sizes, scale, tenths, traversal
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type, list_of, map_of, optional_of, wrapper_of
 from crdkit.cel.values import MISSING, NONE, Duration, Optional, Timestamp, Uint, find, make_map, size_of, type_of
@@ -83,9 +83,9 @@ def test_types_as_messages_print_them() -> None:
 
 def test_costs_round_up_and_saturate() -> None:
     assert [tenths(size) for size in (0, 1, 10, 11)] == [0, 1, 1, 2]
-    assert scale(MAX, 2.0) == MAX
-    assert Interval(1, MAX).plus(Interval(1, 1)) == (2, MAX)
-    assert Interval(2, MAX).times(Interval(3, 2)) == (6, MAX)
+    assert scale(MAX_COST, 2.0) == MAX_COST
+    assert Interval(1, MAX_COST).plus(Interval(1, 1)) == (2, MAX_COST)
+    assert Interval(2, MAX_COST).times(Interval(3, 2)) == (6, MAX_COST)
     assert Interval(2, 5).union(Interval(1, 3)) == (1, 5)
 
 

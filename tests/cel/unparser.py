@@ -5,8 +5,8 @@ from __future__ import annotations
 from crdkit.cel.ast import (
     Broken,
     Call,
+    Comprehension,
     Entry,
-    Fold,
     Ident,
     ListLiteral,
     Literal,
@@ -59,7 +59,7 @@ def printed(node: Node) -> str:
         case ObjectLiteral():
             fields = (_optional(f"{field.field}: {printed(field.value)}", field.optional) for field in node.fields)
             return f"{node.type_name}{{{', '.join(fields)}}}"
-        case Fold():
+        case Comprehension():
             parts = ", ".join(map(printed, (node.range, node.init, node.condition, node.step, node.result)))
             return f"fold({node.variable}, {node.second}, {node.accumulator}, {parts})"
         case Broken():

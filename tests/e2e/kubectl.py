@@ -19,9 +19,9 @@ Finder: TypeAlias = Callable[[], Path]
 
 
 def _programs() -> dict[str, Finder]:
-    on_path = shutil.which("kubectl")
+    check_path = shutil.which("kubectl")
     found: dict[str, Finder] = {f"1.{layer.minor}": partial(_of_layer, layer) for layer in layers()}
-    return found or ({"installed": partial(Path, on_path)} if on_path else {})
+    return found or ({"installed": partial(Path, check_path)} if check_path else {})
 
 
 def _of_layer(layer: Layer) -> Path:

@@ -10,8 +10,8 @@ from typing import Any
 
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CelError, CompileError, ProgramError
-from crdkit.cel.openapi.adapters import Read, reader, with_resource_fields
-from crdkit.cel.openapi.decl_types import Declarations, declare
+from crdkit.cel.openapi.adapters import Adapter, value_adapter, with_resource_fields
+from crdkit.cel.openapi.decl_types import DeclTypeProvider, schema_decl_type
 from crdkit.cel.types import Type, TypeProvider, optional_of
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.meta.version import V1_33, KubeVersion
@@ -46,7 +46,7 @@ class Setting:
 
     variables: Mapping[str, Type]
     bindings: Mapping[str, Value]
-    declarations: Declarations | None
+    declarations: DeclTypeProvider | None
 
     @property
     def provider(self) -> TypeProvider | None:
@@ -61,10 +61,10 @@ def setting(vector: Answer, kube: KubeVersion) -> Setting:
     declarations = None
     if (schema := vector.get("schema")) is not None:
         root = bool(vector.get("isRoot"))
-        declared = declare(schema, _NAME, resource=root)
+        declared = schema_decl_type(schema, _NAME, resource=root)
         assert declared is not None
-        declarations = Declarations(declared)
-        read = reader(with_resource_fields(schema) if root else schema, kube)
+        declarations = DeclTypeProvider(declared)
+        read = value_adapter(with_resource_fields(schema) if root else schema, kube)
         _bind_self(vector, declared.type, read, variables, bindings)
     for name, given in vector.get("vars", {}).items():
         variables[name] = parse_type(given["type"])
@@ -73,7 +73,9 @@ def setting(vector: Answer, kube: KubeVersion) -> Setting:
     return Setting(variables, bindings, declarations)
 
 
-def _bind_self(vector: Answer, type_: Type, read: Read, variables: dict[str, Type], bindings: dict[str, Value]) -> None:
+def _bind_self(
+    vector: Answer, type_: Type, read: Adapter, variables: dict[str, Type], bindings: dict[str, Value]
+) -> None:
     optional = bool(vector.get("optionalOldSelf"))
     variables["self"] = type_
     variables["oldSelf"] = optional_of(type_) if optional else type_
@@ -86,7 +88,7 @@ def _bind_self(vector: Answer, type_: Type, read: Read, variables: dict[str, Typ
         bindings["oldSelf"] = _read(read, vector["oldSelf"])
 
 
-def _read(read: Read, raw: Any) -> Value:
+def _read(read: Adapter, raw: Any) -> Value:
     try:
         return read(raw)
     except CelError as error:

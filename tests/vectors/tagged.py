@@ -10,7 +10,7 @@ from typing import Any
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.adapters import DataObject
 from crdkit.cel.openapi.unstructured import Preserved
-from crdkit.cel.time_values import parse_timestamp, print_timestamp
+from crdkit.cel.time_values import format_timestamp, parse_timestamp
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -76,7 +76,7 @@ def _attempt(container: Value, key: Value) -> Tagged:
 
 def _tag_other(value: Value) -> Tagged:
     if isinstance(value, Timestamp):
-        return {"t": "timestamp", "v": print_timestamp(Timestamp(value.nanos))}
+        return {"t": "timestamp", "v": format_timestamp(Timestamp(value.nanos))}
     if isinstance(value, Duration):
         return {"t": "duration", "v": value.nanos}
     if isinstance(value, Type):

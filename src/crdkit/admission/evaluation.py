@@ -20,7 +20,7 @@ from crdkit.builtin.admission.expressions import (
 )
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.libraries import authorization
-from crdkit.cel.program import DEFAULT_LIMIT as LIMIT
+from crdkit.cel.program import PER_CALL_LIMIT as LIMIT
 from crdkit.cel.program import Program
 from crdkit.cel.types import DYN, Type
 from crdkit.cel.values import MISSING, MapValue, Value

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.access.actions import Action, PathAction, ResourceAction
 from crdkit.access.authorization import Authorizer
 from crdkit.access.user import AUTHENTICATED, User
-from crdkit.cel.libraries.authorization import Answer, Decider, ResourceCheck
+from crdkit.cel.libraries.authorization import AuthorizationResult, ResourceCheck, UserAuthorizer
 from crdkit.meta.records import record
 
 _SERVICE_ACCOUNT: Final = "system:serviceaccount"
@@ -20,17 +20,17 @@ class Rights:
     authorizer: Authorizer
     user: User
 
-    def on_path(self, verb: str, path: str) -> Answer:
+    def check_path(self, verb: str, path: str) -> AuthorizationResult:
         return self._answer(PathAction(verb, path))
 
-    def on_resource(self, verb: str, check: ResourceCheck) -> Answer:
+    def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult:
         action = ResourceAction(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
         return self._answer(action)
 
-    def as_service_account(self, namespace: str, name: str) -> Decider:
+    def as_service_account(self, namespace: str, name: str) -> UserAuthorizer:
         groups = (f"{_SERVICE_ACCOUNT}s", f"{_SERVICE_ACCOUNT}s:{namespace}", AUTHENTICATED)
         return Rights(self.authorizer, User(f"{_SERVICE_ACCOUNT}:{namespace}:{name}", groups))
 
-    def _answer(self, action: Action) -> Answer:
+    def _answer(self, action: Action) -> AuthorizationResult:
         decision = self.authorizer.decide(self.user, action)
-        return Answer(decision.allowed, decision.reason)
+        return AuthorizationResult(decision.allowed, decision.reason)

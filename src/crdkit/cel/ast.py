@@ -109,7 +109,7 @@ class ObjectLiteral:
 
 
 @dataclass(slots=True, eq=False)
-class Fold:
+class Comprehension:
     """What macros over lists and maps become: ``step`` for each element while ``condition`` holds, then ``result``."""
 
     id: int
@@ -142,7 +142,7 @@ class Broken:
     at: int
 
 
-Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Fold | Broken
+Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | Broken
 
 
 @record(frozen=False)
@@ -173,7 +173,7 @@ def children(node: Node) -> Iterator[Node]:
         case ObjectLiteral():
             for initial in node.fields:
                 yield initial.value
-        case Fold():
+        case Comprehension():
             yield from (node.range, node.init, node.condition, node.step, node.result)
         case _:
             return
@@ -193,7 +193,7 @@ def free_names(node: Node, bound: frozenset[str] = frozenset()) -> Iterator[Iden
     if isinstance(node, Ident):
         if node.name not in bound:
             yield node
-    elif isinstance(node, Fold):
+    elif isinstance(node, Comprehension):
         yield from free_names(node.range, bound)
         yield from free_names(node.init, bound)
         within = bound | {node.variable, node.second, node.accumulator}

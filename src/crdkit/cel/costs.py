@@ -1,6 +1,6 @@
 """What evaluating costs, as one rule per function: applied to sizes at run time, to intervals of sizes when estimating.
 
-Costs and sizes are unsigned 64-bit numbers that saturate at `MAX`. Where the real server's two rules differ, a `Cost`
+Costs and sizes are unsigned 64-bit numbers that saturate at `MAX_COST`. Where the real server's two rules differ, a `Cost`
 states both.
 """
 
@@ -14,7 +14,7 @@ from crdkit.cel.types import Type
 from crdkit.cel.values import Value, size_of
 from crdkit.meta.records import record
 
-MAX: Final = 2**64 - 1
+MAX_COST: Final = 2**64 - 1
 STRING_FACTOR: Final = 0.1
 """What looking at one character of a string costs."""
 PATTERN_FACTOR: Final = 0.25
@@ -24,12 +24,12 @@ PATTERN_FACTOR: Final = 0.25
 def scale(size: int, factor: float) -> int:
     """``size * factor``, rounded up."""
     scaled = float(size) * factor
-    return MAX if scaled >= 2.0**64 else math.ceil(scaled)
+    return MAX_COST if scaled >= 2.0**64 else math.ceil(scaled)
 
 
 def added(one: int, other: int) -> int:
     """The sum."""
-    return min(one + other, MAX)
+    return min(one + other, MAX_COST)
 
 
 def tenths(size: int) -> int:
@@ -50,11 +50,11 @@ class Interval(NamedTuple):
 
     def plus(self, other: Interval) -> Interval:
         """The sum."""
-        return Interval(min(self.low + other.low, MAX), min(self.high + other.high, MAX))
+        return Interval(min(self.low + other.low, MAX_COST), min(self.high + other.high, MAX_COST))
 
     def times(self, other: Interval) -> Interval:
         """The product."""
-        return Interval(min(self.low * other.low, MAX), min(self.high * other.high, MAX))
+        return Interval(min(self.low * other.low, MAX_COST), min(self.high * other.high, MAX_COST))
 
     def scaled(self, factor: float) -> Interval:
         """The product with a factor, rounded up."""
@@ -65,7 +65,7 @@ class Interval(NamedTuple):
         return Interval(min(self.low, other.low), max(self.high, other.high))
 
 
-UNKNOWN: Final = Interval(0, MAX)
+UNKNOWN: Final = Interval(0, MAX_COST)
 ZERO: Final = Interval(0, 0)
 ONE: Final = Interval(1, 1)
 
@@ -132,7 +132,9 @@ def by_sizes(rule: Callable[..., int], *, by_name: bool = True, inline: str | No
 
     def estimate(site: Site) -> Interval:
         sizes = [operand.size for operand in site]
-        return Interval(min(rule(*[size.low for size in sizes]), MAX), min(rule(*[size.high for size in sizes]), MAX))
+        return Interval(
+            min(rule(*[size.low for size in sizes]), MAX_COST), min(rule(*[size.high for size in sizes]), MAX_COST)
+        )
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         return rule(*map(size_of, arguments))

@@ -12,9 +12,9 @@ from typing import Final
 from crdkit.cel.ast import (
     ACCUMULATOR,
     Call,
+    Comprehension,
     Entry,
     FieldValue,
-    Fold,
     Ident,
     Ids,
     ListLiteral,
@@ -82,13 +82,15 @@ class Maker:
         """Whether a field is there."""
         return Select(self.ids.next(), self.at, operand, field, test=True)
 
-    def fold(self, over: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node) -> Fold:
+    def fold(self, over: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node) -> Comprehension:
         """A fold that gathers in the accumulator."""
-        return Fold(self.ids.next(), self.at, over, names[0], names[1], ACCUMULATOR, init, condition, step, result)
+        return Comprehension(
+            self.ids.next(), self.at, over, names[0], names[1], ACCUMULATOR, init, condition, step, result
+        )
 
-    def bind(self, name: str, value: Node, result: Node) -> Fold:
+    def bind(self, name: str, value: Node, result: Node) -> Comprehension:
         """``result`` with a name for ``value``."""
-        return Fold(
+        return Comprehension(
             self.ids.next(),
             self.at,
             self.list(),
@@ -118,8 +120,8 @@ class Maker:
                 return replace(node, id=fresh, entries=[self._copy_entry(entry) for entry in node.entries])
             case ObjectLiteral():
                 return replace(node, id=fresh, fields=[self._copy_field(field) for field in node.fields])
-            case Fold():
-                return Fold(
+            case Comprehension():
+                return Comprehension(
                     fresh, node.at, self.copy(node.range), node.variable, node.second, node.accumulator,
                     self.copy(node.init), self.copy(node.condition), self.copy(node.step), self.copy(node.result),
                 )  # fmt: skip

@@ -6,13 +6,13 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from crdkit.cel.codegen.generator import Evaluate
-from crdkit.cel.codegen.writer import Leave, TooDear
+from crdkit.cel.codegen.writer import Fallback, TooDear
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.interpreter.planner import Plan
 from crdkit.cel.interpreter.plans import UNSET, Frame
 from crdkit.cel.values import Value
 
-DEFAULT_LIMIT: Final = 1_000_000
+PER_CALL_LIMIT: Final = 1_000_000
 """What one evaluation may cost on a real server."""
 
 
@@ -38,7 +38,7 @@ class Program:
         self._runs = 0
         self._fast: Evaluate | None = None
 
-    def evaluate(self, bindings: Mapping[str, Value], limit: int = DEFAULT_LIMIT) -> tuple[Value, int]:
+    def evaluate(self, bindings: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
         """The value, and what it cost. A variable that is not bound counts as one that has no value.
 
         Raises `EvaluationError`, or `CostLimitExceeded` above the limit; the ``cost`` of either is what was charged.
@@ -49,9 +49,9 @@ class Program:
             try:
                 found = self._fast(bindings, limit)
             except TooDear as error:
-                if limit < DEFAULT_LIMIT:  # who set that asks no more than whether it was passed
+                if limit < PER_CALL_LIMIT:  # who set that asks no more than whether it was passed
                     raise CostLimitExceeded from error
-            except (Leave, CelError, LookupError):
+            except (Fallback, CelError, LookupError):
                 pass
             else:
                 if found[1] <= limit:

@@ -135,13 +135,13 @@ class MapValue(ABC):
         return None
 
 
-class Joined(list[Value]):
+class ConcatList(list[Value]):
     """A list that is one behind another: to what takes values out of an expression these are another kind of list."""
 
     __slots__ = ()
 
 
-class Texts(list[Value]):
+class StringList(list[Value]):
     """A list that a function made of a text."""
 
     __slots__ = ()

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from crdkit.cel.stdlib.arithmetic import moment
-from crdkit.cel.stdlib.clock import NANOS
+from crdkit.cel.time_values import NANOS
 from crdkit.cel.types import (
     BOOL,
     BYTES,

@@ -9,9 +9,8 @@ from typing import Final
 from crdkit.cel import values
 from crdkit.cel.environment import Expression, environment
 from crdkit.cel.errors import CelError
-from crdkit.cel.openapi.adapters import reader
-from crdkit.cel.stdlib.durations import print_duration
-from crdkit.cel.time_values import print_timestamp
+from crdkit.cel.openapi.adapters import value_adapter
+from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import DYN, Type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
 from crdkit.gocompat import fmt
@@ -145,7 +144,7 @@ class Asked:
         if self._schema is None:
             return raw
         try:
-            return reader(self._schema, self._kube)(raw)
+            return value_adapter(self._schema, self._kube)(raw)
         except CelError as error:
             return error
 
@@ -176,9 +175,9 @@ def printed(value: Value) -> str:
 
 def _printed_other(value: Value) -> str:
     if isinstance(value, Timestamp):
-        return f"timestamp({fmt.quote(print_timestamp(value))})"
+        return f"timestamp({fmt.quote(format_timestamp(value))})"
     if isinstance(value, Duration):
-        return f"duration({fmt.quote(print_duration(value))})"
+        return f"duration({fmt.quote(format_seconds(value))})"
     if isinstance(value, Optional):
         return "optional.none()" if value is NONE else f"optional.of({printed(value.value)})"
     return f"error({value})" if isinstance(value, CelError) else str(value)

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.cel.costs import MAX
+from crdkit.cel.costs import MAX_COST
 from tests.cel.helpers import Rule, compiled
 
 BOUNDED = {
@@ -43,7 +43,7 @@ def test_bounds(text: str, bounds: tuple[int, int]) -> None:
 
 
 def test_what_nothing_bounds_is_unbounded() -> None:
-    assert compiled("optional.of('a').value() == 'a'").estimate().high < MAX
+    assert compiled("optional.of('a').value() == 'a'").estimate().high < MAX_COST
     assert compiled("[string(1)].map(x, x + x)[0] == dyn('')").estimate().high > 10**17
 
 

@@ -6,9 +6,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.cel.codegen.generator import generate
-from crdkit.cel.codegen.writer import Leave
+from crdkit.cel.codegen.writer import Fallback
 from crdkit.cel.errors import CelError
-from crdkit.cel.program import DEFAULT_LIMIT
+from crdkit.cel.program import PER_CALL_LIMIT
 from tests.cel.helpers import Rule
 
 SCHEMA = {
@@ -110,7 +110,7 @@ def test_generated_code_agrees_or_gives_up(text: str, objects: list[object]) -> 
         return
     for raw in objects if evaluate is not None else ():
         try:
-            found = evaluate({"self": rule.read(raw)}, DEFAULT_LIMIT)
-        except (Leave, CelError, LookupError):
+            found = evaluate({"self": rule.read(raw)}, PER_CALL_LIMIT)
+        except (Fallback, CelError, LookupError):
             continue
         assert found == rule.evaluate(raw)

@@ -6,9 +6,9 @@ import pytest
 
 from crdkit.cel.codegen import writer
 from crdkit.cel.codegen.generator import Layout, generate
-from crdkit.cel.codegen.writer import Leave
+from crdkit.cel.codegen.writer import Fallback
 from crdkit.cel.errors import CelError, CostLimitExceeded
-from crdkit.cel.program import DEFAULT_LIMIT, Program
+from crdkit.cel.program import PER_CALL_LIMIT, Program
 from tests.cel.helpers import Rule
 
 SCHEMA = {
@@ -74,7 +74,7 @@ def test_generated_code_agrees_with_the_closures(text: str) -> None:
     rule = Rule(SCHEMA, text)
     evaluate = fast(rule)
     assert callable(evaluate)
-    assert evaluate({"self": rule.read(FULL)}, DEFAULT_LIMIT) == rule.evaluate(FULL)
+    assert evaluate({"self": rule.read(FULL)}, PER_CALL_LIMIT) == rule.evaluate(FULL)
 
 
 @pytest.mark.parametrize("text", GENERATED)
@@ -86,8 +86,8 @@ def test_it_gives_up_or_agrees_where_data_is_missing_or_wrong(text: str, raw: ob
     evaluate = fast(rule)
     assert callable(evaluate)
     try:
-        found = evaluate({"self": rule.read(raw)}, DEFAULT_LIMIT)
-    except (Leave, CelError):
+        found = evaluate({"self": rule.read(raw)}, PER_CALL_LIMIT)
+    except (Fallback, CelError):
         return
     assert found == rule.evaluate(raw)
 
@@ -143,8 +143,8 @@ def test_loops_in_loops_stop_at_the_limit() -> None:
     rule = Rule(SCHEMA, "self.names.all(x, self.names.all(y, x != y || x == y))")
     evaluate = fast(rule)
     assert callable(evaluate)
-    with pytest.raises(Leave):
-        evaluate({"self": rule.read({"names": [str(number) for number in range(3000)]})}, DEFAULT_LIMIT)
+    with pytest.raises(Fallback):
+        evaluate({"self": rule.read({"names": [str(number) for number in range(3000)]})}, PER_CALL_LIMIT)
 
 
 def test_a_smaller_limit_is_kept_to_by_generated_code_too() -> None:

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.cel.costs import MAX
+from crdkit.cel.costs import MAX_COST
 from crdkit.cel.errors import CostLimitExceeded, Panicked
 from crdkit.meta.version import V1_33
 from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
@@ -68,4 +68,4 @@ def test_estimates() -> None:
     schema = {"type": "array", "maxItems": 10, "items": {"type": "integer"}}
     assert Rule(schema, "self.sort() == []").estimate() == (22, 222)
     assert Rule(schema, "self.slice(1, 3) == []").estimate() == (24, 24)
-    assert compiled("lists.range(int('1'))").estimate().high == MAX
+    assert compiled("lists.range(int('1'))").estimate().high == MAX_COST

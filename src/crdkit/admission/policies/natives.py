@@ -11,9 +11,21 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.builtin.admission.messages import NotJson, ObjectValue, no_number, to_plain
-from crdkit.cel.time_values import print_timestamp
+from crdkit.cel.time_values import format_timestamp
 from crdkit.cel.types import Type
-from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Joined, Optional, Texts, Timestamp, Uint, Value, find
+from crdkit.cel.values import (
+    LISTS,
+    MAPS,
+    NONE,
+    ConcatList,
+    Duration,
+    Optional,
+    StringList,
+    Timestamp,
+    Uint,
+    Value,
+    find,
+)
 from crdkit.gocompat import fmt
 from crdkit.managedfields.value import Foreign
 from crdkit.meta.types import Json, JsonObject
@@ -50,7 +62,7 @@ class Natives:
 
     def _field(self, value: Value) -> Json:
         value = _held(value)
-        if isinstance(value, LISTS) and not isinstance(value, Texts):
+        if isinstance(value, LISTS) and not isinstance(value, StringList):
             return value if self._is_taken(value) else [self._element(element) for element in value]
         if isinstance(value, MAPS):
             return value if self._is_taken(value) else {_key(key): self._element(find(value, key)) for key in value}
@@ -67,7 +79,7 @@ class Natives:
                 return self.object(value)
             except Unkeyed as error:
                 return self._strange(Foreign(str(error), "(*types.Err)", "*types.Err"))
-        if isinstance(value, Joined):
+        if isinstance(value, ConcatList):
             return [self._element(element) for element in value]
         if isinstance(value, (*LISTS, *MAPS)):
             return value if self._is_taken(value) else self._strange(self._container(value))
@@ -82,7 +94,7 @@ class Natives:
     def _container(self, value: Value) -> Foreign:
         if isinstance(value, LISTS):
             elements = [self._element(element) for element in value]
-            kind = "[]string" if isinstance(value, Texts) else "[]ref.Val"
+            kind = "[]string" if isinstance(value, StringList) else "[]ref.Val"
             return Foreign(fmt.to_text(elements), fmt.go_syntax(elements).replace("[]interface {}", kind, 1), kind)
         entries = {str(key): self._element(find(value, key)) for key in value}
         syntax = fmt.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
@@ -159,7 +171,7 @@ def _fraction(value: int, size: int) -> str:
 
 
 def _moment(value: Timestamp) -> Foreign:
-    text = print_timestamp(value)
+    text = format_timestamp(value)
     date, _, clock = text.partition("T")
     clock, zone = (clock[:-1], "Z") if clock.endswith("Z") else (clock[:-6], clock[-6:])
     offset = zone.replace(":", "")

@@ -9,8 +9,7 @@ from dataclasses import field
 from typing import ClassVar, Final
 
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.stdlib.durations import print_duration
-from crdkit.cel.time_values import print_timestamp
+from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type, object_type
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Opaque, Optional, Timestamp, Uint, Value, find
 from crdkit.meta.records import record
@@ -138,9 +137,9 @@ def to_plain(value: Value) -> Json:
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
     if isinstance(value, Timestamp):
-        return print_timestamp(value)
+        return format_timestamp(value)
     if isinstance(value, Duration):
-        return print_duration(value)
+        return format_seconds(value)
     if isinstance(value, Optional):
         if value is NONE:
             msg = "optional.none() dereference"

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from typing import Final, cast
 
-from crdkit.cel.ast import Call, Fold, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
+from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_error, most_general, surely_differ
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.parser.parser import Parsed
@@ -110,7 +110,7 @@ class _Checker:
                 self._list(node)
             case MapLiteral():
                 self._map(node)
-            case Fold():
+            case Comprehension():
                 self._fold(node)
             case ObjectLiteral():
                 self._object(node)
@@ -336,7 +336,7 @@ class _Checker:
             return ERROR
         return found
 
-    def _fold(self, node: Fold) -> None:
+    def _fold(self, node: Comprehension) -> None:
         node.range = self._check(node.range)
         node.init = self._check(node.init)
         accumulated = self._types[node.init.id]
@@ -351,7 +351,7 @@ class _Checker:
         self._scopes.pop()
         self._types[node.id] = self._known.resolve(self._types[node.result.id])
 
-    def _variables(self, node: Fold) -> dict[str, Type]:
+    def _variables(self, node: Comprehension) -> dict[str, Type]:
         over = self._known.resolve(self._types[node.range.id])
         if over.kind is Kind.LIST:
             first, second = (INT, over.parameters[0]) if node.second else (over.parameters[0], DYN)

@@ -11,9 +11,20 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
 
-from crdkit.cel.ast import ACCUMULATOR, Call, Fold, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
+from crdkit.cel.ast import (
+    ACCUMULATOR,
+    Call,
+    Comprehension,
+    Ident,
+    ListLiteral,
+    Literal,
+    MapLiteral,
+    Node,
+    ObjectLiteral,
+    Select,
+)
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.costs import MAX, ONE, UNKNOWN, ZERO, Interval
+from crdkit.cel.costs import MAX_COST, ONE, UNKNOWN, ZERO, Interval
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.types import Kind, Type, is_optional
 from crdkit.cel.values import Duration, Timestamp, Uint
@@ -24,7 +35,7 @@ _MAP_COST: Final = Interval(30, 30)
 _OBJECT_COST: Final = Interval(40, 40)
 _SCALARS: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DURATION, Kind.TIMESTAMP})
 _SELECTED: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})
-_EMPTY: Final = Interval(MAX, 0)
+_EMPTY: Final = Interval(MAX_COST, 0)
 
 Path = tuple[str, ...]
 
@@ -126,7 +137,7 @@ class _Estimator:
                 return self.map(node)
             case ObjectLiteral():
                 return _total(self.cost(initial.value) for initial in node.fields).plus(_OBJECT_COST)
-            case Fold():
+            case Comprehension():
                 return self.bind(node) if node.binds() else self.fold(node)
             case _:
                 return ZERO
@@ -228,7 +239,7 @@ class _Estimator:
         self.entries[node.id] = _Entries(Kind.MAP, key, value)
         return cost
 
-    def fold(self, node: Fold) -> Interval:
+    def fold(self, node: Comprehension) -> Interval:
         cost = self.cost(node.range).plus(self.cost(node.init))
         self.push(node.accumulator, self.bound(node.init))
         for name, local in self.variables(node).items():
@@ -243,7 +254,7 @@ class _Estimator:
         self.gathered(node, rounds)
         return cost.plus(rounds.times(each))
 
-    def gathered(self, node: Fold, rounds: Interval) -> None:
+    def gathered(self, node: Comprehension, rounds: Interval) -> None:
         """Note how large the result of a fold is."""
         if isinstance(node.init, Literal):
             size = self.known_size(node.init)
@@ -255,7 +266,7 @@ class _Estimator:
             if entries is not None:
                 self.entries[node.id] = entries
 
-    def variables(self, node: Fold) -> dict[str, _Local]:
+    def variables(self, node: Comprehension) -> dict[str, _Local]:
         """What is known of the variables of a fold."""
         entries, path = self.known_entries(node.range), self.path(node.range)
         is_list = (self.checked.type(node.range).kind if entries is None else entries.kind) is Kind.LIST
@@ -265,7 +276,7 @@ class _Estimator:
             return {node.variable: keys, node.second: values}
         return {node.variable: values if is_list else keys}
 
-    def bind(self, node: Fold) -> Interval:
+    def bind(self, node: Comprehension) -> Interval:
         cost = self.cost(node.range).plus(self.cost(node.init))
         self.push(node.accumulator, self.bound(node.init))
         cost = cost.plus(self.cost(node.result))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from crdkit.cel.ast import ACCUMULATOR, Call, Fold, Ident, ListLiteral, Literal, Node
+from crdkit.cel.ast import ACCUMULATOR, Call, Comprehension, Ident, ListLiteral, Literal, Node
 from crdkit.cel.codegen.operands import SCALARS, Atom, ensure
 from crdkit.cel.codegen.writer import Unfit
 from crdkit.cel.types import BOOL, Kind
@@ -24,7 +24,7 @@ class _Quantifier:
     predicate: Node
 
 
-def write_fold(generator: Generator, node: Fold) -> Atom:
+def write_fold(generator: Generator, node: Comprehension) -> Atom:
     """The loop of a fold. Raises `Unfit` for one that no known macro made."""
     if node.second or node.accumulator != ACCUMULATOR:
         raise Unfit
@@ -44,7 +44,7 @@ def write_fold(generator: Generator, node: Fold) -> Atom:
 @record
 class _Loop:
     generator: Generator
-    node: Fold
+    node: Comprehension
     over: Atom
 
     def element(self) -> Atom:
@@ -141,7 +141,7 @@ def _is_accumulator(node: Node) -> bool:
     return isinstance(node, Ident) and node.name == ACCUMULATOR
 
 
-def _quantifier(node: Fold) -> _Quantifier | None:
+def _quantifier(node: Comprehension) -> _Quantifier | None:
     step = node.step
     if not isinstance(step, Call) or not isinstance(node.result, Ident) or not _is_accumulator(step.arguments[0]):
         return None

@@ -9,7 +9,7 @@ from crdkit.cel.ast import free_names
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.codegen.generator import Generator, Layout, closures
 from crdkit.cel.codegen.operands import Atom, ensure
-from crdkit.cel.codegen.writer import Leave, Source, Unfit
+from crdkit.cel.codegen.writer import Fallback, Source, Unfit
 from crdkit.cel.declarations import Function
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
@@ -18,7 +18,7 @@ from crdkit.meta.types import Json
 Judge: TypeAlias = Callable[[Json, Json, list[Any]], int]
 """Judges some JSON and its older state: what that costs. The names of conditions that do not hold are added to a list.
 
-Raises `Leave`, or any error, where it is not plain whether one does.
+Raises `Fallback`, or any error, where it is not plain whether one does.
 """
 Bind: TypeAlias = Callable[[Json, Json], Mapping[str, Value]]
 
@@ -54,7 +54,7 @@ def generate_conditions(conditions: Sequence[Condition], variables: Variables, *
 def _note(broken: list[Any], result: object, name: object) -> None:
     """A condition does not hold."""
     if result is not False:
-        raise Leave
+        raise Fallback
     broken.append(name)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any, Final, Protocol, cast, runtime_checkable
 
-from crdkit.cel.ast import Call, Fold, Ident, ListLiteral, Literal, Node, Select, free_names
+from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, Node, Select, free_names
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.codegen.comprehensions import write_fold
 from crdkit.cel.codegen.operands import LITERALS, SCALARS, SIZED, Atom, ensure
@@ -125,7 +125,7 @@ class Generator:
                 return self._literal(node.value)
             case ListLiteral():
                 return self._list(node)
-            case Fold():
+            case Comprehension():
                 return write_fold(self, node)
             case Ident() | Select():
                 return self._chain(node)

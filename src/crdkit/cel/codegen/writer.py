@@ -17,11 +17,11 @@ TENTHS: Final = [tenths(size) for size in range(_TABLED)]
 QUARTERS: Final = [quarters(size) for size in range(_TABLED)]
 
 
-class Leave(Exception):
+class Fallback(Exception):
     """The straight way does not lead on."""
 
 
-class TooDear(Leave):
+class TooDear(Fallback):
     """The limit is passed."""
 
 
@@ -43,7 +43,7 @@ class Source:
 
     def __init__(self) -> None:
         self.lines: list[str] = []
-        self.globals: dict[str, Any] = {"Leave": Leave, "TooDear": TooDear, "TENTHS": TENTHS, "QUARTERS": QUARTERS}
+        self.globals: dict[str, Any] = {"Leave": Fallback, "TooDear": TooDear, "TENTHS": TENTHS, "QUARTERS": QUARTERS}
         self._indent = 1
         self._names = 0
         self._cost = 0

@@ -13,8 +13,7 @@ from typing import Final, TypeAlias
 
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.stdlib.conversions import string_of_bytes, string_of_double
-from crdkit.cel.stdlib.durations import print_duration
-from crdkit.cel.time_values import print_timestamp
+from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, find, type_of
 from crdkit.gocompat.fmt import quote
@@ -164,9 +163,9 @@ def _string(value: Value, clause: Clause) -> str:
     if value.__class__ is float:
         return string_of_double(value)
     if value.__class__ is Timestamp:
-        return print_timestamp(value)
+        return format_timestamp(value)
     if value.__class__ is Duration:
-        return print_duration(value)
+        return format_seconds(value)
     if isinstance(value, LISTS):
         return _list(value)
     if isinstance(value, MAPS):
@@ -205,9 +204,9 @@ def _element(value: Value) -> str:
     if kind is float:
         return f"{value:.6f}" if math.isfinite(value) else quote(string_of_double(value))
     if kind is Timestamp:
-        return f"timestamp({quote(print_timestamp(value))})"
+        return f"timestamp({quote(format_timestamp(value))})"
     if kind is Duration:
-        return f"duration({quote(print_duration(value))})"
+        return f"duration({quote(format_seconds(value))})"
     if isinstance(value, LISTS):
         return _list(value)
     if isinstance(value, MAPS):

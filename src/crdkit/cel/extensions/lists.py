@@ -7,7 +7,7 @@ from functools import cmp_to_key
 from typing import Final
 
 from crdkit.cel.ast import Node
-from crdkit.cel.costs import MAX, Cost, Interval, Site
+from crdkit.cel.costs import MAX_COST, Cost, Interval, Site
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panicked
 from crdkit.cel.indexing import go_name
@@ -41,7 +41,7 @@ def _result_size(_arguments: Sequence[Value], result: Value) -> int:
 
 def _slice_size(site: Site) -> Interval:
     """The real server's subtraction wraps around."""
-    size = (_whole(site[2].literal, site[0].size.high) - _whole(site[1].literal, 0)) & MAX
+    size = (_whole(site[2].literal, site[0].size.high) - _whole(site[1].literal, 0)) & MAX_COST
     return Interval(size, size)
 
 
@@ -69,7 +69,7 @@ def slice_list(values: Value, start: int, end: int) -> list[Value]:
 
 
 def _flattened(site: Site) -> Interval:
-    depth = _whole(site[1].literal, MAX) if len(site) > 1 else 1
+    depth = _whole(site[1].literal, MAX_COST) if len(site) > 1 else 1
     return _making(float(depth), site[0].size)
 
 
@@ -119,7 +119,7 @@ def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
 
 
 def _range_size(site: Site) -> Interval:
-    size = _whole(site[0].literal, MAX)
+    size = _whole(site[0].literal, MAX_COST)
     return Interval(size, size)
 
 

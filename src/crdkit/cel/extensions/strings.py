@@ -6,14 +6,14 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.cel.costs import MAX, Cost, Interval, Site, same_size, traversal
+from crdkit.cel.costs import MAX_COST, Cost, Interval, Site, same_size, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.extensions.search_cost import SEARCHING
 from crdkit.cel.indexing import shown
 from crdkit.cel.libraries.elements import each
 from crdkit.cel.types import INT, STRING, list_of
-from crdkit.cel.values import Texts, Value, size_of
+from crdkit.cel.values import StringList, Value, size_of
 from crdkit.gocompat.fmt import SPACE
 
 LIBRARY: Final = Library("cel.lib.ext.strings")
@@ -126,19 +126,19 @@ def substring(text: str, start: int, end: int) -> str:
 
 def _replaced_size(site: Site) -> Interval:
     text, old, new = site[0].size, site[1].size, site[2].size
-    return Interval(min(_shortest(text, old, new), MAX), min(_longest(text, old, new), MAX))
+    return Interval(min(_shortest(text, old, new), MAX_COST), min(_longest(text, old, new), MAX_COST))
 
 
 def _longest(text: Interval, old: Interval, new: Interval) -> int:
     """Nothing is replaced between all characters; a part that is no shorter than its replacement does not lengthen the text."""
     if not old.low:
-        return min(text.high + 1, MAX) * new.high + text.high
+        return min(text.high + 1, MAX_COST) * new.high + text.high
     return text.high if new.high <= old.low else _parts(text.high, old.low) * new.high
 
 
 def _shortest(text: Interval, old: Interval, new: Interval) -> int:
     if not old.high:
-        return min(text.low + 1, MAX) * new.low + text.low
+        return min(text.low + 1, MAX_COST) * new.low + text.low
     return text.low if old.high <= new.low else _parts(text.low, old.high) * new.low
 
 
@@ -177,13 +177,13 @@ def replace_limited(text: str, old: str, new: str, limit: int) -> str:
 
 def _split_size(site: Site) -> Interval:
     limit = site[2].literal if len(site) > 2 else None
-    return Interval(0, limit & MAX if limit.__class__ is int else site[0].size.high)
+    return Interval(0, limit & MAX_COST if limit.__class__ is int else site[0].size.high)
 
 
 @LIBRARY.member("split", (STRING, STRING), _STRINGS, id="string_split_string", cost=_REBUILDING, size=_split_size)
 def split(text: str, separator: str) -> list[str]:
     """The parts between separators: ``'a b'.split(' ') == ['a', 'b']``; the characters if there is no separator."""
-    return Texts(text.split(separator) if separator else text)
+    return StringList(text.split(separator) if separator else text)
 
 
 @LIBRARY.member(
@@ -192,10 +192,10 @@ def split(text: str, separator: str) -> list[str]:
 def split_limited(text: str, separator: str, limit: int) -> list[str]:
     """Not more parts than are wanted, the last of them unsplit; all if the limit is negative."""
     if not limit:
-        return Texts()
+        return StringList()
     if separator:
-        return Texts(text.split(separator, limit - 1 if limit > 0 else -1))
-    return Texts(text if limit < 0 or limit >= len(text) else [*text[: limit - 1], text[limit - 1 :]])
+        return StringList(text.split(separator, limit - 1 if limit > 0 else -1))
+    return StringList(text if limit < 0 or limit >= len(text) else [*text[: limit - 1], text[limit - 1 :]])
 
 
 def _joined_size(site: Site) -> Interval:
@@ -232,7 +232,7 @@ def join_with(items: Value, separator: str) -> str:
 
 def _quoted_size(site: Site) -> Interval:
     size = site[0].size
-    return Interval(min(size.low + 2, MAX), min(2 * size.high + 2, MAX))
+    return Interval(min(size.low + 2, MAX_COST), min(2 * size.high + 2, MAX_COST))
 
 
 @LIBRARY.function("strings.quote", (STRING,), STRING, id="strings_quote", cost=traversal(0), size=_quoted_size)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from crdkit.cel.ast import Call, Fold, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
+from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.declarations import Code, Function, Overload
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError, ProgramError
@@ -69,7 +69,7 @@ class _Planner:
                 return self._list(node)
             case MapLiteral():
                 return self._map(node)
-            case Fold():
+            case Comprehension():
                 return self._fold(node)
             case ObjectLiteral():
                 return self._object(node)
@@ -161,7 +161,7 @@ class _Planner:
 
         return Computed(_charging(run, _OBJECT_COST))
 
-    def _fold(self, node: Fold) -> Part:
+    def _fold(self, node: Comprehension) -> Part:
         init = self.run(node.init)
         over = self.run(node.range)
         scope = self.scope

@@ -28,7 +28,7 @@ _CHECK: Final = fixed(350_000)
 """Two checks fit into the limit of an expression."""
 
 
-class Answer(NamedTuple):
+class AuthorizationResult(NamedTuple):
     """What was decided, and why."""
 
     allowed: bool
@@ -36,14 +36,14 @@ class Answer(NamedTuple):
     error: str = ""
 
 
-class Decider(Protocol):
+class UserAuthorizer(Protocol):
     """Decides for one user."""
 
-    def on_path(self, verb: str, path: str) -> Answer: ...
+    def check_path(self, verb: str, path: str) -> AuthorizationResult: ...
 
-    def on_resource(self, verb: str, check: ResourceCheck) -> Answer: ...
+    def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult: ...
 
-    def as_service_account(self, namespace: str, name: str) -> Decider: ...
+    def as_service_account(self, namespace: str, name: str) -> UserAuthorizer: ...
 
 
 class _Known(Opaque):
@@ -60,7 +60,7 @@ class Authorizer(_Known):
     """Where questions begin."""
 
     cel_type: ClassVar[Type] = AUTHORIZER
-    decider: Decider
+    decider: UserAuthorizer
 
 
 @record
@@ -68,7 +68,7 @@ class PathCheck(_Known):
     """A question about a path that is no resource."""
 
     cel_type: ClassVar[Type] = PATH_CHECK
-    decider: Decider
+    decider: UserAuthorizer
     path: str
 
 
@@ -77,7 +77,7 @@ class GroupCheck(_Known):
     """A group, whose resource is still to be named."""
 
     cel_type: ClassVar[Type] = GROUP_CHECK
-    decider: Decider
+    decider: UserAuthorizer
     group: str
 
 
@@ -86,7 +86,7 @@ class ResourceCheck(_Known):
     """A question about a resource."""
 
     cel_type: ClassVar[Type] = RESOURCE_CHECK
-    decider: Decider
+    decider: UserAuthorizer
     group: str
     resource: str
     subresource: str = ""
@@ -101,7 +101,7 @@ class Decision(_Known):
     """The answer to a question."""
 
     cel_type: ClassVar[Type] = DECISION
-    answer: Answer
+    answer: AuthorizationResult
 
 
 def _path(authorizer: Authorizer, path: str) -> Value:
@@ -170,11 +170,11 @@ _member(
 
 
 def _check_path(check: PathCheck, verb: str) -> Value:
-    return Decision(check.decider.on_path(verb, check.path))
+    return Decision(check.decider.check_path(verb, check.path))
 
 
 def _check_resource(check: ResourceCheck, verb: str) -> Value:
-    return Decision(check.decider.on_resource(verb, check))
+    return Decision(check.decider.check_resource(verb, check))
 
 
 _member(LIBRARY, "check", "pathcheck_check", _check_path, PATH_CHECK, STRING, DECISION, cost=_CHECK)

@@ -9,14 +9,12 @@ from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
-from crdkit.cel.openapi.lists import DataList, MapList, Read, SetList
+from crdkit.cel.openapi.lists import Adapter, DataList, MapList, SetList
 from crdkit.cel.openapi.unstructured import Data, Preserved, same
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-
-__all__ = ["DataMap", "DataObject", "Read", "Shape", "reader", "with_resource_fields"]
 
 _FORMATS: Final = {"byte": read_bytes, "date": read_date, "date-time": read_date_time, "duration": read_duration}
 _GO_TYPES: Final = {
@@ -36,7 +34,7 @@ def with_resource_fields(schema: JsonObject) -> JsonObject:
     return {**schema, "properties": {**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": plain}}
 
 
-def reader(schema: JsonObject, kube: KubeVersion) -> Read:
+def value_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     """What makes values of the JSON that a schema describes, as a server of that version sees them."""
     read = _reader(schema, kube)
     nullable = bool(schema.get("nullable"))
@@ -52,7 +50,7 @@ def reader(schema: JsonObject, kube: KubeVersion) -> Read:
     return read_or_null
 
 
-def _reader(schema: JsonObject, kube: KubeVersion) -> Read:
+def _reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
     if schema.get("x-kubernetes-int-or-string"):
         return _read_int_or_string
     match schema.get("type"):
@@ -119,18 +117,18 @@ def _read_string(raw: Json) -> Value:
     raise EvaluationError(msg)
 
 
-def _string_reader(name: Any) -> Read:
+def _string_reader(name: Any) -> Adapter:
     convert = _FORMATS.get(name)
     if convert is None:
         return _read_string
     return lambda raw: convert(_read_string(raw))
 
 
-def _array_reader(schema: JsonObject, kube: KubeVersion) -> Read:
+def _array_reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
     items = schema.get("items")
     if not isinstance(items, dict):
         return _without_items
-    shape, read = schema.get("x-kubernetes-list-type"), reader(items, kube)
+    shape, read = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
     if shape == "map":
         keys = [escape(key) or key for key in schema.get("x-kubernetes-list-map-keys") or ()]
         return lambda raw: MapList(_array(raw), read, keys)
@@ -158,14 +156,14 @@ def _mapping(raw: Json) -> JsonObject:
     raise EvaluationError(msg)
 
 
-def _object_reader(schema: JsonObject, kube: KubeVersion) -> Read:
+def _object_reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
     if schema.get("x-kubernetes-embedded-resource"):
         schema = with_resource_fields(schema)
     properties, values = schema.get("properties"), schema.get("additionalProperties")
     if properties or not isinstance(values, dict):
         shape = Shape(properties or {}, kube)
         return lambda raw: DataObject(_mapping(raw), shape)
-    read = reader(values, kube)
+    read = value_adapter(values, kube)
     return lambda raw: DataMap(_mapping(raw), read)
 
 
@@ -175,7 +173,7 @@ class DataMap(MapValue, Data):
     __slots__ = ("read",)
     raw: JsonObject
 
-    def __init__(self, raw: JsonObject, read: Read) -> None:
+    def __init__(self, raw: JsonObject, read: Adapter) -> None:
         self.raw = raw
         self.read = read
 
@@ -214,8 +212,8 @@ class Shape:
         self._kube = kube
         self._schemas = properties
         self.nulls_differ = not kube.has(Feature.CEL_NULL_PROPERTY_EQUALITY)
-        self.fields: dict[str, tuple[str, Read]] = {}
-        self.readers: dict[str, Read] = {}
+        self.fields: dict[str, tuple[str, Adapter]] = {}
+        self.readers: dict[str, Adapter] = {}
 
     def __contains__(self, name: str) -> bool:
         return name in self._schemas
@@ -223,14 +221,14 @@ class Shape:
     def __bool__(self) -> bool:
         return bool(self._schemas)
 
-    def read(self, name: str) -> Read:
+    def read(self, name: str) -> Adapter:
         """How a property is read."""
         read = self.readers.get(name)
         if read is None:
-            read = self.readers[name] = reader(self._schemas[name], self._kube)
+            read = self.readers[name] = value_adapter(self._schemas[name], self._kube)
         return read
 
-    def field(self, identifier: str) -> tuple[str, Read] | None:
+    def field(self, identifier: str) -> tuple[str, Adapter] | None:
         """The property that an identifier means, and how it is read."""
         found = self.fields.get(identifier)
         if found is None:

@@ -28,23 +28,23 @@ from crdkit.cel.values import Value
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
-MAX_REQUEST: Final = 3 * 1024 * 1024
+MAX_REQUEST_BYTES: Final = 3 * 1024 * 1024
 """The largest request in bytes that a real server takes."""
-_LONGEST_STRING: Final = MAX_REQUEST - 2
+_LONGEST_STRING: Final = MAX_REQUEST_BYTES - 2
 _STRING_SIZE, _BOOL_SIZE, _NUMBER_SIZE, _CONTAINER_SIZE = 2, 4, 1, 2
 
 
 @record
-class Declared:
+class DeclType:
     """A schema's type. ``max_elements`` bounds its size in CEL's terms, ``min_size`` its JSON in bytes."""
 
     type: Type
     max_elements: int = 0
     min_size: int = 0
-    fields: dict[str, Declared] = field(default_factory=dict)
-    element: Declared | None = None
+    fields: dict[str, DeclType] = field(default_factory=dict)
+    element: DeclType | None = None
 
-    def objects(self) -> Iterator[Declared]:
+    def objects(self) -> Iterator[DeclType]:
         """The object types in it, itself included."""
         if self.element is not None:
             yield from self.element.objects()
@@ -53,7 +53,7 @@ class Declared:
             for below in self.fields.values():
                 yield from below.objects()
 
-    def step(self, part: str) -> Declared | None:
+    def step(self, part: str) -> DeclType | None:
         """What one part of a path leads to."""
         if part in ("@items", "@values"):
             return self.element
@@ -63,13 +63,13 @@ class Declared:
 
 
 _SIMPLE: Final = frozenset(type_.name for type_ in (BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP))
-_KEY: Final = Declared(STRING, 0, _STRING_SIZE)
+_KEY: Final = DeclType(STRING, 0, _STRING_SIZE)
 
 
-def declare(schema: JsonObject, name: str, *, resource: bool = False) -> Declared | None:
+def schema_decl_type(schema: JsonObject, name: str, *, resource: bool = False) -> DeclType | None:
     """The type of a schema, whose object types are named from ``name`` on; None if rules cannot see such values."""
     if schema.get("x-kubernetes-int-or-string"):
-        return Declared(DYN, _string_elements(schema), 1)
+        return DeclType(DYN, _string_elements(schema), 1)
     if resource:
         schema = with_resource_fields(schema)
     match schema.get("type"):
@@ -80,34 +80,34 @@ def declare(schema: JsonObject, name: str, *, resource: bool = False) -> Declare
         case "string":
             return _string(schema)
         case "boolean":
-            return Declared(BOOL, 0, _BOOL_SIZE)
+            return DeclType(BOOL, 0, _BOOL_SIZE)
         case "number":
-            return Declared(DOUBLE, 0, _NUMBER_SIZE)
+            return DeclType(DOUBLE, 0, _NUMBER_SIZE)
         case "integer":
-            return Declared(INT, 0, _NUMBER_SIZE)
+            return DeclType(INT, 0, _NUMBER_SIZE)
         case _:
             return None
 
 
-def _below(schema: JsonObject, name: str) -> Declared | None:
-    return declare(schema, name, resource=bool(schema.get("x-kubernetes-embedded-resource")))
+def _below(schema: JsonObject, name: str) -> DeclType | None:
+    return schema_decl_type(schema, name, resource=bool(schema.get("x-kubernetes-embedded-resource")))
 
 
-def _list(schema: JsonObject, name: str) -> Declared | None:
+def _list(schema: JsonObject, name: str) -> DeclType | None:
     items = schema.get("items")
     element = _below(items, f"{name}.@idx") if isinstance(items, dict) else None
     if element is None:
         return None
     limit = schema.get("maxItems")
     elements = _LONGEST_STRING // (element.min_size + 1) if limit is None else max(int(limit), 0)
-    return Declared(list_of(element.type), elements, _CONTAINER_SIZE, element=element)
+    return DeclType(list_of(element.type), elements, _CONTAINER_SIZE, element=element)
 
 
-def _object(schema: JsonObject, name: str) -> Declared | None:
+def _object(schema: JsonObject, name: str) -> DeclType | None:
     values = schema.get("additionalProperties")
     if isinstance(values, dict):
         return _map(schema, values, name)
-    fields: dict[str, Declared] = {}
+    fields: dict[str, DeclType] = {}
     required = set(schema.get("required") or ())
     size = _CONTAINER_SIZE
     for property_, below in (schema.get("properties") or {}).items():
@@ -119,31 +119,31 @@ def _object(schema: JsonObject, name: str) -> Declared | None:
             fields[identifier] = declared
         if property_ in required and below.get("default") is None:
             size += len(property_.encode()) + declared.min_size + 4
-    return Declared(object_type(name), 0, size, fields)
+    return DeclType(object_type(name), 0, size, fields)
 
 
-def _map(schema: JsonObject, values: JsonObject, name: str) -> Declared | None:
+def _map(schema: JsonObject, values: JsonObject, name: str) -> DeclType | None:
     element = _below(values, f"{name}.@elem")
     if element is None:
         return None
     limit = schema.get("maxProperties")
     elements = _LONGEST_STRING // (element.min_size + 6) if limit is None else max(int(limit), 0)
-    return Declared(map_of(STRING, element.type), elements, _CONTAINER_SIZE, element=element)
+    return DeclType(map_of(STRING, element.type), elements, _CONTAINER_SIZE, element=element)
 
 
-def _string(schema: JsonObject) -> Declared:
+def _string(schema: JsonObject) -> DeclType:
     limit = schema.get("maxLength")
     match schema.get("format"):
         case "byte":
-            return Declared(BYTES, _LONGEST_STRING if limit is None else max(int(limit), 0), _STRING_SIZE)
+            return DeclType(BYTES, _LONGEST_STRING if limit is None else max(int(limit), 0), _STRING_SIZE)
         case "duration":
-            return Declared(DURATION, 32, 3)
+            return DeclType(DURATION, 32, 3)
         case "date":
-            return Declared(TIMESTAMP, 12, 12)
+            return DeclType(TIMESTAMP, 12, 12)
         case "date-time":
-            return Declared(TIMESTAMP, 32, 21)
+            return DeclType(TIMESTAMP, 32, 21)
         case _:
-            return Declared(STRING, _string_elements(schema), _STRING_SIZE)
+            return DeclType(STRING, _string_elements(schema), _STRING_SIZE)
 
 
 def _string_elements(schema: JsonObject) -> int:
@@ -158,10 +158,10 @@ def _string_elements(schema: JsonObject) -> int:
 _ALSO_NAMED: Final = {"timestamp": TIMESTAMP, "duration": DURATION}
 
 
-class Declarations:
+class DeclTypeProvider:
     """The object types of a declared type, as a provider of types and of sizes."""
 
-    def __init__(self, root: Declared) -> None:
+    def __init__(self, root: DeclType) -> None:
         self._root = root
         self._objects = {declared.type.name: declared for declared in root.objects()}
 
@@ -195,7 +195,7 @@ class Declarations:
         """The size of what a path leads to; the real server takes its first part, whatever it is, for the root."""
         if not path:
             return None
-        declared: Declared | None = self._root
+        declared: DeclType | None = self._root
         for part in path[1:]:
             declared = None if declared is None else declared.step(part)
         return None if declared is None else Interval(0, declared.max_elements)

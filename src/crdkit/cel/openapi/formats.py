@@ -6,9 +6,8 @@ import re
 from typing import Final
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.clock import DAY, NANOS
 from crdkit.cel.stdlib.durations import parse_duration
-from crdkit.cel.time_values import read_timestamp
+from crdkit.cel.time_values import DAY, NANOS, read_timestamp
 from crdkit.cel.values import Duration, Timestamp
 from crdkit.gocompat import std_base64
 from crdkit.gocompat.fmt import quote

@@ -11,7 +11,7 @@ from crdkit.cel.openapi.unstructured import Data, plain
 from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, MapValue, Value, find
 from crdkit.meta.types import Json
 
-Read = Callable[[Any], Value]
+Adapter = Callable[[Any], Value]
 """Makes a value of JSON. Raises `EvaluationError`."""
 
 
@@ -21,7 +21,7 @@ class DataList(ListValue, Data):
     __slots__ = ("read",)
     raw: list[Json]
 
-    def __init__(self, raw: list[Json], read: Read) -> None:
+    def __init__(self, raw: list[Json], read: Adapter) -> None:
         self.raw = raw
         self.read = read
 
@@ -108,7 +108,7 @@ class MapList(DataList):
 
     __slots__ = ("keys",)
 
-    def __init__(self, raw: list[Json], read: Read, keys: Sequence[str]) -> None:
+    def __init__(self, raw: list[Json], read: Adapter, keys: Sequence[str]) -> None:
         super().__init__(raw, read)
         self.keys = keys
 

@@ -6,13 +6,11 @@ import math
 import re
 from typing import Final
 
-from crdkit.cel.costs import MAX, Interval, Site, traversal
+from crdkit.cel.costs import MAX_COST, Interval, Site, traversal
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.stdlib.arithmetic import MAX_INT, MIN_INT, integer, unsigned
-from crdkit.cel.stdlib.clock import NANOS
-from crdkit.cel.stdlib.durations import print_duration
-from crdkit.cel.time_values import print_timestamp
+from crdkit.cel.time_values import NANOS, format_seconds, format_timestamp
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -77,7 +75,7 @@ def bool_of_string(text: str) -> bool:
 
 def _encoded_size(site: Site) -> Interval:
     low, high = site[0].size
-    return Interval(low, high * 4 & MAX)
+    return Interval(low, high * 4 & MAX_COST)
 
 
 def _decoded_size(site: Site) -> Interval:
@@ -205,7 +203,7 @@ def string_of_double(value: float) -> str:
 @LIBRARY.function("string", (DURATION,), STRING, id="duration_to_string")
 def string_of_duration(value: Duration) -> str:
     """Its seconds."""
-    return print_duration(value)
+    return format_seconds(value)
 
 
 @LIBRARY.function("string", (INT,), STRING, id="int64_to_string")
@@ -218,7 +216,7 @@ def string_of_integer(value: int) -> str:
 @LIBRARY.function("string", (TIMESTAMP,), STRING, id="timestamp_to_string")
 def string_of_timestamp(value: Timestamp) -> str:
     """RFC 3339."""
-    return print_timestamp(value)
+    return format_timestamp(value)
 
 
 @LIBRARY.operator("type", Overload("type", (_A,), type_of_type(_A), member=False))

@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from crdkit.cel.stdlib.clock import NANOS
+from crdkit.cel.time_values import NANOS
 from crdkit.cel.values import Duration
-from crdkit.gocompat.fmt import format_float
 
 _UNITS: Final = {
     "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000,
@@ -46,11 +45,3 @@ def _part(found: re.Match[str]) -> int:
         raise ValueError(found[0])
     digits = (found[2] or ".")[1:]
     return whole * unit + (int(float(int(digits[:18])) * (unit / 10.0 ** len(digits[:18]))) if digits else 0)
-
-
-def print_duration(value: Duration) -> str:
-    """Its seconds, with as many digits as a double has."""
-    seconds = abs(value.nanos) // NANOS
-    nanos = abs(value.nanos) % NANOS
-    total = float(seconds) + nanos / 1e9
-    return format_float(-total if value.nanos < 0 else total, low=-400, high=400) + "s"

@@ -8,7 +8,7 @@ from crdkit.cel import macros
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.interpreter import special_forms
-from crdkit.cel.stdlib.clock import MIN_SECONDS, NANOS
+from crdkit.cel.time_values import MIN_SECONDS, NANOS
 from crdkit.cel.types import BOOL, DYN, INT, OPTIONAL, STRING, list_of, map_of, optional_of, parameter
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
 

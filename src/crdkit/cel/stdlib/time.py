@@ -11,10 +11,18 @@ from typing import Final
 from crdkit.cel.ast import Call, Literal, Node
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.clock import DAY, MAX_SECONDS, MIN_SECONDS, NANOS, civil_from_days, days_from_civil
 from crdkit.cel.stdlib.conversions import unconvertible
 from crdkit.cel.stdlib.durations import parse_duration
-from crdkit.cel.time_values import TimestampRangeError, parse_timestamp
+from crdkit.cel.time_values import (
+    DAY,
+    MAX_SECONDS,
+    MIN_SECONDS,
+    NANOS,
+    TimestampRangeError,
+    civil_from_days,
+    days_from_civil,
+    parse_timestamp,
+)
 from crdkit.cel.types import DURATION, INT, STRING, TIMESTAMP, Type
 from crdkit.cel.values import Duration, Timestamp, Value
 from crdkit.gocompat import numeric

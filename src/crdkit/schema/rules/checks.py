@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import field
 from typing import Final
 
-from crdkit.cel.costs import MAX
+from crdkit.cel.costs import MAX_COST
 from crdkit.cel.openapi.escaping import escape
 from crdkit.meta.errors import FieldError, forbidden, internal, invalid
 from crdkit.meta.paths import FieldPath
@@ -72,7 +72,7 @@ class RuleChecker:
         compiled, rule, errors = judged.compiled, judged.rule, judged.errors
         cost = 0
         if compiled.program is not None and compiled.expression is not None:
-            cost = min(compiled.expression.estimate(types.provider).high * often, MAX)
+            cost = min(compiled.expression.estimate(types.provider).high * often, MAX_COST)
         self._count(judged, "rule", "estimated rule cost", cost)
         if compiled.error:
             errors.append(invalid(judged.at / "rule", rule_struct(rule), compiled.error))

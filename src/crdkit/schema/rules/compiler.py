@@ -12,7 +12,7 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.cel.ast import Ident, walk
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CompileError, ProgramError
-from crdkit.cel.openapi.decl_types import Declarations, Declared, declare
+from crdkit.cel.openapi.decl_types import DeclType, DeclTypeProvider, schema_decl_type
 from crdkit.cel.program import Program
 from crdkit.cel.types import BOOL, STRING, Type, optional_of
 from crdkit.gocompat import json
@@ -112,16 +112,16 @@ class RuleTypes:
         """The rules that were compiled over these types."""
 
     @cached_property
-    def declared(self) -> Declared:
+    def declared(self) -> DeclType:
         """The type of self; without a name it gets one that is made up, so that no rule can rely on it."""
-        declared = declare(self._schema, self._name or f"selfType{time.time_ns() % 1_000_000_000}")
+        declared = schema_decl_type(self._schema, self._name or f"selfType{time.time_ns() % 1_000_000_000}")
         assert declared is not None
         return declared
 
     @cached_property
-    def provider(self) -> Declarations:
+    def provider(self) -> DeclTypeProvider:
         """The object types, and how large their values may get."""
-        return Declarations(self.declared)
+        return DeclTypeProvider(self.declared)
 
     def variables(self, *, optional: bool) -> dict[str, Type]:
         """``optional`` tells whether oldSelf may be missing."""

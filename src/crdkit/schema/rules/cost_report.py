@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
-from crdkit.cel.costs import MAX, Interval
+from crdkit.cel.costs import MAX_COST, Interval
 from crdkit.cel.environment import Expression
-from crdkit.cel.openapi.decl_types import MAX_REQUEST, Declarations
+from crdkit.cel.openapi.decl_types import MAX_REQUEST_BYTES, DeclTypeProvider
 from crdkit.cel.openapi.escaping import escape
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
@@ -60,7 +60,7 @@ class CostEstimate:
 
     @property
     def total(self) -> int:
-        return min(self.per_evaluation * self.cardinality, MAX)
+        return min(self.per_evaluation * self.cardinality, MAX_COST)
 
     @property
     def share_of_rule(self) -> float:
@@ -138,7 +138,7 @@ class _Limit:
 class _Estimate:
     """The cost of an expression under limits that are tried."""
 
-    def __init__(self, expression: Expression, sizes: Declarations, cardinality: _Cardinality | None) -> None:
+    def __init__(self, expression: Expression, sizes: DeclTypeProvider, cardinality: _Cardinality | None) -> None:
         self._expression = expression
         self._sizes = sizes
         self._cardinality = cardinality
@@ -164,7 +164,7 @@ class _Estimate:
     def cost(self, limits: Iterable[_Limit] = (), number: int = 1) -> int:
         """The cost in all, with those limits set to the number."""
         each, often = self.parts(dict.fromkeys(limits, number))
-        return min(each * often, MAX)
+        return min(each * often, MAX_COST)
 
 
 class _Cardinality:
@@ -186,7 +186,7 @@ class _Cardinality:
             number = above.get(bound.at, bound.current)
             if number is None:
                 return self._unbounded
-            product = min(product * number, MAX)
+            product = min(product * number, MAX_COST)
         return product
 
     def limits(self) -> list[_Limit]:
@@ -214,7 +214,7 @@ def _enough(estimate: _Estimate, limits: list[_Limit], now: int) -> int | None:
     """The largest number for those limits that makes a cost fit."""
     if now <= EXPRESSION_LIMIT or estimate.cost(limits) > EXPRESSION_LIMIT:
         return None
-    fits, exceeds = 1, MAX_REQUEST
+    fits, exceeds = 1, MAX_REQUEST_BYTES
     while exceeds - fits > 1:
         middle = (fits + exceeds) // 2
         if estimate.cost(limits, middle) <= EXPRESSION_LIMIT:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import field
 from typing import Final
 
-from crdkit.cel.costs import MAX
-from crdkit.cel.openapi.decl_types import MAX_REQUEST
+from crdkit.cel.costs import MAX_COST
+from crdkit.cel.openapi.decl_types import MAX_REQUEST_BYTES
 from crdkit.meta.errors import FieldError, forbidden
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
@@ -41,7 +41,7 @@ def cardinality(place: RuleSite) -> int | None:
     if place.parent is None:
         return 1
     above, factor = cardinality(place.parent), _fan_out(place.parent.node)
-    return None if above is None or factor is None else min(above * factor, MAX)
+    return None if above is None or factor is None else min(above * factor, MAX_COST)
 
 
 def _fan_out(node: Structural) -> int | None:
@@ -55,7 +55,7 @@ def _fan_out(node: Structural) -> int | None:
 
 def max_occurrences(min_size: int) -> int:
     """How many values of that least size in bytes the largest request has room for, with a comma after each."""
-    return MAX_REQUEST // (min_size + 1)
+    return MAX_REQUEST_BYTES // (min_size + 1)
 
 
 @record(frozen=False)
@@ -67,7 +67,7 @@ class TotalCost:
 
     def add(self, at: FieldPath, cost: int) -> None:
         """Count an expression."""
-        self.total = min(self.total + cost, MAX)
+        self.total = min(self.total + cost, MAX_COST)
         if cost >= _WORTH_TELLING:
             self.dearest.append((cost, at))
             self.dearest = sorted(self.dearest, key=lambda entry: -entry[0])[:_TOLD]

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.cel.codegen.conditions import Condition, Variables, generate_conditions
-from crdkit.cel.codegen.writer import Leave
+from crdkit.cel.codegen.writer import Fallback
 from crdkit.cel.errors import CelError
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.meta.types import Json
@@ -39,7 +39,7 @@ class NotQuick(Exception):
     """Some value is no matter for the quick walk."""
 
 
-DOUBTS: Final = (Leave, NotQuick, CelError, LookupError, RecursionError)
+DOUBTS: Final = (Fallback, NotQuick, CelError, LookupError, RecursionError)
 
 
 class QuickRules:

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Final
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
-from crdkit.cel.program import DEFAULT_LIMIT, Program
+from crdkit.cel.program import PER_CALL_LIMIT, Program
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
@@ -141,7 +141,7 @@ class Run:
 
     def _evaluate(self, program: Program, bindings: dict[str, Value], subject: Subject, no_budget: str) -> Value:
         """The value of an expression, charged. Raises `CelError`, and stops where the budget does not suffice."""
-        limit = DEFAULT_LIMIT
+        limit = PER_CALL_LIMIT
         if self._least is not None:
             limit = min(limit, max(self.outcome.budget - self._least, 0))
         failure: CelError | None = None
@@ -149,7 +149,7 @@ class Run:
         try:
             result, cost = program.evaluate(bindings, limit)
         except CelError as error:
-            if isinstance(error, CostLimitExceeded) and limit < DEFAULT_LIMIT:
+            if isinstance(error, CostLimitExceeded) and limit < PER_CALL_LIMIT:
                 raise Impatient from error
             failure, cost = error, error.cost
         if cost > self.outcome.budget:

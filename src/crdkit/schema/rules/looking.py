@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.cel.ast import Call, Fold, Ident, ListLiteral, Literal, Node, Select, children, walk
+from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, Node, Select, children, walk
 from crdkit.cel.environment import Expression
 from crdkit.cel.types import Kind, Type
 from crdkit.schema.rules.compiler import OLD_SELF, SELF
@@ -65,7 +65,7 @@ class _Look:
             case Select(operand=Ident(name=name)) if name == SELF:
                 self._note(node)
                 return
-            case Fold():
+            case Comprehension():
                 if self._type(node.range).kind is not Kind.LIST:
                     raise _Unsteady
             case Call():

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import NamedTuple
 
-from crdkit.cel.openapi.adapters import reader
+from crdkit.cel.openapi.adapters import value_adapter
 from crdkit.cel.openapi.escaping import escape
 from crdkit.cel.values import Value
 from crdkit.meta.paths import ROOT, FieldPath
@@ -79,7 +79,7 @@ class Plan:
     @cached_property
     def read(self) -> Callable[[Json], Value]:
         """What makes a value of the language of JSON at this node."""
-        return reader(self._described, self._kube)
+        return value_adapter(self._described, self._kube)
 
     @cached_property
     def rules(self) -> list[Rule]:
