@@ -15,7 +15,7 @@ from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.registry import Registry
-from crdkit.registry.request import Form, Query, Reply, Request, WatchReply
+from crdkit.registry.request import Query, Request, Response, ResponseFormat, WatchResponse
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 
@@ -96,7 +96,7 @@ class Api:
             query=Query.parse(more.pop("query", "")),
             content_type=more.pop("type", "application/json"),
             body=raw,
-            form=Form(*more.pop("form", ("", "v1"))),
+            response_format=ResponseFormat(*more.pop("form", ("", "v1"))),
         )
         assert not more
         try:
@@ -105,7 +105,7 @@ class Api:
             return Answer(refusal.code, refusal.status, request.warnings)
         except PlainRefusal as refusal:
             return Answer(refusal.code, refusal.text, request.warnings)
-        assert isinstance(reply, Reply)
+        assert isinstance(reply, Response)
         body_text = reply.body.joined() if isinstance(reply.body, ChunkedBody) else reply.body
         return Answer(reply.code, json.loads(body_text), request.warnings)
 
@@ -131,10 +131,10 @@ class Api:
             resource="kilns",
             namespace=more.pop("namespace", "default"),
             query=Query.parse(f"watch=1&{query}"),
-            form=Form(*form),
+            response_format=ResponseFormat(*form),
         )
         reply = await self.registry.handle(request)
-        assert isinstance(reply, WatchReply)
+        assert isinstance(reply, WatchResponse)
         return await take(reply.events, count)
 
 

@@ -19,8 +19,8 @@ def patch(text: str, content_type: str = MERGE_PATCH) -> Request:
 
 async def test_a_long_patch_is_read_ahead_and_handed_out_once() -> None:
     request = patch(f'{{"a": 1, "a": 2, "b": {LONG}}}')
-    await bodies.read_ahead(request)
-    ahead = request.ahead
+    await bodies.parse_in_thread(request)
+    ahead = request.parsed_body
     value, duplicates = bodies.patch_value(request, strict=True)
     assert value is ahead[0]
     assert (value["a"], duplicates) == (2, ['duplicate field "a"'])
@@ -31,7 +31,7 @@ async def test_a_long_patch_is_read_ahead_and_handed_out_once() -> None:
 
 async def test_what_is_wrong_with_a_long_patch_is_told_by_whoever_reads_it() -> None:
     request = patch(f"[{LONG}", JSON_PATCH)
-    await bodies.read_ahead(request)
+    await bodies.parse_in_thread(request)
     with pytest.raises(JsonError) as refused:
         bodies.patch_value(request, strict=True)
     assert str(refused.value) == "unexpected end of JSON input"
@@ -39,16 +39,16 @@ async def test_what_is_wrong_with_a_long_patch_is_told_by_whoever_reads_it() -> 
 
 async def test_an_applied_patch_is_read_as_yaml() -> None:
     request = patch(f"a: 1\na: 2\nb: {'x' * SMALL_YAML}", APPLY_PATCH)
-    await bodies.read_ahead(request)
-    assert request.ahead is not None
+    await bodies.parse_in_thread(request)
+    assert request.parsed_body is not None
     value, duplicates = bodies.patch_value(request, strict=True)
     assert (value["a"], len(duplicates)) == (2, 1)
 
 
 async def test_a_short_patch_is_not_read_ahead() -> None:
     request = patch('{"a": 1}')
-    await bodies.read_ahead(request)
-    assert request.ahead is None
+    await bodies.parse_in_thread(request)
+    assert request.parsed_body is None
     assert bodies.patch_value(request, strict=True) == ({"a": 1}, [])
 
 

@@ -55,7 +55,7 @@ async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_wri
     resource = registry.find(*DEFINITIONS)
     entry = registry.cache.get(f"{resource.prefix}{NAME}")
     remembered, anew = read_stored(entry.value, V1_36), read_definition(json.decode(entry.value), V1_36)
-    assert remembered["spec"] is registry.definitions.get(NAME).spec
+    assert remembered["spec"] is registry.crds.get(NAME).spec
     assert json.encode(remembered) == json.encode(anew)
     assert same(remembered, anew)
     assert resource.stored_head + (await resource.dump(anew)).text() == entry.value
@@ -253,7 +253,7 @@ async def test_rules_are_taken_without_remark_and_run(api: Api) -> None:
 async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None:
     """A write is handled anew when the definition changed between validation and commit."""
     await api.define()
-    resource = registry.definitions.resource(GROUP, "v1", "kilns")
+    resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
     original, changed = resource.dump, []
 
@@ -275,7 +275,7 @@ async def test_what_was_left_undone_is_taken_up_at_the_start() -> None:
     cache = Cache(driver)
     await cache.start()
     first = Registry(cache, V1_36)
-    first.definitions.start()
+    first.crds.start()
     api = Api(first)
     first._chores.settle = _nothing  # type: ignore[method-assign]
     await api.ask("create", body=definition(), of=DEFINITIONS)

@@ -82,11 +82,11 @@ async def use(api: Api) -> None:
 
 
 def is_sound(api: Api) -> bool:
-    resource = api.registry.definitions.resource("example.com", "v1", "kilns")
+    resource = api.registry.crds.resource("example.com", "v1", "kilns")
     entry = api.registry.cache.get(KEY)
     assert resource is not None
     assert entry is not None
-    return resource.renderings.is_sound(entry)
+    return resource.serializations.is_sound(entry)
 
 
 def stored(api: Api) -> Json:

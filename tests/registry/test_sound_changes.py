@@ -168,8 +168,8 @@ async def test_what_is_known_of_an_object_changes_no_answer(
 ) -> None:
     dice = random.Random(seed)
     cold, hot = kilns
-    resource = cold.registry.definitions.resource(GROUP, "v1", "kilns")
-    known_resource = hot.registry.definitions.resource(GROUP, "v1", "kilns")
+    resource = cold.registry.crds.resource(GROUP, "v1", "kilns")
+    known_resource = hot.registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
     assert known_resource is not None
     sound = 0
@@ -183,9 +183,9 @@ async def test_what_is_known_of_an_object_changes_no_answer(
         else:
             name = "a"
             verb, body, more = any_change(dice, read.body)
-        resource.renderings.forget(KEY)
+        resource.serializations.forget(KEY)
         entry = hot.registry.cache.get(KEY)
-        sound += entry is not None and known_resource.renderings.is_sound(entry)
+        sound += entry is not None and known_resource.serializations.is_sound(entry)
         answers = [await api.ask(verb, name, body, **dict(more)) for api in kilns]
         assert answers[0] == answers[1], (step, verb, body, more)
         assert cold.registry.cache.get(KEY) == hot.registry.cache.get(KEY)
@@ -195,7 +195,7 @@ async def test_what_is_known_of_an_object_changes_no_answer(
 async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: list[Api]) -> None:
     spec = {"heat": 1, "notes": {"a": "b", "c": "d"}, "pair": {"a": "y", "b": "z"}}
     null: dict[str, Any] = {"op": "add", "path": "/spec/notes/a", "value": None}
-    cold = kilns[0].registry.definitions.resource(GROUP, "v1", "kilns")
+    cold = kilns[0].registry.crds.resource(GROUP, "v1", "kilns")
     assert cold is not None
     requests: list[tuple[str, Any, dict[str, str]]] = [
         ("create", kiln(spec=spec), {}),
@@ -215,7 +215,7 @@ async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: l
         ("get", None, {}),
     ]
     for verb, body, more in requests:
-        cold.renderings.forget(KEY)
+        cold.serializations.forget(KEY)
         answers = [await api.ask(verb, "" if verb == "create" else "a", body, **more) for api in kilns]
         assert answers[0].code in (200, 201)
         for answer in answers:

@@ -16,6 +16,6 @@ async def test_a_rehearsal_leaves_nothing_behind() -> None:
     await registry.start()
     before = cache.revision
     await warm_up(registry)
-    assert (cache.revision, registry.definitions.all()) == (before, [])
+    assert (cache.revision, registry.crds.all()) == (before, [])
     await registry.stop()
     await cache.close()

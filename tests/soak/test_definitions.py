@@ -8,7 +8,7 @@ from typing import Any
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.registry.customresource import CustomResource
-from crdkit.registry.rendering import Renderings
+from crdkit.registry.rendering import SerializationCache
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.structural import Structural
 from crdkit.server.observability.metrics import SWEEP_EVERY
@@ -16,7 +16,7 @@ from crdkit.server.openapi.serving import Built, Part
 from crdkit.testing.server import Server
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-WATCHED = (CRD, CRDVersion, CustomResource, CompiledSchema, Structural, Renderings, Built, Part)
+WATCHED = (CRD, CRDVersion, CustomResource, CompiledSchema, Structural, SerializationCache, Built, Part)
 MERGE = "application/merge-patch+json"
 COUNT = 200
 
@@ -55,7 +55,7 @@ def live(server: Server) -> Counter[str]:
     gc.collect()
     found = Counter(cls.__name__ for obj in gc.get_objects() for cls in WATCHED if isinstance(obj, cls))
     registry = server._server.registry
-    found["indexed"] = len(registry.definitions.all()) + len(registry.definitions._serving)
+    found["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
     found["cleanups"] = len(registry._chores._cleanups) + len(registry._chores._dirty)
     found["stored"] = len(registry.cache)
     return found

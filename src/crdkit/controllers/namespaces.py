@@ -23,9 +23,9 @@ from crdkit.registry.deleteoptions import BACKGROUND, DeleteOptions
 from crdkit.registry.deletion import delete_entry
 from crdkit.registry.lifecycle import PREFIX
 from crdkit.registry.namespaces import NamespaceResource
-from crdkit.registry.owners import CONTROLLERS
+from crdkit.registry.owners import CONTROLLER_MANAGER
 from crdkit.registry.registry import Registry
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event, EventKind
 
@@ -210,7 +210,7 @@ class NamespaceController:
         return remains
 
     async def _delete(self, resource: Resource, key: str) -> None:
-        with contextlib.suppress(Stale):  # the definition has changed: the next look finds its new resource
+        with contextlib.suppress(ResourceChanged):  # the definition has changed: the next look finds its new resource
             await delete_entry(self._registry.store, resource, key, DeleteOptions(propagation=BACKGROUND))
 
     async def _write(self, name: str, subresource: str, change: Callable[[JsonObject], JsonObject]) -> bool:
@@ -233,6 +233,6 @@ class NamespaceController:
     async def _put(self, entry: Entry, subresource: str, after: JsonObject, before: JsonObject) -> None:
         endpoint = self._resource.endpoint(subresource)
         assert endpoint is not None
-        after = await endpoint.owners.changed(after, before, CONTROLLERS)
+        after = await endpoint.owners.changed(after, before, CONTROLLER_MANAGER)
         value = self._resource.stored_head + (await self._resource.dump(after)).text()
         await self._cache.put(entry.key, value, expected=entry.revision)

@@ -20,7 +20,7 @@ from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.types import JsonObject
-from crdkit.registry.owners import CONTROLLERS
+from crdkit.registry.owners import CONTROLLER_MANAGER
 from crdkit.registry.patchtypes import MERGE_PATCH
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
@@ -192,7 +192,7 @@ class StorageMigration:
 
     async def _begin(self, name: str, target: Target) -> int | None:
         """Tell the definition that it is migrated, if it is there; the generation at which that began."""
-        if (definition := self._registry.definitions.get(target.definition)) is None:
+        if (definition := self._registry.crds.get(target.definition)) is None:
             return None
         if (begun := migrating.start_generation(definition.raw)) is None:
             begun = definition.raw["metadata"].get("generation")
@@ -202,7 +202,7 @@ class StorageMigration:
     async def _migrate(self, name: str, target: Target) -> None:
         """Write the objects of a resource anew. Raises `MigrationFailed`."""
         resource = await self._find(name, target)
-        if self._registry.definitions.get(target.definition) is not None:
+        if self._registry.crds.get(target.definition) is not None:
             await self._change_definition(target, lambda definition: migrating.begin(definition, name, time.now()))
         revision = str(self._cache.revision)
         await self._change(name, lambda migration: _with_revision(migration, revision))
@@ -233,18 +233,16 @@ class StorageMigration:
         for resource in self._registry.builtin():
             if (resource.group, resource.plural) == target:
                 return resource
-        definition = self._registry.definitions.get(target.definition)
+        definition = self._registry.crds.get(target.definition)
         if definition is None or not definition.served_versions:
             return None
         with contextlib.suppress(Refusal):  # its webhook cannot be called
-            return self._registry.definitions.resource(
-                target.group, definition.served_versions[0].name, target.resource
-            )
+            return self._registry.crds.resource(target.group, definition.served_versions[0].name, target.resource)
         return None
 
     async def _write_anew(self, resource: Resource, entry: Entry) -> None:
         """Change nothing in an object, which stores it in the storage version. Raises `MigrationFailed`."""
-        namespace, name = resource.place(entry.key)
+        namespace, name = resource.split_key(entry.key)
         request = Request(
             verb="patch",
             group=resource.group,
@@ -283,7 +281,7 @@ class StorageMigration:
                 return True
             endpoint = resource.endpoint("status")
             assert endpoint is not None
-            after = await endpoint.owners.changed(after, before, CONTROLLERS)
+            after = await endpoint.owners.changed(after, before, CONTROLLER_MANAGER)
             value = resource.stored_head + (await resource.dump(after)).text()
             with contextlib.suppress(Conflict):
                 await self._cache.put(key, value, expected=entry.revision)

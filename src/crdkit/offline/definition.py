@@ -21,7 +21,7 @@ from crdkit.offline import converting, documents
 from crdkit.offline.judging import FieldValidation, Judging
 from crdkit.offline.verdict import Problem, Verdict
 from crdkit.registry.customresource import CustomResource
-from crdkit.registry.definitionresource import DefinitionResource
+from crdkit.registry.definitionresource import CRDResource
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.metadata import metadata_of
 
@@ -282,7 +282,7 @@ def judge_definition(
 ) -> Verdict:
     """A server's answer to a definition: to its creation, or to its change of an older one, which has been accepted (`Verdict.object`)."""
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    judging = Judging(DefinitionResource(kube).main, copied(raw), validation)
+    judging = Judging(CRDResource(kube).main, copied(raw), validation)
     verdict = judging.create() if old is None else judging.update(copied(old))
     return verdict if verdict.object is None else replace(verdict, object=decoding.normalize(verdict.object, kube=kube))
 

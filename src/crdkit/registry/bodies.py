@@ -46,7 +46,7 @@ def read(request: Request, kind: str, *, strict: bool) -> Body:
 
 def read_own(request: Request, kind: str, api_version: str, *, strict: bool) -> Body | None:
     """The body of a request, if it is sent like most: JSON, that tells this kind and version. Else None, and `read` tells what it is."""
-    if request.content_type != _JSON or request.ahead is not None:
+    if request.content_type != _JSON or request.parsed_body is not None:
         return None
     duplicates: list[str] = []
     try:
@@ -88,10 +88,10 @@ def parse(request: Request, *, strict: bool) -> Body:
     return Body(value, duplicates, kind, api_version)
 
 
-async def read_ahead(request: Request) -> None:
+async def parse_in_thread(request: Request) -> None:
     """Read a long body in a worker thread, before it is asked for: others are answered meanwhile. What is wrong with it is told later."""
     if len(request.body) > (SMALL_JSON if _is_json(request.content_type) else SMALL_YAML):
-        request.ahead = await offload(_try_decode, request)
+        request.parsed_body = await offload(_try_decode, request)
 
 
 def _try_decode(request: Request) -> tuple[Json, list[str]] | Exception:
@@ -123,9 +123,9 @@ class _Reader(Protocol):
 
 def _handed_out(read: _Reader, request: Request, *, strict: bool) -> tuple[Json, list[str]]:
     """What was read ahead, to the first who asks: the value is the reader's to change, a second one gets another."""
-    if request.ahead is None:
+    if request.parsed_body is None:
         return read(request, strict=strict)
-    ahead, request.ahead = request.ahead, None
+    ahead, request.parsed_body = request.parsed_body, None
     if isinstance(ahead, Exception):
         raise ahead
     value, duplicates = ahead

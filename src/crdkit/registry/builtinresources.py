@@ -9,7 +9,7 @@ from crdkit.builtin import configmaps, events, leases, rbac, secrets, serviceacc
 from crdkit.builtin.admission import policies, webhooks
 from crdkit.builtin.behaviour import Behaviour
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.definitionresource import DefinitionResource
+from crdkit.registry.definitionresource import CRDResource
 from crdkit.registry.eventresource import EventResource
 from crdkit.registry.migrationresource import MigrationResource
 from crdkit.registry.namespaces import NamespaceResource
@@ -50,7 +50,7 @@ def builtin_resources(
     """
     migrates = kinds.MIGRATION.since <= kube and apis.is_enabled(kinds.MIGRATION, default=controllers)
     return [
-        DefinitionResource(kube),
+        CRDResource(kube),
         NamespaceResource(kube),
         EventResource(kube),
         *(PlainResource(kind, behaviour, kube) for kind, behaviour in _PLAIN if kind.since <= kube),

@@ -21,8 +21,8 @@ from crdkit.registry.limits import check_size, is_too_large
 from crdkit.registry.options import WriteOptions, write_options
 from crdkit.registry.owners import owner_of
 from crdkit.registry.rendering import NULL, Parts
-from crdkit.registry.request import Reply, Request
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.registry.store import Store
 from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
 
@@ -34,7 +34,7 @@ _KEPT_METADATA: Final = frozenset(
 """What of its metadata a client may give that is judged and owned as given. Owners that are given count for nothing, and are not judged."""
 
 
-async def create(store: Store, resource: Resource, request: Request) -> Reply:
+async def create(store: Store, resource: Resource, request: Request) -> Response:
     options = write_options(request, store.kube)
     decode = resource.main.decode
     obj = await offload(decode, request, options) if is_long(request.body) else decode(request, options)
@@ -53,7 +53,7 @@ async def create_object(
     obj: JsonObject,
     *,
     applied: AsApplied | None = None,
-) -> Reply:
+) -> Response:
     """Create a decoded object, which tells already who owns what if it was ``applied``. It is the request's own, and changed on the way.
 
     ``survey`` tells what is known of its content.
@@ -79,7 +79,7 @@ async def create_missing(
     obj: JsonObject,
     *,
     applied: AsApplied | None = None,
-) -> Reply:
+) -> Response:
     """Create what another verb was to change, but is not there: who asks must have the right to create too.
 
     Unlike where that is asked for, it may come into being as one that is being deleted. What was ``applied`` tells already who owns what.
@@ -117,7 +117,7 @@ class _Creation:
     applied: AsApplied | None
     """What is known of the object as it was decoded."""
 
-    async def attempt(self, obj: JsonObject) -> Reply:
+    async def attempt(self, obj: JsonObject) -> Response:
         resource, request = self.resource, self.request
         generated = obj["metadata"].get("generateName") or ""
         long = is_long(request.body)
@@ -139,7 +139,7 @@ class _Creation:
             await admitted.validate(obj)
         return await self._finish(obj, generated=bool(generated), long=long, admitted=admitted is not None)
 
-    async def _finish(self, obj: JsonObject, *, generated: bool, long: bool, admitted: bool) -> Reply:
+    async def _finish(self, obj: JsonObject, *, generated: bool, long: bool, admitted: bool) -> Response:
         """Store an object that is in order, if that is wanted, and answer with it."""
         resource, request, meta = self.resource, self.request, obj["metadata"]
         dry_run = self.options.dry_run
@@ -165,9 +165,9 @@ class _Creation:
         if dry_run:
             # Only the store would refuse or replace a revision that is given.
             revision = Revision(numeric.of_digits(claimed)) if claimed and claimed.isdecimal() else ABSENT
-            if plain and not request.form.kind:
-                return Reply(201, resource.renderings.join(parts, revision))
-            return Reply(
+            if plain and not request.response_format.kind:
+                return Response(201, resource.serializations.join(parts, revision))
+            return Response(
                 201,
                 await response_formats.render_unstored(
                     resource.main, request, resource.stored_head + parts.text(), revision
@@ -182,15 +182,15 @@ class _Creation:
         entry = await self._stored(key, parts, name, generated=generated)
         if plain:
             # Who owns what is known only of an object that is of its type throughout; what admission has changed is not looked at for that.
-            resource.renderings.keep_plain(entry, parts)
-            if not request.form.kind:
-                return Reply(201, resource.renderings.join(parts, entry.revision))
-        return Reply(201, await response_formats.render_entry(resource.main, request, entry))
+            resource.serializations.keep_plain(entry, parts)
+            if not request.response_format.kind:
+                return Response(201, resource.serializations.join(parts, entry.revision))
+        return Response(201, await response_formats.render_entry(resource.main, request, entry))
 
     async def _dumped(self, obj: JsonObject, *, long: bool) -> Parts:
         """The object as it is stored, after its head."""
         dump = self.resource.dump(obj)
-        return await (aside(dump) if long and not self.resource.waits else dump)
+        return await (aside(dump) if long and not self.resource.uses_webhook else dump)
 
     def _owns_late(self, obj: JsonObject) -> bool:
         """Whether it makes no difference that owners are told once the object is found valid: many are not."""
@@ -235,12 +235,12 @@ async def _store(
         return await resource.store_new(store.cache, key, value, preconditions)
     except Conflict as conflict:
         if conflict.key != key:
-            raise Stale from conflict
+            raise ResourceChanged from conflict
         raise _taken(resource, name, conflict.current, generated=generated) from conflict
 
 
 def _taken(resource: Resource, name: str, existing: Entry | None, *, generated: bool = False) -> Refusal:
-    refusal = already_exists(resource.about, name)
+    refusal = already_exists(resource.group_resource, name)
     if generated:
         refusal.status["message"] += ", the server was not able to generate a unique name for the object"
         refusal.status["details"]["retryAfterSeconds"] = 1

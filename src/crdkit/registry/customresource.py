@@ -22,8 +22,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry import scalefields
 from crdkit.registry.customendpoint import CustomEndpoint, StatusEndpoint
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.rendering import Known, Parts
-from crdkit.registry.resource import ALL_VERBS, Resource, Stale
+from crdkit.registry.rendering import Parts, Serialization
+from crdkit.registry.resource import ALL_VERBS, Resource, ResourceChanged
 from crdkit.registry.scale import ScaleEndpoint
 from crdkit.registry.sharedreading import SharedReading
 from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError, LookupFailed
@@ -81,7 +81,7 @@ class CustomResource(Resource):
         self._stored_resource = stored
         self._is_by_webhook = definition.conversion.get("strategy") == "Webhook"
         self._own_head = self.style.head(self.api_version, self.kind)
-        self._shared = SharedReading(self._read_foreign, self.renderings, batch_size=converter.batch_size)
+        self._shared = SharedReading(self._read_foreign, self.serializations, batch_size=converter.batch_size)
         self._guard = Precondition(DEFINITIONS + definition.name, Revision(definition.revision))
         self.has_status = version.has_status
         self.has_scale = version.scale is not None
@@ -176,10 +176,10 @@ class CustomResource(Resource):
     # Reading by way of a webhook
 
     @property
-    def waits(self) -> bool:
+    def uses_webhook(self) -> bool:
         return not isinstance(self._converter, NoneConverter)
 
-    def is_foreign(self, entry: Entry) -> bool:
+    def needs_webhook(self, entry: Entry) -> bool:
         return self._is_by_webhook and not entry.value.startswith(self._own_head)
 
     @cached_property
@@ -196,29 +196,29 @@ class CustomResource(Resource):
         return [self.style.parts(await self.load(entry.value)) for entry in entries]
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
-        if self.is_foreign(entry):
+        if self.needs_webhook(entry):
             obj: JsonObject = json.decode(await self.render_at(entry, entry.revision if revision is None else revision))
             return obj
         return await super().read(entry, revision)
 
-    async def look_ahead(self, entries: Sequence[Entry]) -> None:
+    async def prefetch(self, entries: Sequence[Entry]) -> None:
         await self._read_ahead(entries)
 
-    async def _read_ahead(self, entries: Sequence[Entry]) -> dict[str, Known]:
+    async def _read_ahead(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
         if not self._is_by_webhook:
             return {}
-        foreign = [entry for entry in entries if self.is_foreign(entry) and self.renderings.find(entry) is None]
+        foreign = [entry for entry in entries if self.needs_webhook(entry) and self.serializations.find(entry) is None]
         return await self._shared.all(foreign) if foreign else {}
 
-    async def shown(self, entries: Sequence[Entry]) -> list[Known]:
+    async def serialize_all(self, entries: Sequence[Entry]) -> list[Serialization]:
         read = await self._read_ahead(entries)
         if not read:
             return await super().shown(entries)
-        find = self.renderings.find
+        find = self.serializations.find
         return [read.get(entry.key) or find(entry) or await self.find_out(entry) for entry in entries]
 
-    async def find_out(self, entry: Entry) -> Known:
-        return await (self._shared.one(entry) if self.is_foreign(entry) else super().find_out(entry))
+    async def find_out(self, entry: Entry) -> Serialization:
+        return await (self._shared.one(entry) if self.needs_webhook(entry) else super().find_out(entry))
 
     # Selectors
 
@@ -229,9 +229,9 @@ class CustomResource(Resource):
     def supports_field(self, field: str) -> bool:
         return super().supports_field(field) or field in self._selectable
 
-    def field_text(self, obj: JsonObject, field: str) -> str:
+    def field_value(self, obj: JsonObject, field: str) -> str:
         if field not in self._selectable:
-            return super().field_text(obj, field)
+            return super().field_value(obj, field)
         path = self._selectable[field]
         try:
             found = path.find(obj) if path else []
@@ -244,7 +244,7 @@ class CustomResource(Resource):
     def preconditions(self) -> list[Precondition]:
         current = self._current(self.definition.name)
         if self.retired or current is None:
-            raise Stale
+            raise ResourceChanged
         if self._guard.revision != current.revision:
             self._guard = Precondition(self._guard.key, Revision(current.revision))
         return [self._guard]
@@ -255,7 +255,7 @@ class CustomResource(Resource):
             return
         why = "create not allowed while custom resource definition is terminating"
         if self.kube.has(Feature.TERMINATING_CRD_FORBIDS_CREATE):
-            raise forbidden(self.about, name, why)
+            raise forbidden(self.group_resource, name, why)
         if verb == "create":
             raise Refusal(failure(405, "MethodNotAllowed", why, {"group": self.group, "kind": self.plural}))
 

@@ -25,11 +25,11 @@ from crdkit.storage.types import Entry, Event, EventKind
 logger = logging.getLogger(__name__)
 
 PREFIX: Final = CUSTOM_RESOURCE_DEFINITION.prefix
-LINGERING: Final = 1.0
+WATCH_GRACE_SECONDS: Final = 1.0
 """So many seconds a watch goes on, as it began, after its definition has changed: clients take a watch that ends at once for broken."""
 
 
-class DefinitionIndex:
+class CRDIndex:
     """Follows the cache; ``generation`` counts its changes, so whoever derives something from it knows when to do so again."""
 
     def __init__(self, cache: Cache, kube: KubeVersion, conversion: Strategies) -> None:
@@ -124,7 +124,7 @@ class DefinitionIndex:
     def _retire(self, serving: _Serving) -> None:
         serving.retire()
         if serving.is_watched():
-            self._lingering[serving] = asyncio.get_running_loop().call_later(LINGERING, self._end, serving)
+            self._lingering[serving] = asyncio.get_running_loop().call_later(WATCH_GRACE_SECONDS, self._end, serving)
         else:
             serving.end()
 
@@ -167,7 +167,7 @@ class _Serving:
             return
         stored = self._stored()
         if stored is not None and stored.kind == before.kind and stored.compiled is before.compiled:
-            stored.renderings.take_over(before.renderings)
+            stored.serializations.take_over(before.serializations)
 
     def made(self) -> list[CustomResource]:
         return list(self._versions.values())

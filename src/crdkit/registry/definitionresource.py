@@ -58,7 +58,7 @@ class Keeper(Protocol):
         ...
 
 
-class DefinitionResource(Resource):
+class CRDResource(Resource):
     """CustomResourceDefinitions."""
 
     typed = True
@@ -89,7 +89,7 @@ class DefinitionResource(Resource):
     def endpoint(self, subresource: str) -> Endpoint | None:
         return {"": self.main, "status": self.status}.get(subresource)
 
-    def unsupported_field(self, field: str) -> str:
+    def unsupported_field_message(self, field: str) -> str:
         return f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"'
 
     async def load(self, value: bytes) -> JsonObject:
@@ -169,7 +169,7 @@ class DefinitionResource(Resource):
         return status.mark_for_deletion(obj, time.now())
 
     def check_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
-        check_plain_preconditions(self.about, metadata, options)
+        check_plain_preconditions(self.group_resource, metadata, options)
 
 
 def _nodes(definition: JsonObject) -> Iterator[JsonObject]:

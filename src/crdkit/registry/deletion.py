@@ -11,8 +11,8 @@ from crdkit.registry.admitting import admit_deletion
 from crdkit.registry.deleteoptions import DeleteOptions, delete_options
 from crdkit.registry.encoding import response_formats
 from crdkit.registry.handlers import listing
-from crdkit.registry.request import Reply, Request
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.registry.store import Store
 from crdkit.storage.types import Conflict, Entry
 
@@ -26,26 +26,28 @@ def is_due(new: JsonObject, old: JsonObject) -> bool:
     )
 
 
-async def delete(store: Store, resource: Resource, request: Request) -> Reply:
+async def delete(store: Store, resource: Resource, request: Request) -> Response:
     options = delete_options(request, store.kube)
-    metadata.check_path(request.name)
+    metadata.check_path_segment(request.name)
     key = resource.key(request.namespace, request.name)
     outcome = await delete_entry(store, resource, key, options, request=request)
     if isinstance(outcome, Entry):
         code = 202 if options.orphan_dependents is False else 200
-        return Reply(code, await response_formats.render_entry(resource.main, request, outcome))
+        return Response(code, await response_formats.render_entry(resource.main, request, outcome))
     if isinstance(outcome, bytes):
         entry = store.cache.get(key)
-        return Reply(
+        return Response(
             200, await response_formats.render_unstored(resource.main, request, outcome, entry.revision if entry else 0)
         )
     if resource.answers_deleted:
         value = resource.stored_head + (await resource.dump(outcome)).text()
-        return Reply(200, await response_formats.render_unstored(resource.main, request, value, store.cache.revision))
+        return Response(
+            200, await response_formats.render_unstored(resource.main, request, value, store.cache.revision)
+        )
     response_formats.include_object_policy(
         request, store.kube
     )  # what the query says of a table is read though a Status is none
-    return Reply(200, json.encode(_gone(resource, outcome["metadata"])))
+    return Response(200, json.encode(_gone(resource, outcome["metadata"])))
 
 
 async def delete_entry(
@@ -59,12 +61,12 @@ async def delete_entry(
     entry = store.cache.get(key)
     while True:
         if entry is None:
-            raise not_found(resource.about, resource.place(key)[1])
+            raise not_found(resource.group_resource, resource.split_key(key)[1])
         try:
             return await _attempt(store, resource, entry, options, request)
         except Conflict as lost:
             if lost.key != key:
-                raise Stale from lost
+                raise ResourceChanged from lost
             entry = lost.current
 
 
@@ -95,7 +97,7 @@ async def _attempt(
 async def _mark(
     store: Store, resource: Resource, entry: Entry, obj: JsonObject, options: DeleteOptions
 ) -> Entry | bytes:
-    plain = resource.renderings.is_plain(entry)
+    plain = resource.serializations.is_plain(entry)
     parts = await resource.dump(obj)
     value = resource.stored_head + parts.text()
     if value == entry.value:
@@ -105,7 +107,7 @@ async def _mark(
     revision = await store.cache.put(entry.key, value, expected=entry.revision, preconditions=resource.preconditions())
     written = Entry(entry.key, value, revision)
     if plain:
-        resource.renderings.keep_plain(written, parts)
+        resource.serializations.keep_plain(written, parts)
     return written
 
 
@@ -131,16 +133,16 @@ def _gone(resource: Resource, meta: JsonObject) -> JsonObject:
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
 
 
-async def delete_collection(store: Store, resource: Resource, request: Request) -> Reply:
+async def delete_collection(store: Store, resource: Resource, request: Request) -> Response:
     """Delete what a list selects, and answer that list as it was."""
     chosen = listing.with_exact_match(await listing.parse_options(store, resource, request))
     options = delete_options(request, store.kube)
     entries, meta = await listing.select(store, resource, request, chosen)
-    await resource.look_ahead(entries)
+    await resource.prefetch(entries)
     for entry in entries:
         try:
             await delete_entry(store, resource, entry.key, options, request=request)
         except Refusal as refusal:
             if refusal.status.get("reason") != "NotFound":
                 raise
-    return Reply(200, await response_formats.render_list(resource.main, request, entries, meta))
+    return Response(200, await response_formats.render_list(resource.main, request, entries, meta))

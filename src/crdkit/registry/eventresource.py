@@ -9,7 +9,7 @@ from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
-from crdkit.registry.rendering import Parts, Renderings
+from crdkit.registry.rendering import Parts, SerializationCache
 from crdkit.scheme.kinds import EVENTS_V1_EVENT
 
 
@@ -22,7 +22,7 @@ class EventResource(PlainResource):
         super().__init__(EVENTS_V1_EVENT, events.EVENT, kube)
         self.stored_api_version = "v1"
         self.stored_head = self.style.head(self.stored_api_version, self.kind)
-        self.renderings = Renderings(self.stored_head, self.style.head(self.api_version, self.kind))
+        self.serializations = SerializationCache(self.stored_head, self.style.head(self.api_version, self.kind))
         self.main = EventEndpoint(self)
 
     async def load(self, value: bytes) -> JsonObject:
@@ -34,12 +34,12 @@ class EventResource(PlainResource):
     def supports_field(self, field: str) -> bool:
         return events.NEW_SELECTABLE.get(field) in events.SELECTABLE or super().supports_field(field)
 
-    def unsupported_field(self, field: str) -> str:
+    def unsupported_field_message(self, field: str) -> str:
         return f"field label not supported: {field}"
 
-    def field_text(self, obj: JsonObject, field: str) -> str:
+    def field_value(self, obj: JsonObject, field: str) -> str:
         known = events.NEW_SELECTABLE.get(field)
-        return super().field_text(obj, field) if known is None else events.SELECTABLE[known](events.to_core(obj))
+        return super().field_value(obj, field) if known is None else events.SELECTABLE[known](events.to_core(obj))
 
     def check_content(self, obj: JsonObject) -> list[FieldError]:
         stored = events.to_core(obj)

@@ -92,7 +92,7 @@ class ForeignObjects:
 
 def _plain(entry: Entry, stored: CustomResource) -> _Source | None:
     """An object that may be sent as it is stored, if it is known to be one."""
-    metadata = stored.renderings.metadata(entry)
+    metadata = stored.serializations.metadata(entry)
     if metadata is None:
         return None
     taken = take_fields(b"{" + metadata.text())

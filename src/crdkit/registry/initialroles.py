@@ -10,7 +10,7 @@ from crdkit.builtin import rbac
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
-from crdkit.registry.owners import SERVER
+from crdkit.registry.owners import APISERVER_MANAGER
 from crdkit.registry.plainresource import PlainResource
 from crdkit.scheme.kinds import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
 from crdkit.storage.cache import Cache
@@ -32,7 +32,7 @@ async def _create(cache: Cache, resource: PlainResource, obj: JsonObject) -> Non
     if cache.get(key) is not None:
         return
     created = resource.decode(obj, []).value
-    resource.main.owners.create(created, SERVER)
+    resource.main.owners.create(created, APISERVER_MANAGER)
     metadata.fill_system_fields(created["metadata"])
     with contextlib.suppress(Conflict):
         await cache.put(key, resource.stored_head + (await resource.dump(created)).text(), expected=ABSENT)

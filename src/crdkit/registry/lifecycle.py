@@ -43,7 +43,7 @@ class NamespaceLifecycle:
     def _terminating(self, resource: Resource, namespace: str, name: str) -> Refusal:
         why = f"namespace {namespace} is being terminated"
         refusal = forbidden(
-            resource.about,
+            resource.group_resource,
             name,
             f"unable to create new content in namespace {namespace} because it is being terminated",
         )

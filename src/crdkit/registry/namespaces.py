@@ -20,7 +20,7 @@ from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.definitionresource import check_plain_preconditions
 from crdkit.registry.deleteoptions import DeleteOptions
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.owners import SERVER
+from crdkit.registry.owners import APISERVER_MANAGER
 from crdkit.registry.tables.printer_columns import age
 from crdkit.registry.tables.table import AGE, NAME, Column, Table
 from crdkit.scheme.kinds import NAMESPACE
@@ -60,9 +60,9 @@ class NamespaceResource(BuiltinResource):
     def supports_field(self, field: str) -> bool:
         return field == _PHASE or super().supports_field(field)
 
-    def field_text(self, obj: JsonObject, field: str) -> str:
+    def field_value(self, obj: JsonObject, field: str) -> str:
         if field != _PHASE:
-            return super().field_text(obj, field)
+            return super().field_value(obj, field)
         phase: str = obj.get("status", {}).get("phase", "")
         return phase
 
@@ -89,10 +89,10 @@ class NamespaceResource(BuiltinResource):
 
     def check_deletion(self, name: str) -> None:
         if name in _PROTECTED:
-            raise forbidden(self.about, name, "this namespace may not be deleted")
+            raise forbidden(self.group_resource, name, "this namespace may not be deleted")
 
     def check_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
-        check_plain_preconditions(self.about, metadata, options)
+        check_plain_preconditions(self.group_resource, metadata, options)
 
     def begin_deletion(self, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
         meta = obj["metadata"]
@@ -205,7 +205,7 @@ async def _create(cache: Cache, resource: NamespaceResource, name: str) -> None:
         return
     obj: JsonObject = {"metadata": {"name": name}, "apiVersion": resource.api_version, "kind": resource.kind}
     set_name_label(obj["metadata"])
-    resource.main.owners.create(obj, SERVER)
+    resource.main.owners.create(obj, APISERVER_MANAGER)
     metadata.fill_system_fields(obj["metadata"])
     resource.prepare_create(obj)
     with contextlib.suppress(Conflict):

@@ -14,9 +14,9 @@ from crdkit.registry.request import Request
 if TYPE_CHECKING:
     from crdkit.registry.endpoint import Endpoint, Undecodable
 
-SERVER: Final = "kube-apiserver"
+APISERVER_MANAGER: Final = "kube-apiserver"
 """The owner of what the server writes of its own accord."""
-CONTROLLERS: Final = "kube-controller-manager"
+CONTROLLER_MANAGER: Final = "kube-controller-manager"
 """The owner of what controllers write beside it."""
 
 

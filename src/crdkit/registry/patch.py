@@ -18,16 +18,16 @@ from crdkit.registry.options import IGNORE, STRICT, WriteOptions, write_options
 from crdkit.registry.owners import owner_of
 from crdkit.registry.patching import kind_of, patch_of
 from crdkit.registry.patchtypes import APPLY_PATCH
-from crdkit.registry.request import Reply, Request
+from crdkit.registry.request import Request, Response
 from crdkit.registry.store import Store
 from crdkit.registry.update import apply_change
 
 
-async def patch(store: Store, endpoint: Endpoint, request: Request) -> Reply:
+async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Change an object as the body says."""
     kind = kind_of(request, endpoint.resource)
     options = write_options(request, store.kube, apply=kind == APPLY_PATCH)
-    metadata.check_path(request.name)
+    metadata.check_path_segment(request.name)
     if kind == APPLY_PATCH:
         return await _Application(store, endpoint, request, options).run()
     apply_patch = patch_of(endpoint, request, kind, options)
@@ -62,7 +62,7 @@ class _Application:
     _duplicates: list[str] = field(default_factory=list)
     _as_applied: AsApplied = field(default_factory=AsApplied)
 
-    async def run(self) -> Reply:
+    async def run(self) -> Response:
         """Create or change the object. One that comes or goes meanwhile is looked at again."""
         endpoint, request = self.endpoint, self.request
         key = endpoint.resource.key(request.namespace, request.name)
@@ -105,7 +105,7 @@ class _Application:
         uid = metadata.metadata_of(view).get("uid")
         if uid and old is None:
             why = f"uid mismatch: the provided object specified uid {uid}, and no existing object was found"
-            raise conflict(endpoint.resource.about, request.name, why)
+            raise conflict(endpoint.resource.group_resource, request.name, why)
         _place(endpoint, request, view)
         metadata.drop_repeated_owners(view["metadata"], request.warnings, admitted=True)
         return view

@@ -33,14 +33,14 @@ class PlainResource(BuiltinResource):
     def supports_field(self, field: str) -> bool:
         return field in self.behaviour.selectable or super().supports_field(field)
 
-    def unsupported_field(self, field: str) -> str:
+    def unsupported_field_message(self, field: str) -> str:
         if self.behaviour.selectable:
             return f"field label not supported: {field}"
         return f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"'
 
-    def field_text(self, obj: JsonObject, field: str) -> str:
+    def field_value(self, obj: JsonObject, field: str) -> str:
         text_of = self.behaviour.selectable.get(field)
-        return super().field_text(obj, field) if text_of is None else text_of(obj)
+        return super().field_value(obj, field) if text_of is None else text_of(obj)
 
     def prepare_create(self, obj: JsonObject) -> None:
         if self.behaviour.counts_generations:

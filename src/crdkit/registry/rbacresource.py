@@ -26,10 +26,10 @@ class RbacResource(PlainResource):
         if self._escalation is None or (old is not None and _frees(new, old)):
             return
         if "roleRef" in new:
-            self._escalation.check_binding(request.user, self.about, new, request.namespace)
+            self._escalation.check_binding(request.user, self.group_resource, new, request.namespace)
         else:
             action = ResourceAction(request.verb, self.group, self.plural, request.namespace, request.name)
-            self._escalation.check_role(request.user, action, self.about, new, old)
+            self._escalation.check_role(request.user, action, self.group_resource, new, old)
 
 
 def _frees(new: JsonObject, old: JsonObject) -> bool:

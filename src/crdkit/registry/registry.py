@@ -18,8 +18,8 @@ from crdkit.registry import create, deletion, patch, update
 from crdkit.registry.builtinresources import builtin_resources
 from crdkit.registry.customresource import CustomResource
 from crdkit.registry.definitionchores import DefinitionChores
-from crdkit.registry.definitionindex import DefinitionIndex
-from crdkit.registry.definitionresource import DefinitionResource
+from crdkit.registry.definitionindex import CRDIndex
+from crdkit.registry.definitionresource import CRDResource
 from crdkit.registry.encoding.cache_sweeper import Forgetting
 from crdkit.registry.encoding.list_cache import ListCache
 from crdkit.registry.encoding.watch_events import Room
@@ -32,8 +32,8 @@ from crdkit.registry.namespaces import create_initial_namespaces
 from crdkit.registry.options import write_options
 from crdkit.registry.paramrights import ParamRights
 from crdkit.registry.params import Params
-from crdkit.registry.request import Reply, Request, WatchReply
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.request import Request, Response, WatchResponse
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.registry.reviewresource import ReviewResource
 from crdkit.registry.store import Store
 from crdkit.scheme.kinds import BuiltinKind, kinds
@@ -66,7 +66,7 @@ class Registry:
         self.kube = kube
         self.controllers = controllers
         conversion = conversion or Strategies()
-        self.definitions = DefinitionIndex(cache, kube, conversion)
+        self.crds = CRDIndex(cache, kube, conversion)
         gate = gate or Gate()
         admission = Admission(cache, kube, conversion.caller, gate.authorizer, source=Params(cache, self._find_kind))
         self.store = Store(cache, kube, NamespaceLifecycle(cache), ListCache(), Room(), admission, gate=gate)
@@ -74,14 +74,14 @@ class Registry:
         builtin = builtin_resources(kube, gate, apis or RuntimeConfig(), controllers=controllers, rights=rights)
         self._builtin = {(resource.group, resource.version, resource.plural): resource for resource in builtin}
         self._forgetting = Forgetting(cache, self._remembering)
-        self._chores = DefinitionChores(self.store, self.definitions, self._builtin_definition())
+        self._chores = DefinitionChores(self.store, self.crds, self._builtin_definition())
 
-    def _builtin_definition(self) -> DefinitionResource:
-        return next(resource for resource in self._builtin.values() if isinstance(resource, DefinitionResource))
+    def _builtin_definition(self) -> CRDResource:
+        return next(resource for resource in self._builtin.values() if isinstance(resource, CRDResource))
 
     async def start(self) -> None:
         """Create what exists from the start (namespaces, cluster roles), and take up what a stopped server left undone."""
-        self.definitions.start()
+        self.crds.start()
         self.store.admission.configurations.start()
         await asyncio.gather(
             create_initial_namespaces(self.cache, self.kube), create_initial_roles(self.cache, self.kube)
@@ -91,7 +91,7 @@ class Registry:
     async def stop(self) -> None:
         """End background work (deletion of definitions, open watches)."""
         await self._chores.stop()
-        self.definitions.stop()
+        self.crds.stop()
         self.store.admission.configurations.stop()
         self._forgetting.close()
         for resource in self._builtin.values():
@@ -99,16 +99,16 @@ class Registry:
 
     def find(self, group: str, version: str, resource: str) -> Resource | None:
         """The resource served under these names, built-in or defined; its ``kind``, ``namespaced``, ``verbs`` … say more."""
-        return self._builtin.get((group, version, resource)) or self.definitions.resource(group, version, resource)
+        return self._builtin.get((group, version, resource)) or self.crds.resource(group, version, resource)
 
     def _find_kind(self, group: str, version: str, kind: str) -> Resource | None:
         """What serves the objects of a kind, built-in or defined."""
         for resource in self._builtin.values():
             if (resource.group, resource.version, resource.kind) == (group, version, kind):
                 return resource
-        for definition in self.definitions.served():
+        for definition in self.crds.served():
             if definition.group == group and definition.names.kind == kind:
-                return self.definitions.resource(group, version, definition.names.plural)
+                return self.crds.resource(group, version, definition.names.plural)
         return None
 
     def _remembering(self, key: str) -> list[Resource]:
@@ -117,7 +117,7 @@ class Registry:
         builtin = [
             resource for resource in self._builtin.values() if resource.prefix and key.startswith(resource.prefix)
         ]
-        return builtin or [*self.definitions.remembering(f"{second}.{first}")]
+        return builtin or [*self.crds.remembering(f"{second}.{first}")]
 
     def builtin(self) -> list[Resource]:
         """Every built-in resource, for discovery."""
@@ -131,18 +131,18 @@ class Registry:
         """Every resource whose objects stand in namespaces, each in one of its served versions."""
         builtin = [resource for resource in self._builtin.values() if resource.namespaced]
         defined = [
-            self.definitions.resource(definition.group, definition.served_versions[0].name, definition.names.plural)
-            for definition in self.definitions.served()
+            self.crds.resource(definition.group, definition.served_versions[0].name, definition.names.plural)
+            for definition in self.crds.served()
             if definition.namespaced and definition.served_versions
         ]
         return builtin + [resource for resource in defined if resource is not None]
 
     def way(
         self, resource: CustomResource, subresource: str, verb: str
-    ) -> Callable[[Request], Awaitable[Reply]] | None:
+    ) -> Callable[[Request], Awaitable[Response]] | None:
         """What requests come to that create custom objects, or change them or a part of them; None for other verbs.
 
-        It stays so until the ``generation`` of the definitions changes; raises `Stale` where what it began under has changed.
+        It stays so until the ``generation`` of the definitions changes; raises `ResourceChanged` where what it began under has changed.
         """
         if verb == "create":
             return partial(create.create, self.store, resource)
@@ -157,14 +157,14 @@ class Registry:
         entry = self.cache.get(resource.key(namespace, name))
         return resource.known(entry) if entry is not None else None
 
-    async def handle(self, request: Request) -> Reply | WatchReply:
+    async def handle(self, request: Request) -> Response | WatchResponse:
         """Answer a request. Raises `Refusal` or `PlainRefusal` for every other outcome."""
         told = len(request.warnings)
         for _ in range(_STALE_ATTEMPTS):
             del request.warnings[told:]
             try:
                 return await self._handle(request)
-            except Stale:
+            except ResourceChanged:
                 continue
         raise Refusal(
             failure(503, "ServiceUnavailable", "the definition of the resource changes too often; please try again")
@@ -183,7 +183,7 @@ class Registry:
         elif request.verb == "deletecollection" and resource is not None:
             await listing.parse_options(self.store, resource, request)
 
-    async def _handle(self, request: Request) -> Reply | WatchReply:
+    async def _handle(self, request: Request) -> Response | WatchResponse:
         resource = self.find(request.group, request.version, request.resource)
         if resource is None or not _in_scope(resource, request):
             raise PlainRefusal(404, NOT_FOUND)
@@ -191,26 +191,26 @@ class Registry:
             request.warnings.append(warning)
         endpoint = resource.endpoint(request.subresource)
         if endpoint is None:
-            raise not_found(resource.about, request.name)
+            raise not_found(resource.group_resource, request.name)
         if isinstance(resource, ReviewResource) and request.verb == "create":
             return await resource.review(request)
         if request.subresource:
             return await self._on_subresource(endpoint, request)
         reply = await self._on_resource(resource, request)
-        if isinstance(resource, DefinitionResource) and isinstance(reply, Reply):
+        if isinstance(resource, CRDResource) and isinstance(reply, Response):
             await self._chores.settle()
         return reply
 
-    async def _on_subresource(self, endpoint: Endpoint, request: Request) -> Reply:
+    async def _on_subresource(self, endpoint: Endpoint, request: Request) -> Response:
         verb = _ENDPOINT_VERBS.get(request.verb)
         if verb is None:
             raise not_supported(endpoint.resource, request.verb)
         reply = await verb(self.store, endpoint, request)
-        if isinstance(endpoint.resource, DefinitionResource):
+        if isinstance(endpoint.resource, CRDResource):
             await self._chores.settle()
         return reply
 
-    async def _on_resource(self, resource: Resource, request: Request) -> Reply | WatchReply:
+    async def _on_resource(self, resource: Resource, request: Request) -> Response | WatchResponse:
         if (on_object := _ENDPOINT_VERBS.get(request.verb)) is not None:
             if not request.name:
                 raise bad_request("name must be provided")
@@ -232,12 +232,17 @@ def not_supported(resource: Resource, verb: str) -> Refusal:
     details: JsonObject = {"group": resource.group} if resource.group else {}
     details["kind"] = resource.plural
     return Refusal(
-        failure(405, "MethodNotAllowed", f'{verb} is not supported on resources of kind "{resource.about}"', details)
+        failure(
+            405,
+            "MethodNotAllowed",
+            f'{verb} is not supported on resources of kind "{resource.group_resource}"',
+            details,
+        )
     )
 
 
-EndpointVerb = Callable[[Store, Endpoint, Request], Awaitable[Reply]]
-ResourceVerb = Callable[[Store, Resource, Request], Awaitable[Reply | WatchReply]]
+EndpointVerb = Callable[[Store, Endpoint, Request], Awaitable[Response]]
+ResourceVerb = Callable[[Store, Resource, Request], Awaitable[Response | WatchResponse]]
 
 _CHANGES: Final[dict[str, EndpointVerb]] = {"update": update.update, "patch": patch.patch}
 _ENDPOINT_VERBS: Final[dict[str, EndpointVerb]] = {"get": get.get, **_CHANGES}

@@ -1,7 +1,7 @@
 """From stored bytes to answered bytes: most objects are answered as they are stored, but for the resourceVersion.
 
 Both begin with apiVersion, kind and metadata; an answer is a head, the metadata up to the resourceVersion, the revision, and the rest.
-How an entry is answered is found out once (`Renderings`), until it is written again.
+How an entry is answered is found out once (`SerializationCache`), until it is written again.
 """
 
 from __future__ import annotations
@@ -172,7 +172,7 @@ class Style:
         return json.encode(first)[1:-1], b"," + json.encode(later)[1:] if later else b"}"
 
 
-class Known(NamedTuple):
+class Serialization(NamedTuple):
     """How an entry is answered: ``cut`` is where its resourceVersion goes, in the stored text or in ``text``; and whether it is sound."""
 
     revision: int
@@ -181,7 +181,7 @@ class Known(NamedTuple):
     sound: bool = False
 
 
-class Renderings:
+class SerializationCache:
     """How entries are answered in one version. All answers begin alike, which is the only thing known of versions here."""
 
     __slots__ = ("_bytes", "_known", "_served_head", "_start", "_stored_head")
@@ -190,7 +190,7 @@ class Renderings:
         self._stored_head = stored_head
         self._served_head = served_head
         self._start = len(stored_head)
-        self._known: dict[str, Known] = {}
+        self._known: dict[str, Serialization] = {}
         self._bytes = 0
 
     def pieces(self, entry: Entry) -> Pieces | None:
@@ -198,7 +198,7 @@ class Renderings:
         known = self.find(entry)
         return pieces_of(entry.value, known.cut) if known is not None and known.sound else None
 
-    def find(self, entry: Entry) -> Known | None:
+    def find(self, entry: Entry) -> Serialization | None:
         """How the entry is answered; None if that is still to be found out."""
         known = self._known.get(entry.key)
         return known if known is not None and known.revision == entry.revision else None
@@ -216,7 +216,7 @@ class Renderings:
         known = self.find(entry)
         return known is not None and known.sound
 
-    def text(self, entry: Entry, known: Known, revision: int) -> bytes:
+    def text(self, entry: Entry, known: Serialization, revision: int) -> bytes:
         """The entry as it is answered, at that revision."""
         start, text = (self._start, entry.value) if known.text is None else (0, known.text)
         return b'%s%s,"resourceVersion":"%d"%s' % (
@@ -226,41 +226,43 @@ class Renderings:
             text[known.cut :],
         )
 
-    def items(self, entries: Sequence[Entry], known: Sequence[Known], head: bytes) -> Items:
+    def items(self, entries: Sequence[Entry], known: Sequence[Serialization], head: bytes) -> ListItems:
         """The entries as they stand in a list, where each begins with ``head``."""
-        return Items(entries, known, self._start, head)
+        return ListItems(entries, known, self._start, head)
 
     def join(self, parts: Parts, revision: int) -> bytes:
         """An answer from its parts; an object that is not stored has no revision."""
         version = b',"resourceVersion":"%d"' % revision if revision else b""
         return b"%s%s%s%s" % (self._served_head, parts.before, version, parts.after)
 
-    def keep(self, entry: Entry, parts: Parts) -> Known:
+    def keep(self, entry: Entry, parts: Parts) -> Serialization:
         """Remember what the entry is answered as, unless a newer one has taken its place meanwhile."""
         text = parts.text()
         if entry.value.startswith(self._stored_head) and entry.value[self._start :] == text:
-            found = Known(entry.revision, self._start + len(parts.before), None)
+            found = Serialization(entry.revision, self._start + len(parts.before), None)
         else:
-            found = Known(entry.revision, len(parts.before), text)
+            found = Serialization(entry.revision, len(parts.before), text)
         if (known := self._known.get(entry.key)) is None or known.revision <= entry.revision:
             self._set(entry.key, found)
         return found
 
     def keep_plain(self, entry: Entry, parts: Parts, *, sound: bool = False) -> None:
         """Remember that the entry is answered as it is stored, and whether it is `sound <is_sound>`."""
-        self._set(entry.key, Known(entry.revision, self._start + len(parts.before), None, sound and parts.exact))
+        self._set(
+            entry.key, Serialization(entry.revision, self._start + len(parts.before), None, sound and parts.exact)
+        )
 
     def keep_new(self, key: str, revision: int, cut: int, *, sound: bool) -> None:
         """The same where the entry is not at hand."""
-        self._set(key, Known(revision, cut, None, sound))
+        self._set(key, Serialization(revision, cut, None, sound))
 
-    def keep_sound(self, entry: Entry, cut: int) -> Known:
+    def keep_sound(self, entry: Entry, cut: int) -> Serialization:
         """Remember that the entry is sound, and where its resourceVersion goes."""
-        known = Known(entry.revision, cut, None, sound=True)
+        known = Serialization(entry.revision, cut, None, sound=True)
         self._set(entry.key, known)
         return known
 
-    def take_over(self, former: Renderings) -> None:
+    def take_over(self, former: SerializationCache) -> None:
         """Remember of which entries another knew that they are answered as they are stored."""
         self._known.update((key, known) for key, known in former._known.items() if known.text is None)
 
@@ -278,7 +280,7 @@ class Renderings:
         """The object at a key is gone."""
         self._bytes -= self._size(self._known.pop(key, None))
 
-    def _set(self, key: str, known: Known) -> None:
+    def _set(self, key: str, known: Serialization) -> None:
         everything = self._known
         former = everything.pop(key, None)
         if former is not None or known.text is not None:
@@ -288,16 +290,16 @@ class Renderings:
             self._bytes -= self._size(everything.pop(next(iter(everything))))
 
     @staticmethod
-    def _size(known: Known | None) -> int:
+    def _size(known: Serialization | None) -> int:
         return len(known.text) if known is not None and known.text is not None else 0
 
 
-class Items:
+class ListItems:
     """Some objects of a list, as text when it is wanted: each begins with a comma, as if it followed another."""
 
     __slots__ = ("_entries", "_head", "_known", "_start")
 
-    def __init__(self, entries: Sequence[Entry], known: Sequence[Known], start: int, head: bytes) -> None:
+    def __init__(self, entries: Sequence[Entry], known: Sequence[Serialization], start: int, head: bytes) -> None:
         self._entries, self._known, self._start, self._head = entries, known, start, b"," + head
 
     def __len__(self) -> int:
@@ -308,7 +310,7 @@ class Items:
             size += len(str(entry.revision))
         return size + len(self._entries) * (len(self._head) + len(_VERSION_FIELD))
 
-    def text(self) -> bytes:
+    def encode(self) -> bytes:
         head, start = self._head, self._start
         parts: list[bytes] = []
         for entry, known in zip(self._entries, self._known, strict=True):

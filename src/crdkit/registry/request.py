@@ -35,14 +35,14 @@ NO_QUERY: Final = Query({})
 
 
 @record
-class Form:
+class ResponseFormat:
     """How the answer is wanted: as it is (``kind`` empty), or as ``Table``, ``PartialObjectMetadata`` or its List."""
 
     kind: str = ""
     version: str = "v1"
 
 
-PLAIN: Final = Form()
+OBJECT_FORMAT: Final = ResponseFormat()
 
 
 @record(frozen=False)
@@ -61,16 +61,16 @@ class Request:
     body: bytes = b""
     user: User = ANONYMOUS
     user_agent: str = ""
-    form: Form = PLAIN
+    response_format: ResponseFormat = OBJECT_FORMAT
     warnings: list[str] = field(default_factory=list)
     annotations: dict[str, str] = field(default_factory=dict)
     """What audits are told, by whoever has a say in the request."""
-    ahead: Any = None
+    parsed_body: Any = None
     """What `bodies.read_ahead` has found, for whoever reads the body first."""
 
 
 @record(frozen=False)
-class Reply:
+class Response:
     """An answer: compact JSON, in the form asked for."""
 
     code: int
@@ -78,7 +78,7 @@ class Reply:
 
 
 @record(frozen=False)
-class WatchReply:
+class WatchResponse:
     """An answer that goes on: each item is one or more complete lines of JSON. The stream ends by itself or after ``timeout`` seconds.
 
     Whoever holds it calls ``events.aclose()`` when the client goes away.

@@ -21,7 +21,7 @@ from crdkit.registry.deleteoptions import DeleteOptions, with_policy
 from crdkit.registry.encoding.label_cache import LabelCache
 from crdkit.registry.encoding.watch_events import LinesByForm
 from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
-from crdkit.registry.rendering import Items, Known, Parts, Renderings, Style
+from crdkit.registry.rendering import ListItems, Parts, Serialization, SerializationCache, Style
 from crdkit.registry.request import Request
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import ABSENT, Entry, Precondition, Revision
@@ -36,7 +36,7 @@ _IN_ONE_TURN: Final = 50
 _serials: Final = itertools.count(1)
 
 
-class Stale(Exception):
+class ResourceChanged(Exception):
     """The rules of a resource have changed while a request was handled: it is to be handled again, by the new ones."""
 
 
@@ -83,11 +83,11 @@ class Resource(ABC):
         self.short_names, self.categories, self.verbs = tuple(short_names), tuple(categories), tuple(verbs)
         self.prefix = prefix
         self.api_version = f"{group}/{version}" if group else version
-        self.about = GroupResource(group, plural)
+        self.group_resource = GroupResource(group, plural)
         self.stored_api_version = f"{group}/{stored_version or version}" if group else stored_version or version
         self.style = Style(typed=self.typed)
         self.stored_head = self.style.head(self.stored_api_version, kind)
-        self.renderings = Renderings(self.stored_head, self.style.head(self.api_version, kind))
+        self.serializations = SerializationCache(self.stored_head, self.style.head(self.api_version, kind))
         self.item_head = self.style.item_head(self.api_version, kind)
         self.labels = LabelCache()
         self.lines = LinesByForm()
@@ -113,14 +113,14 @@ class Resource(ABC):
 
     def forget(self, key: str) -> None:
         """The object at a key is gone for good."""
-        self.renderings.forget(key)
+        self.serializations.forget(key)
         self.labels.forget(key)
 
     def key(self, namespace: str, name: str) -> str:
         """Where an object stands in storage."""
         return f"{self.prefix}{namespace}/{name}" if self.namespaced else self.prefix + name
 
-    def place(self, key: str) -> tuple[str, str]:
+    def split_key(self, key: str) -> tuple[str, str]:
         """The namespace and name of the object at a key."""
         namespace, _, name = key[len(self.prefix) :].rpartition("/")
         return namespace, name
@@ -143,7 +143,7 @@ class Resource(ABC):
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
         """An entry as an object of this version, the caller's to change."""
-        if self.renderings.is_plain(entry):
+        if self.serializations.is_plain(entry):
             return self.read_plain(entry, revision)
         obj = await self.load(entry.value)
         obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
@@ -169,40 +169,40 @@ class Resource(ABC):
         """Store a new object. Raises `Conflict`."""
         return cache.put(key, value, expected=ABSENT, preconditions=preconditions)
 
-    def items(self, entries: Sequence[Entry], shown: Sequence[Known]) -> Items:
+    def items(self, entries: Sequence[Entry], shown: Sequence[Serialization]) -> ListItems:
         """Entries as they stand in a list."""
-        return self.renderings.items(entries, shown, self.item_head)
+        return self.serializations.items(entries, shown, self.item_head)
 
-    def is_foreign(self, entry: Entry) -> bool:
+    def needs_webhook(self, entry: Entry) -> bool:
         """Whether somebody else has to be asked how an entry is shown."""
         del entry
         return False
 
     @property
-    def waits(self) -> bool:
+    def uses_webhook(self) -> bool:
         """Whether reading and writing an object may have to wait for somebody else. What does not may run in a worker thread."""
         return False
 
-    async def look_ahead(self, entries: Sequence[Entry]) -> None:  # noqa: B027 (most are read at once)
+    async def prefetch(self, entries: Sequence[Entry]) -> None:  # noqa: B027 (most are read at once)
         """Do at once, for many entries, what takes long when they are read one after the other. Raises a `Refusal`."""
 
     def known(self, entry: Entry) -> bytes | None:
         """An entry as it is answered, if that has been found out."""
-        found = self.renderings.find(entry)
-        return self.renderings.text(entry, found, entry.revision) if found is not None else None
+        found = self.serializations.find(entry)
+        return self.serializations.text(entry, found, entry.revision) if found is not None else None
 
     async def render_at(self, entry: Entry, revision: int) -> bytes:
         """An entry as it is answered at another revision, such as that of its deletion."""
-        known = self.renderings.find(entry) or await self.find_out(entry)
-        return self.renderings.text(entry, known, revision)
+        known = self.serializations.find(entry) or await self.find_out(entry)
+        return self.serializations.text(entry, known, revision)
 
-    async def find_out(self, entry: Entry) -> Known:
+    async def find_out(self, entry: Entry) -> Serialization:
         """How an entry is answered, as it is not known yet."""
-        return self.renderings.keep(entry, self.style.parts(await self.load(entry.value)))
+        return self.serializations.keep(entry, self.style.parts(await self.load(entry.value)))
 
-    async def shown(self, entries: Sequence[Entry]) -> list[Known]:
+    async def serialize_all(self, entries: Sequence[Entry]) -> list[Serialization]:
         """How entries are answered in this version. Where much is to be found out first, others have their turn meanwhile."""
-        find, found, new = self.renderings.find, [], 0
+        find, found, new = self.serializations.find, [], 0
         for entry in entries:
             if (known := find(entry)) is None:
                 known = await self.find_out(entry)
@@ -213,7 +213,7 @@ class Resource(ABC):
         return found
 
     async def render_unstored(self, value: bytes, revision: int) -> bytes:
-        return self.renderings.join(self.style.parts(await self.load(value)), revision)
+        return self.serializations.join(self.style.parts(await self.load(value)), revision)
 
     async def in_version(self, obj: JsonObject, api_version: str) -> JsonObject:
         """An object in another version. Raises `ConversionFailed`."""
@@ -227,11 +227,11 @@ class Resource(ABC):
         """Whether a field selector may name this field."""
         return field == "metadata.name" or (field == "metadata.namespace" and (self.namespaced or self.typed))
 
-    def unsupported_field(self, field: str) -> str:
+    def unsupported_field_message(self, field: str) -> str:
         """Why a field selector may not name a field."""
         return f"field label not supported: {field}"
 
-    def field_text(self, obj: JsonObject, field: str) -> str:
+    def field_value(self, obj: JsonObject, field: str) -> str:
         """The text that a field selector compares."""
         value: str = obj["metadata"].get(field.removeprefix("metadata."), "")
         return value
@@ -256,7 +256,7 @@ class Resource(ABC):
         )
 
     def preconditions(self) -> list[Precondition]:
-        """What must still stand when a write of this resource commits. Raises `Stale` if it does not already."""
+        """What must still stand when a write of this resource commits. Raises `ResourceChanged` if it does not already."""
         return []
 
     owns_late = False

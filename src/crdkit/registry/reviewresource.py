@@ -22,7 +22,7 @@ from crdkit.registry import metadata
 from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
 from crdkit.registry.options import write_options
-from crdkit.registry.request import Reply, Request
+from crdkit.registry.request import Request, Response
 from crdkit.scheme import kinds
 from crdkit.scheme.kinds import BuiltinKind
 
@@ -44,7 +44,7 @@ class ReviewResource(BuiltinResource):
         self._check, self._answer = _KINDS[kind]
         self.main = ReviewEndpoint(self)
 
-    async def review(self, request: Request) -> Reply:
+    async def review(self, request: Request) -> Response:
         """Answer a question. Raises a `Refusal`."""
         options = write_options(request, self.kube)
         review = self.main.decode(request, options)
@@ -54,7 +54,7 @@ class ReviewResource(BuiltinResource):
             raise invalid(GroupResource(self.group, ""), "", found, self.kube)
         review["status"] = self._answer(review, request, self._gate)
         shown = self._shown(review)
-        return Reply(201, json.encode(shown))
+        return Response(201, json.encode(shown))
 
     def _shown(self, review: JsonObject) -> JsonObject:
         meta = review["metadata"]

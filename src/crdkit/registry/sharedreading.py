@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any, Final, TypeVar
 
 from crdkit.meta.status import Refusal
-from crdkit.registry.rendering import Known, Parts, Renderings
+from crdkit.registry.rendering import Parts, Serialization, SerializationCache
 from crdkit.storage.types import Entry
 
 AT_ONCE: Final = 32
@@ -26,11 +26,11 @@ class _Reading:
 
     def __init__(self, size: int) -> None:
         self.size = size
-        self._found: dict[str, Known] | None = None
+        self._found: dict[str, Serialization] | None = None
         self._error: BaseException | None = None
         self._waiting: asyncio.Event | None = None
 
-    async def found(self) -> dict[str, Known]:
+    async def found(self) -> dict[str, Serialization]:
         """What is read, by keys. Raises what the reading raises."""
         while self._found is None:
             if self._error is not None:
@@ -40,7 +40,7 @@ class _Reading:
             await self._waiting.wait()
         return self._found
 
-    def end(self, outcome: dict[str, Known] | BaseException) -> None:
+    def end(self, outcome: dict[str, Serialization] | BaseException) -> None:
         if isinstance(outcome, BaseException):
             self._error = outcome
         else:
@@ -56,11 +56,11 @@ class SharedReading:
     who wait for it, and is tried again by the next.
     """
 
-    def __init__(self, read: Read, renderings: Renderings, *, batch_size: int) -> None:
-        self._read, self._renderings, self._batch_size = read, renderings, batch_size
+    def __init__(self, read: Read, serializations: SerializationCache, *, batch_size: int) -> None:
+        self._read, self._renderings, self._batch_size = read, serializations, batch_size
         self._running: dict[tuple[str, int], _Reading] = {}
 
-    async def one(self, entry: Entry) -> Known:
+    async def one(self, entry: Entry) -> Serialization:
         """One entry. Raises a `Refusal`."""
         if (known := self._renderings.find(entry)) is not None:
             return known
@@ -68,11 +68,11 @@ class SharedReading:
             return await self._joined(entry, running)
         return (await _whatever_happens(self._run([entry], self._begin([entry]))))[entry.key]
 
-    async def all(self, entries: Sequence[Entry]) -> dict[str, Known]:
+    async def all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
         """Many entries, by their keys. Raises a `Refusal`: the first in the order of the entries."""
         size = self._batch_size
         batches = deque([entries[at : at + size] for at in range(0, len(entries), size)])
-        found: dict[str, Known] = {}
+        found: dict[str, Serialization] = {}
         failures: dict[str, Refusal] = {}
 
         async def work() -> None:
@@ -101,8 +101,8 @@ class SharedReading:
                 raise failures[entry.key]
         return found
 
-    async def _batch(self, entries: Sequence[Entry]) -> dict[str, Known]:
-        found: dict[str, Known] = {}
+    async def _batch(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
+        found: dict[str, Serialization] = {}
         joined: list[tuple[Entry, _Reading]] = []
         new: list[Entry] = []
         for entry in entries:
@@ -118,7 +118,7 @@ class SharedReading:
             found[entry.key] = await self._joined(entry, running)
         return found
 
-    async def _joined(self, entry: Entry, running: _Reading) -> Known:
+    async def _joined(self, entry: Entry, running: _Reading) -> Serialization:
         """An entry of a reading that another began. What fails there may be the fault of its neighbours: then it is read by itself."""
         try:
             return (await running.found())[entry.key]
@@ -134,7 +134,7 @@ class SharedReading:
             self._running[entry.key, entry.revision] = reading
         return reading
 
-    async def _run(self, entries: Sequence[Entry], reading: _Reading) -> dict[str, Known]:
+    async def _run(self, entries: Sequence[Entry], reading: _Reading) -> dict[str, Serialization]:
         try:
             parts = await self._read(entries)
             keep = self._renderings.keep

@@ -24,8 +24,8 @@ from crdkit.registry.limits import check_size, is_too_large
 from crdkit.registry.options import WriteOptions, write_options
 from crdkit.registry.owners import owner_of
 from crdkit.registry.rendering import NULL, Parts
-from crdkit.registry.request import Reply, Request
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.registry.store import Store
 from crdkit.storage.types import Conflict, Entry
 
@@ -41,7 +41,7 @@ class Change(Protocol):
     def __call__(self, old: JsonObject) -> Coroutine[Any, Any, JsonObject]: ...
 
 
-async def update(store: Store, endpoint: Endpoint, request: Request) -> Reply:
+async def update(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Replace an object by that of the body."""
     options = write_options(request, store.kube)
     decode = endpoint.decode
@@ -49,7 +49,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Reply:
     meta = metadata.metadata_of(view)
     metadata.ensure_namespace(meta, request.namespace if endpoint.resource.namespaced else "")
     metadata.check_name(meta, request.name)
-    metadata.check_path(request.name)
+    metadata.check_path_segment(request.name)
     metadata.drop_repeated_owners(meta, request.warnings)
     resource, owner = endpoint.resource, owner_of(request, options)
     if resource.creates_on_update and store.cache.get(resource.key(request.namespace, request.name)) is None:
@@ -68,7 +68,7 @@ def check_uid(resource: Resource, request: Request, uid: str, found: str) -> Non
     """An object meant by its uid is the one that is there, if any is: what is missing has none. Raises a `Refusal` (409)."""
     if uid and uid != found:
         key = resource.key(request.namespace, request.name)
-        raise conflict(resource.about, request.name, resource.wrong_uid(key, uid, found))
+        raise conflict(resource.group_resource, request.name, resource.wrong_uid(key, uid, found))
 
 
 def apply_change(
@@ -80,7 +80,7 @@ def apply_change(
     *,
     uid: str = "",
     applied: AsApplied | None = None,
-) -> Coroutine[Any, Any, Reply]:
+) -> Coroutine[Any, Any, Response]:
     """Commit a change of an object that is there. ``uid`` names the object meant, if the client does.
 
     Where an object grows too large its owners are forgotten, unless the change is ``applied``.
@@ -104,7 +104,7 @@ class _Update:
     _sound: bool = False
     """Whether the object at hand, the stored one and then the new one, is sound."""
 
-    async def run(self) -> Reply:
+    async def run(self) -> Response:
         resource, request = self.endpoint.resource, self.request
         key = resource.key(request.namespace, request.name)
         entry = self.store.cache.get(key)
@@ -113,31 +113,31 @@ class _Update:
             if entry is None:
                 if not self.store.kube.has(Feature.NOT_FOUND_BEFORE_UID_CHECK):
                     check_uid(resource, request, self.uid, "")
-                raise not_found(resource.about, request.name)
+                raise not_found(resource.group_resource, request.name)
             del request.warnings[told:]
             try:
                 return await self._attempt(entry)
             except Conflict as lost:
                 if lost.key != key:
-                    raise Stale from lost
+                    raise ResourceChanged from lost
                 entry = lost.current
 
-    async def _attempt(self, entry: Entry) -> Reply:
+    async def _attempt(self, entry: Entry) -> Response:
         endpoint, request = self.endpoint, self.request
         resource, preconditions = endpoint.resource, endpoint.resource.preconditions()
-        self._long = not resource.waits and (is_long(entry.value) or is_long(request.body))
+        self._long = not resource.uses_webhook and (is_long(entry.value) or is_long(request.body))
         old = resource.read_plain(entry) if self._sound and not self._long else await self._done(resource.read(entry))
         new = await self._changed(entry, old)
         parts, value = await self._written(new)
         if deletion.is_due(new["metadata"], old["metadata"]) and resource.may_be_deleted_by_update(new):
             if not self.options.dry_run:
                 await self.store.cache.delete(entry.key, expected=entry.revision, preconditions=preconditions)
-            return Reply(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
+            return Response(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
         stored = self.applied.as_stored(new) if self.applied is not None and resource.is_stored_version else new
         if stored is new and await self._is_as_it_was(value, entry):
-            return Reply(200, await response_formats.render_entry(endpoint, request, entry))
+            return Response(200, await response_formats.render_entry(endpoint, request, entry))
         if self.options.dry_run:
-            return Reply(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
+            return Response(200, await response_formats.render_unstored(endpoint, request, value, entry.revision))
         if stored is not new:
             value = resource.stored_head + (await self._done(resource.dump(stored))).text()
             self._plain = self._sound = False
@@ -162,13 +162,13 @@ class _Update:
             self.endpoint.resource.typed and await offload_if(self._long, is_reordered, value, entry.value)
         )
 
-    async def _answer(self, written: Entry, parts: Parts) -> Reply:
-        renderings = self.endpoint.resource.renderings
+    async def _answer(self, written: Entry, parts: Parts) -> Response:
+        serializations = self.endpoint.resource.serializations
         if self._plain:
-            renderings.keep_plain(written, parts)
-        if self._sound and not self.request.form.kind:
-            return Reply(200, renderings.join(parts, written.revision))
-        return Reply(200, await response_formats.render_entry(self.endpoint, self.request, written))
+            serializations.keep_plain(written, parts)
+        if self._sound and not self.request.response_format.kind:
+            return Response(200, serializations.join(parts, written.revision))
+        return Response(200, await response_formats.render_entry(self.endpoint, self.request, written))
 
     async def _done(self, work: Coroutine[Any, Any, T]) -> T:
         """What comes of a part of the work, which goes on beside other requests if it may take long."""
@@ -216,7 +216,7 @@ class _Update:
         if resource.unconditional_update and metadata.names_no_revision(meta):
             meta["resourceVersion"] = str(entry.revision)
         else:
-            metadata.check_revision(meta, entry.revision, resource.about, self.request.name, self.store.kube)
+            metadata.check_revision(meta, entry.revision, resource.group_resource, self.request.name, self.store.kube)
 
     async def _judge(self, new: JsonObject, old: JsonObject) -> None:
         """Raises a `Refusal` (422) for a new object that is not valid."""

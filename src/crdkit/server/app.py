@@ -20,7 +20,7 @@ from crdkit.meta.offload import SMALL_YAML
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, internal_error
 from crdkit.registry import bodies
 from crdkit.registry.registry import Registry
-from crdkit.registry.request import Reply, Request, WatchReply
+from crdkit.registry.request import Request, Response, WatchResponse
 from crdkit.registry.resource import Resource
 from crdkit.server import deadlines, storagefailures
 from crdkit.server.discovery.root import RootDocuments
@@ -192,12 +192,12 @@ class Application:
                 raise _too_large()
         request = _request(exchange, info, user, content_type, media)
         if len(request.body) > SMALL_YAML and info.verb in WITH_BODY:
-            await bodies.read_ahead(request)
+            await bodies.parse_in_thread(request)
         return await self._handled(exchange, request, media)
 
     async def _handled(self, exchange: Exchange, request: Request, media: Media) -> Outgoing:
         reply = await self._registry.handle(request)
-        if isinstance(reply, Reply):
+        if isinstance(reply, Response):
             return await exchange.objects(reply.code, reply.body, media)
         return self._watch(exchange, reply, media)
 
@@ -212,7 +212,7 @@ class Application:
             raise negotiation.not_produced(types)
         return Endpoint.BUILTIN, None
 
-    def _watch(self, exchange: Exchange, reply: WatchReply, media: Media) -> Outgoing:
+    def _watch(self, exchange: Exchange, reply: WatchResponse, media: Media) -> Outgoing:
         content_type = negotiation.check_streamed(media).type
         if content_type == PROTOBUF:
             from crdkit.server import framing  # noqa: PLC0415 (most watch in JSON)

@@ -12,7 +12,7 @@ from crdkit.gocompat import json
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.registry.request import Reply
+from crdkit.registry.request import Response
 from crdkit.server.endpoints import negotiation, rendering, warnings
 from crdkit.server.endpoints.messages import JSON, NO_CACHE, TEXT, HttpRequest, HttpResponse, Outgoing
 from crdkit.server.endpoints.negotiation import PLAIN_JSON
@@ -117,7 +117,7 @@ class Exchange:
             lines += warnings.header_lines(self.warnings)
         return Outgoing(code, lines.encode("utf-8", "surrogateescape"), body + b"\n")
 
-    def plainly(self, reply: Reply, media: negotiation.Media) -> Outgoing | None:
+    def plainly(self, reply: Response, media: negotiation.Media) -> Outgoing | None:
         """A reply as it stands; None if there is more to be done to it."""
         return self.plain_object(reply.body, reply.code) if self.writes_plainly(media) else None
 

@@ -202,9 +202,7 @@ class Server:
 
     def _assemble(self) -> Application:
         host = self._address.url.partition("://")[2]
-        directory = DiscoveryHandler(
-            self.registry.definitions, self.registry.kinds(), self._settings.kube, address=host
-        )
+        directory = DiscoveryHandler(self.registry.crds, self.registry.kinds(), self._settings.kube, address=host)
         registry = self.registry
         metrics = Metrics(partial(_is_served, registry))
         documents = (
@@ -267,7 +265,7 @@ def _logs(settings: Settings) -> dict[str, AccessLog | AuditLog]:
 def _openapi(registry: Registry) -> PathHandler:
     from crdkit.server.openapi.serving import OpenApi  # noqa: PLC0415 (most of what is served never asks for it)
 
-    return OpenApi(registry.definitions, registry.kinds(), registry.kube)
+    return OpenApi(registry.crds, registry.kinds(), registry.kube)
 
 
 def _is_served(registry: Registry, group: str, version: str, resource: str) -> bool:

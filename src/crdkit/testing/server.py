@@ -241,7 +241,7 @@ class Server:
         for builtin in kinds(self._kube):
             if (builtin.group, builtin.version, builtin.kind) == (group, version, kind):
                 return builtin.plural, builtin.namespaced
-        for definition in self._server.registry.definitions.all():
+        for definition in self._server.registry.crds.all():
             if definition.group == group and definition.names.kind == kind:
                 return definition.names.plural, definition.namespaced
         if not kind:

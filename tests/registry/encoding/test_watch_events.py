@@ -1,10 +1,10 @@
 from __future__ import annotations
 
 from crdkit.registry.encoding.watch_events import LinesByForm, Room
-from crdkit.registry.request import Form
+from crdkit.registry.request import ResponseFormat
 from crdkit.storage.types import Entry, Event, EventKind, Revision
 
-PLAIN = Form("", "")
+PLAIN = ResponseFormat("", "")
 
 
 class Texts:

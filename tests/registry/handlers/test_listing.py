@@ -12,7 +12,7 @@ import pytest
 from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.list_cache import MOST_BYTES
 from crdkit.registry.handlers import listing
-from crdkit.registry.rendering import Items
+from crdkit.registry.rendering import ListItems
 from tests.registry.conftest import MERGE, Api, Registry, kiln
 from tests.threads import threads_of
 
@@ -106,7 +106,7 @@ async def test_after_a_write_a_list_is_made_anew_where_it_changed(api: Api, monk
     made: list[int] = []
 
     class Noting(list_cache._Piece):
-        def __init__(self, items: Items) -> None:
+        def __init__(self, items: ListItems) -> None:
             super().__init__(items)
             made.append(self.size)
 

@@ -101,7 +101,7 @@ async def test_a_watch_outlives_no_server(api: Api, registry: Registry) -> None:
     await api.define()
     watching = await begin(api, registry)
     await api.ask("patch", f"kilns.{GROUP}", {"spec": {"names": {"shortNames": ["kn"]}}}, type=MERGE, of=DEFINITIONS)
-    registry.definitions.stop()
+    registry.crds.stop()
     async with asyncio.timeout(0.5):
         assert await watching == []
 
@@ -121,7 +121,7 @@ async def test_a_watch_ends_before_what_is_stored_in_a_version_that_came_after_i
 async def begin(api: Api, registry: Registry) -> asyncio.Task[list[Json]]:
     """A watch that has begun."""
     watching = asyncio.create_task(api.watch(count=10))
-    resource = registry.definitions.resource(GROUP, "v1", "kilns")
+    resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
     await until(lambda: resource.watches)
     return watching
@@ -129,7 +129,7 @@ async def begin(api: Api, registry: Registry) -> asyncio.Task[list[Json]]:
 
 async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) -> None:
     await api.define()
-    resource = registry.definitions.resource(GROUP, "v1", "kilns")
+    resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
     encoded = []
     original = resource.render_at

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.status import Refusal
-from crdkit.registry.request import PLAIN, Form, Query
+from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints import negotiation
 from crdkit.server.endpoints.negotiation import Media
 
@@ -71,21 +71,21 @@ def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
 @pytest.mark.parametrize(
     ("accept", "form"),
     [
-        (f"application/json;as=Table;v=v1;{META}", Form("Table", "v1")),
+        (f"application/json;as=Table;v=v1;{META}", ResponseFormat("Table", "v1")),
         (
             f"application/json;as=Table;v=v1;{META},application/json;as=Table;v=v1beta1;{META},application/json",
-            Form("Table", "v1"),
+            ResponseFormat("Table", "v1"),
         ),
         (
             f"application/json;as=PartialObjectMetadataList;v=v1beta1;{META}",
-            Form("PartialObjectMetadataList", "v1beta1"),
+            ResponseFormat("PartialObjectMetadataList", "v1beta1"),
         ),
         (f"application/json;AS=Table;v=v1;{META}", None),
         (f"application/json;AS=Table;{META}", None),
-        ("application/json", PLAIN),
+        ("application/json", OBJECT_FORMAT),
     ],
 )
-def test_other_forms_are_asked_for_by_parameters(accept: str, form: Form | None) -> None:
+def test_other_forms_are_asked_for_by_parameters(accept: str, form: ResponseFormat | None) -> None:
     if form is None:
         with pytest.raises(Refusal):
             negotiation.for_objects(accept)

@@ -13,7 +13,7 @@ from collections.abc import AsyncIterator, Callable
 import pytest
 
 from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.registry.request import WatchReply
+from crdkit.registry.request import WatchResponse
 from crdkit.server import connections
 from crdkit.server.connections import Connections
 from crdkit.server.endpoints.messages import Headers, HttpRequest, Outgoing, Stream
@@ -432,7 +432,7 @@ async def test_who_leaves_before_the_answer_is_there_does_no_harm(
         assert outgoing.body.closed
 
 
-@pytest.mark.parametrize("body", [*BODIES, lambda: WatchStream(WatchReply(nothing(), 60.0), set())])
+@pytest.mark.parametrize("body", [*BODIES, lambda: WatchStream(WatchResponse(nothing(), 60.0), set())])
 async def test_nothing_is_left_of_who_has_left(body: Callable[[], bytes | ChunkedBody | Stream]) -> None:
     """Not even until somebody looks for garbage, seldom as that is: the buffers of a connection are large."""
     gc.collect()

@@ -28,7 +28,7 @@ from crdkit.registry.deletion import delete_entry
 from crdkit.registry.patchtypes import MERGE_PATCH
 from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
-from crdkit.registry.resource import Resource, Stale
+from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
 from crdkit.storage.types import Entry, Event, EventKind
 
@@ -147,7 +147,7 @@ class GarbageCollector:
                     await self._release(key, uids)
                 case Finish():
                     await self._finish(entry, metadata, decision)
-        except Stale:
+        except ResourceChanged:
             self._work.add((key,))
         except PlainRefusal:
             self._await(group_of(key), key)
@@ -208,7 +208,7 @@ class GarbageCollector:
         if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in metadata["ownerReferences"]):
             freed = [{**reference, "blockOwnerDeletion": False} for reference in metadata["ownerReferences"]]
             await self._patch(entry, metadata, {"ownerReferences": freed})
-        namespace, name = resource.place(entry.key)
+        namespace, name = resource.split_key(entry.key)
         resource.check_deletion(name)
         revision = None if decision.unblock else str(entry.revision)
         options = DeleteOptions(metadata.get("uid"), revision, propagation=decision.propagation)

@@ -29,7 +29,7 @@ class Kinds:
     """Finds kinds by their names; those of definitions are gathered anew when definitions have changed and somebody asks."""
 
     def __init__(self, registry: Registry) -> None:
-        self._definitions = registry.definitions
+        self._definitions = registry.crds
         stored = [resource for resource in registry.builtin() if resource.prefix]
         self._places = {
             (resource.api_version, resource.kind): Place(resource.prefix, namespaced=resource.namespaced)

@@ -13,7 +13,7 @@ from itertools import islice
 from typing import Any, Final
 
 from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.registry.rendering import Items
+from crdkit.registry.rendering import ListItems
 from crdkit.registry.resource import Resource
 from crdkit.storage.sorted_chunks import ChunkSlice
 from crdkit.storage.types import Entry
@@ -32,7 +32,7 @@ class _Piece:
 
     __slots__ = ("__weakref__", "items", "size", "text")
 
-    def __init__(self, items: Items) -> None:
+    def __init__(self, items: ListItems) -> None:
         self.items = items
         self.size = len(items)
         self.text: bytes | None = None
@@ -52,7 +52,7 @@ class ListCache:
         places = [(stretch.run.made, (resource.serial, stretch.begin, stretch.end)) for stretch in slices]
         known: list[_Piece | None] = [made.get(place) for made, place in places]
         new = [stretch.entries if piece is None else [] for stretch, piece in zip(slices, known, strict=True)]
-        shown = iter(await resource.shown([entry for entries in new for entry in entries]))
+        shown = iter(await resource.serialize_all([entry for entries in new for entry in entries]))
         pieces = [
             piece or _remember(made, place, _Piece(resource.items(entries, list(islice(shown, len(entries))))))
             for (made, place), piece, entries in zip(places, known, new, strict=True)
@@ -63,12 +63,12 @@ class ListCache:
                 break
             self._keep(piece)
         return ChunkedBody(
-            sum([piece.size for piece in pieces]), (piece.text or piece.items.text() for piece in pieces)
+            sum([piece.size for piece in pieces]), (piece.text or piece.items.encode() for piece in pieces)
         )
 
     def _keep(self, piece: _Piece) -> None:
         if piece.text is None:
-            piece.text = piece.items.text()
+            piece.text = piece.items.encode()
         place = weakref.ref(piece, self._gone.append)
         self._drop(place)
         self._kept[place] = piece.size
@@ -94,7 +94,7 @@ def _remember(made: dict[Any, Any], place: tuple[int, int, int], piece: _Piece) 
 
 async def items(resource: Resource, entries: Sequence[Entry]) -> ChunkedBody:
     """The items of a list of some objects, each after a comma; nothing is kept. Raises a `Refusal`."""
-    shown = await resource.shown(entries)
+    shown = await resource.serialize_all(entries)
     starts = range(0, len(entries), _IN_A_PIECE)
     pieces = [resource.items(entries[at : at + _IN_A_PIECE], shown[at : at + _IN_A_PIECE]) for at in starts]
-    return ChunkedBody(sum([len(piece) for piece in pieces]), (piece.text() for piece in pieces))
+    return ChunkedBody(sum([len(piece) for piece in pieces]), (piece.encode() for piece in pieces))

@@ -17,7 +17,7 @@ from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.chunked_body import LONG, ChunkedBody
 from crdkit.registry.encoding.watch_events import EventText
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.request import Form, Request
+from crdkit.registry.request import Request, ResponseFormat
 from crdkit.registry.resource import Resource
 from crdkit.storage.types import Entry
 
@@ -46,7 +46,7 @@ class ListMeta:
 def include_object_policy(request: Request, kube: KubeVersion) -> str:
     """How much of each object a table's rows are to hold. Raises a `Refusal` (400) for what is no such policy."""
     policy = request.query.first("includeObject") or ""
-    if request.form.kind == "Table" and policy not in ("", "None", "Metadata", "Object"):
+    if request.response_format.kind == "Table" and policy not in ("", "None", "Metadata", "Object"):
         error = errors.invalid("includeObject", policy, "must be 'Metadata', 'Object', 'None', or empty")
         raise bad_request(f"Unable to convert to Table as requested: {error.text(kube)}")
     return policy
@@ -54,7 +54,7 @@ def include_object_policy(request: Request, kube: KubeVersion) -> str:
 
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:
     """A stored object in the form asked for."""
-    if not request.form.kind:
+    if not request.response_format.kind:
         return await endpoint.render(entry)
     return render_object(endpoint, request, await endpoint.read(entry))
 
@@ -62,11 +62,11 @@ async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> by
 async def render_unstored(endpoint: Endpoint, request: Request, value: bytes, revision: int) -> bytes:
     """What a dry run would have stored, in the form asked for."""
     text = await endpoint.render_unstored(value, revision)
-    return render_object(endpoint, request, json.decode(text)) if request.form.kind else text
+    return render_object(endpoint, request, json.decode(text)) if request.response_format.kind else text
 
 
 def render_object(endpoint: Endpoint, request: Request, obj: JsonObject) -> bytes:
-    form = request.form
+    form = request.response_format
     if form.kind == "Table":
         policy = include_object_policy(request, endpoint.resource.kube)
         meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
@@ -80,31 +80,33 @@ async def render_list(
     endpoint: Endpoint, request: Request, entries: Sequence[Entry], meta: ListMeta
 ) -> bytes | ChunkedBody:
     """A list of stored objects in the form asked for."""
-    form, resource = request.form, endpoint.resource
+    form, resource = request.response_format, endpoint.resource
     if not form.kind:
         return list_text(resource, meta, await list_cache.items(resource, entries))
     if form.kind == "Table":
         policy = include_object_policy(request, resource.kube)
-        await resource.look_ahead(entries)
+        await resource.prefetch(entries)
         return await _beside(resource, entries, _table_text(endpoint, form, entries, meta, policy))
     if form.kind == "PartialObjectMetadata":
         raise _no_list_as_object(resource)
-    await resource.look_ahead(entries)
+    await resource.prefetch(entries)
     return await _beside(resource, entries, _partials_text(endpoint, form, entries, meta))
 
 
 async def _beside(resource: Resource, entries: Sequence[Entry], work: Coroutine[Any, Any, bytes]) -> bytes:
     """The text of a list whose objects are looked at one by one: beside other requests where there are many."""
-    long = not resource.waits and sum(len(entry.value) for entry in entries) > SMALL_JSON
+    long = not resource.uses_webhook and sum(len(entry.value) for entry in entries) > SMALL_JSON
     return await (aside(work) if long else work)
 
 
-async def _table_text(endpoint: Endpoint, form: Form, entries: Sequence[Entry], meta: ListMeta, policy: str) -> bytes:
+async def _table_text(
+    endpoint: Endpoint, form: ResponseFormat, entries: Sequence[Entry], meta: ListMeta, policy: str
+) -> bytes:
     empty = json.encode(table(endpoint, form, meta.fields(), [], policy))
     return _filled(empty, [json.encode(_row(endpoint, form, await endpoint.read(entry), policy)) for entry in entries])
 
 
-async def _partials_text(endpoint: Endpoint, form: Form, entries: Sequence[Entry], meta: ListMeta) -> bytes:
+async def _partials_text(endpoint: Endpoint, form: ResponseFormat, entries: Sequence[Entry], meta: ListMeta) -> bytes:
     empty: JsonObject = {
         "kind": "PartialObjectMetadataList",
         "apiVersion": f"{_META}/{form.version}",
@@ -164,7 +166,7 @@ def partial(obj: JsonObject, version: str) -> JsonObject:
 
 def table(
     endpoint: Endpoint,
-    form: Form,
+    form: ResponseFormat,
     meta: JsonObject,
     objects: Sequence[JsonObject],
     policy: str,
@@ -181,7 +183,7 @@ def table(
     }
 
 
-def _row(endpoint: Endpoint, form: Form, obj: JsonObject, policy: str) -> JsonObject:
+def _row(endpoint: Endpoint, form: ResponseFormat, obj: JsonObject, policy: str) -> JsonObject:
     cells = endpoint.table.cells(obj)
     shown: JsonObject | None
     if policy == "Object":
@@ -195,7 +197,7 @@ def _row(endpoint: Endpoint, form: Form, obj: JsonObject, policy: str) -> JsonOb
 
 def event_text(endpoint: Endpoint, request: Request) -> EventText:
     """How watch events look in the form asked for."""
-    form, resource = request.form, endpoint.resource
+    form, resource = request.response_format, endpoint.resource
     policy = include_object_policy(request, resource.kube)
 
     async def plain(kind: str, entry: Entry, revision: int) -> bytes:
@@ -212,7 +214,7 @@ def event_text(endpoint: Endpoint, request: Request) -> EventText:
     return reduced if form.kind else plain
 
 
-def table_event(endpoint: Endpoint, form: Form, obj: JsonObject, policy: str) -> bytes:
+def table_event(endpoint: Endpoint, form: ResponseFormat, obj: JsonObject, policy: str) -> bytes:
     meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
     return json.encode(table(endpoint, form, meta, [obj], policy, with_heads=False))
 

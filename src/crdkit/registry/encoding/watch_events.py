@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Final, TypeVar
 
-from crdkit.registry.request import Form
+from crdkit.registry.request import ResponseFormat
 from crdkit.storage.types import Entry, Event
 
 EventText = Callable[[str, Entry, int], Awaitable[bytes]]
@@ -83,9 +83,9 @@ class LinesByForm:
     """The shared lines of one resource."""
 
     def __init__(self) -> None:
-        self._by_form: dict[tuple[Form, str], SharedLines] = {}
+        self._by_form: dict[tuple[ResponseFormat, str], SharedLines] = {}
 
-    def of(self, form: Form, policy: str, text: EventText, room: Room) -> SharedLines:
+    def of(self, form: ResponseFormat, policy: str, text: EventText, room: Room) -> SharedLines:
         """The lines in a form; ``policy`` is how much of an object a table's rows hold."""
         found = self._by_form.get((form, policy))
         if found is None:

@@ -9,15 +9,15 @@ from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.handlers import resource_version
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.options import flag
-from crdkit.registry.request import Reply, Request
+from crdkit.registry.request import Request, Response
 from crdkit.registry.store import Store
 
 
-async def get(store: Store, endpoint: Endpoint, request: Request) -> Reply:
+async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     resource = endpoint.resource
     if "export" in request.query and flag(request.query, "export"):
         raise bad_request("the export parameter, deprecated since v1.14, is no longer supported")
-    metadata.check_path(request.name)
+    metadata.check_path_segment(request.name)
     if request.query and (version := request.query.first("resourceVersion")):
         try:
             revision = resource_version.parse(version, store.kube)
@@ -26,5 +26,5 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Reply:
         await resource_version.reach(store.cache, revision)
     entry = store.cache.get(resource.key(request.namespace, request.name))
     if entry is None:
-        raise not_found(resource.about, request.name)
-    return Reply(200, await response_formats.render_entry(endpoint, request, entry))
+        raise not_found(resource.group_resource, request.name)
+    return Response(200, await response_formats.render_entry(endpoint, request, entry))

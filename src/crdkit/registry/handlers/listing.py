@@ -16,7 +16,7 @@ from crdkit.registry.handlers import continue_token, resource_version
 from crdkit.registry.handlers.list_options import EXACT, ListOptions, has_long_selector, list_options
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.handlers.selection import Selection
-from crdkit.registry.request import Reply, Request
+from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.storage.types import Compacted, Entry, FutureRevision, Page, Revision
@@ -32,12 +32,12 @@ _STEP: Final = 1_000
 """So many entries at least are looked at in one go where a selector leaves out some."""
 
 
-async def list_(store: Store, resource: Resource, request: Request) -> Reply:
+async def list_(store: Store, resource: Resource, request: Request) -> Response:
     options = await parse_options(store, resource, request)
-    if not (request.form.kind or options.labels or options.fields):
-        return Reply(200, await _in_a_row(store, resource, request, options))
+    if not (request.response_format.kind or options.labels or options.fields):
+        return Response(200, await _in_a_row(store, resource, request, options))
     entries, meta = await select(store, resource, request, options)
-    return Reply(200, await response_formats.render_list(resource.main, request, entries, meta))
+    return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
 
 
 async def _in_a_row(store: Store, resource: Resource, request: Request, options: ListOptions) -> bytes | ChunkedBody:
@@ -64,7 +64,7 @@ async def parse_options(store: Store, resource: Resource, request: Request) -> L
     options = await offload_if(has_long_selector(request.query), list_options, request, store.kube)
     for term in options.fields.terms:
         if not resource.supports_field(term.field):
-            raise bad_request(resource.unsupported_field(term.field))
+            raise bad_request(resource.unsupported_field_message(term.field))
     return options
 
 

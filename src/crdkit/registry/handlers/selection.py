@@ -23,7 +23,7 @@ class Selection:
 
     async def chosen(self, entries: Sequence[Entry]) -> list[Entry]:
         if self._labels or not self._by_place:
-            await self._resource.look_ahead(entries)
+            await self._resource.prefetch(entries)
         return [entry for entry in entries if await self.matches(entry)]
 
     async def matches(self, entry: Entry | None) -> bool:
@@ -33,15 +33,15 @@ class Selection:
         if self._labels and not self._labels.matches(await self._labels_of(entry)):
             return False
         if self._by_place:
-            namespace, name = self._resource.place(entry.key)
+            namespace, name = self._resource.split_key(entry.key)
             place = {"metadata.namespace": namespace, "metadata.name": name}
             return self._fields.matches(place.__getitem__)
         obj = await self._resource.read(entry)
-        return self._fields.matches(lambda field: self._resource.field_text(obj, field))
+        return self._fields.matches(lambda field: self._resource.field_value(obj, field))
 
     async def _labels_of(self, entry: Entry) -> dict[str, str]:
         """Labels are as they are stored, unless a webhook may show others."""
-        if not self._resource.is_foreign(entry):
+        if not self._resource.needs_webhook(entry):
             return self._resource.labels.of(entry)
         labels: dict[str, str] | None = (await self._resource.read(entry))["metadata"].get("labels")
         return labels or {}

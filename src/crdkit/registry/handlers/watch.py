@@ -21,7 +21,7 @@ from crdkit.registry.handlers import listing, resource_version
 from crdkit.registry.handlers.list_options import ListOptions
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.handlers.selection import Selection
-from crdkit.registry.request import Request, WatchReply
+from crdkit.registry.request import Request, WatchResponse
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.storage.subscription import Subscription
@@ -43,15 +43,15 @@ _PIECE: Final = 100
 _PIECE_BYTES: Final = 512 * 1024
 
 
-async def watch(store: Store, resource: Resource, request: Request) -> WatchReply:
+async def watch(store: Store, resource: Resource, request: Request) -> WatchResponse:
     options = await listing.parse_options(store, resource, request)
     _narrow(request, options)
     timeout = float(options.timeout or MIN_TIMEOUT * (1 + random.random()))  # noqa: S311 (spreads load, keeps no secret)
-    if request.form.kind == "PartialObjectMetadataList":
-        return WatchReply(_nothing(), timeout)
+    if request.response_format.kind == "PartialObjectMetadataList":
+        return WatchResponse(_nothing(), timeout)
     policy = response_formats.include_object_policy(request, store.kube)
     text = response_formats.event_text(resource.main, request)
-    shared = resource.lines.of(request.form, policy, text, store.lines)
+    shared = resource.lines.of(request.response_format, policy, text, store.lines)
     try:
         start = (
             resource_version.parse(options.resource_version, store.kube) if options.resource_version else Revision(0)
@@ -61,7 +61,7 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchRepl
     teller = _Teller(resource.main, request, policy, text, shared)
     prefix = listing.key_prefix(resource, request, options)
     bookmarks = _Bookmarks(timeout) if options.bookmarks else None
-    return WatchReply(
+    return WatchResponse(
         _Watch(store, resource, prefix, options, Selection(resource, options), teller, bookmarks).events(start), timeout
     )
 
@@ -86,9 +86,9 @@ class _Teller:
     """The lines of one watch. The first event of a table has its columns' heads."""
 
     def __init__(self, endpoint: Endpoint, request: Request, policy: str, text: EventText, shared: SharedLines) -> None:
-        self._endpoint, self._form, self._policy = endpoint, request.form, policy
+        self._endpoint, self._form, self._policy = endpoint, request.response_format, policy
         self._text, self._shared = text, shared
-        self._heads_due = request.form.kind == "Table"
+        self._heads_due = request.response_format.kind == "Table"
 
     @property
     def shared(self) -> SharedLines | None:
@@ -207,7 +207,7 @@ class _Watch:
 
     async def _initial_lines(self, entries: list[Entry]) -> bytes:
         chosen = await self.selection.chosen(entries) if self.selection else entries
-        await self.resource.look_ahead(chosen)
+        await self.resource.prefetch(chosen)
         return b"".join([await self.teller.initial(entry) for entry in chosen])
 
     async def _following(self, subscription: Subscription) -> AsyncIterator[bytes]:

@@ -68,7 +68,7 @@ class RootDocuments:
         for kind in self._registry.kinds():
             if kind.group:
                 paths |= {f"/apis/{kind.group}", f"/apis/{kind.group}/{kind.version}"}
-        for definition in self._registry.definitions.served():
+        for definition in self._registry.crds.served():
             paths |= {
                 f"/apis/{definition.group}",
                 *(f"/apis/{definition.group}/{v.name}" for v in definition.versions if v.served),

@@ -9,7 +9,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from crdkit.meta.status import Refusal, failure
-from crdkit.registry.request import PLAIN, Form, Query
+from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, YAML
 
 OBJECT_TYPES: Final = (JSON, YAML, PROTOBUF)
@@ -49,7 +49,7 @@ class Media(NamedTuple):
     """How an answer is written: its media type, the form of its objects, and whether the type asks for indentation."""
 
     type: str = JSON
-    form: Form = PLAIN
+    form: ResponseFormat = OBJECT_FORMAT
     pretty: bool = False
 
 
@@ -137,16 +137,16 @@ def _allowed(parameters: Mapping[str, str], media_type: str, endpoint: Endpoint)
     if not parameters.keys() & {"as", "g", "v"}:
         if media_type == PROTOBUF and endpoint is Endpoint.OBJECTS:
             return None
-        return PLAIN_JSON if media_type == JSON and not pretty else Media(media_type, PLAIN, pretty)
+        return PLAIN_JSON if media_type == JSON and not pretty else Media(media_type, OBJECT_FORMAT, pretty)
     form = _form(parameters, media_type)
     return Media(media_type, form, pretty) if form and endpoint is not Endpoint.ERROR else None
 
 
-def _form(parameters: Mapping[str, str], media_type: str) -> Form | None:
+def _form(parameters: Mapping[str, str], media_type: str) -> ResponseFormat | None:
     kind, version = parameters.get("as", ""), parameters.get("v", "")
     if kind not in TRANSFORMS or version not in META_VERSIONS or parameters.get("g") != META_GROUP:
         return None
-    return None if kind == "Table" and media_type == PROTOBUF else Form(kind, version)
+    return None if kind == "Table" and media_type == PROTOBUF else ResponseFormat(kind, version)
 
 
 def negotiate(accept: str, endpoint: Endpoint) -> Media | None:

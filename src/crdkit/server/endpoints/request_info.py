@@ -11,7 +11,7 @@ from crdkit.meta import field_selectors
 from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.records import record
 from crdkit.meta.status import PlainRefusal
-from crdkit.registry.metadata import UNNAMABLE
+from crdkit.registry.metadata import RESERVED_NAMES
 from crdkit.registry.request import NO_QUERY, Query
 
 VERBS: Final = {"GET": "get", "HEAD": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}
@@ -69,7 +69,7 @@ _known: Final = lru_cache(MOST_KNOWN)(_of_path)
 
 def _has_sort(method: str, path: str, verb: str, group: str, name: str) -> bool:
     """Whether one object is read or changed, or one created, in a group that has a name; it has a name that an object can have."""
-    if SORTED.get(method) != verb or bool(name) is (verb == "create") or name in UNNAMABLE or "%" in name:
+    if SORTED.get(method) != verb or bool(name) is (verb == "create") or name in RESERVED_NAMES or "%" in name:
         return False
     return bool(group) and path.startswith("/apis/")
 

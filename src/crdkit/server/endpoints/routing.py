@@ -118,7 +118,7 @@ def _right_scope(resource: Resource, info: RequestInfo) -> bool:
 
 def _check_verb(resource: Resource, info: RequestInfo) -> None:
     if resource.endpoint(info.subresource) is None:
-        raise not_found(resource.about, info.name)
+        raise not_found(resource.group_resource, info.name)
     if info.verb not in (ON_SUBRESOURCES if info.subresource else ON_RESOURCES):
         raise _not_supported(info)
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 
-from crdkit.registry.request import WatchReply
+from crdkit.registry.request import WatchResponse
 
 
 class WatchStream:
     """The events of one watch. `end` lets whoever sends them finish: what waits for the next event gets none."""
 
-    def __init__(self, reply: WatchReply, streams: set[WatchStream]) -> None:
+    def __init__(self, reply: WatchResponse, streams: set[WatchStream]) -> None:
         self._events = reply.events
         self._streams = streams
         self._waiting: asyncio.Task[object] | None = None

@@ -40,7 +40,7 @@ class Exposition:
         families = [
             _deprecated(self._registry, series),
             _objects(self._registry),
-            *conversions.families(self._registry.definitions.conversions.series()),
+            *conversions.families(self._registry.crds.conversions.series()),
             _dropped(self._dropped()),
         ]
         return HttpResponse(await offload(_text, series, families), content_type=CONTENT_TYPE)
@@ -97,7 +97,7 @@ def _deprecated(registry: Registry, series: Mapping[Key, Durations]) -> Metric:
     )
     asked = {(key.group, key.version, key.resource, key.subresource) for key in series if key.resource}
     for group, version, resource, subresource in sorted(asked):
-        definition = registry.definitions.get(f"{resource}.{group}")
+        definition = registry.crds.get(f"{resource}.{group}")
         found = definition.version(version) if definition is not None else None
         if found is not None and found.deprecation_warning:
             family.add_metric((group, version, resource, subresource, ""), 1)
@@ -118,8 +118,8 @@ def _objects(registry: Registry) -> Metric:
 def _stored(registry: Registry) -> Iterator[tuple[str, str]]:
     """Every resource, and where its objects stand."""
     for resource in registry.builtin():
-        yield str(resource.about), resource.prefix
-    for definition in registry.definitions.served():
+        yield str(resource.group_resource), resource.prefix
+    for definition in registry.crds.served():
         yield definition.name, f"/registry/{definition.group}/{definition.spec_names.plural}/"
 
 
