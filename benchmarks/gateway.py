@@ -13,7 +13,7 @@ from benchmarks.rows import Row, Skipped
 from crdkit.crd import preparing, validation
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
-from crdkit.registry.definitionresource import read_definition
+from crdkit.resources.apiextensions.custom_resource_definition import read_definition
 
 DEFINITIONS: Final = Path(__file__).resolve().parent.parent.parent / "shared" / "crds" / "gateway-api" / "crds"
 

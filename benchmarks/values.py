@@ -17,8 +17,8 @@ from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
-from crdkit.registry.definitionresource import read_definition
-from crdkit.registry.rendering import Style
+from crdkit.registry.encoding.serialization import Style
+from crdkit.resources.apiextensions.custom_resource_definition import read_definition
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.sqlite import SqliteDriver

@@ -7,8 +7,8 @@ import pytest
 from crdkit.access import bootstrap
 from crdkit.access.actions import PathAction, ResourceAction
 from crdkit.access.rules import Rule, allows
-from crdkit.builtin.rbac import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, FIELDS
 from crdkit.meta.version import DEFAULT
+from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, FIELDS
 
 
 def rules_of(group: str) -> list[Rule]:

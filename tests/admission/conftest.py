@@ -11,7 +11,7 @@ import pytest
 from crdkit.access.gate import Gate
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.admission.doubles import Hooks, Respond, configuration, webhook

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.controllers.namespaces import NamespaceController, Remains, conditions, with_conditions
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from tests.registry.conftest import Api, kiln, kube, registry, until
 
 NAMESPACES = ("", "v1", "namespaces")

@@ -12,7 +12,7 @@ import pytest
 from crdkit.controllers.storage_migration import StorageMigration, ended, is_open, started
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.version import V1_36
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver

@@ -14,8 +14,8 @@ import pytest
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.registry.registry import Registry
 from crdkit.registry.request import Query, Request, Response, ResponseFormat, WatchResponse
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 

@@ -6,8 +6,8 @@ import pytest
 
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
-from crdkit.registry import bodies
-from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
 from crdkit.registry.request import Request
 
 LONG = '"' + "x" * SMALL_JSON + '"'

@@ -10,7 +10,7 @@ import pytest
 
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.version import V1_36
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.webhooks import pool

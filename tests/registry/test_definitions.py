@@ -11,9 +11,9 @@ import pytest
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
-from crdkit.registry import definitionresource
-from crdkit.registry.definitionresource import read_definition, read_stored
-from crdkit.registry.registry import Registry
+from crdkit.resources.apiextensions import custom_resource_definition
+from crdkit.resources.apiextensions.custom_resource_definition import read_definition, read_stored
+from crdkit.resources.registry import Registry
 from crdkit.schema.equality import same
 from crdkit.scheme.protobuf import envelope
 from crdkit.storage.cache import Cache
@@ -294,14 +294,14 @@ async def _nothing() -> None:
 
 def test_workers_keep_what_they_read_beside_each_other() -> None:
     interval = sys.getswitchinterval()
-    kept = definitionresource._StoredDefinitions()
+    kept = custom_resource_definition._StoredDefinitions()
     sys.setswitchinterval(1e-6)
     try:
         with ThreadPoolExecutor(4) as workers:
             list(workers.map(lambda number: kept.keep(b"%d" % number, V1_36, {}), range(4000)))
     finally:
         sys.setswitchinterval(interval)
-    assert len(kept._read) == definitionresource._KEPT
+    assert len(kept._read) == custom_resource_definition._KEPT
 
 
 async def test_a_message_of_a_newer_client_is_read_without_what_is_unknown() -> None:

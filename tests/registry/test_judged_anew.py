@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.sqlite import SqliteDriver
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln

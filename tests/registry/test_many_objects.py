@@ -7,7 +7,7 @@ import time
 from collections.abc import Awaitable, Callable
 
 from crdkit.meta.version import V1_36
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import ABSENT

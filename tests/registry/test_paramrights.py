@@ -11,8 +11,8 @@ from crdkit.access.actions import Action
 from crdkit.access.authorization import ALLOWED, Decision, Permissions
 from crdkit.access.user import MASTERS, User
 from crdkit.meta.version import V1_36
-from crdkit.registry.paramrights import ParamRights
-from crdkit.registry.registry import Registry
+from crdkit.resources.admissionregistration.param_authorization import ParamRights
+from crdkit.resources.registry import Registry
 from tests.registry.conftest import Api
 
 ALICE = User("alice", ("dev", "system:authenticated"), "alice-uid", {"b": ("2",), "a": ("1", "x")})

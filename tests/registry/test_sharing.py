@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 import pytest
 
 from crdkit.meta.version import V1_36
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.driver import EtcdDriver

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.crd.model import CRD
 from crdkit.meta.version import V1_36
-from crdkit.registry.definitionresource import read_definition
+from crdkit.resources.apiextensions.custom_resource_definition import read_definition
 from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.scheme.protobuf import envelope
 

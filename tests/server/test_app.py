@@ -10,7 +10,7 @@ import pytest
 
 from crdkit.access.user import User
 from crdkit.meta.version import V1_33
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client, kite, kite_crd
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.meta.version import V1_33
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.server.warmup import warm_up
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver

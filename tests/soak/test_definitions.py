@@ -7,8 +7,8 @@ from collections import Counter
 from typing import Any
 
 from crdkit.crd.model import CRD, CRDVersion
-from crdkit.registry.customresource import CustomResource
-from crdkit.registry.rendering import SerializationCache
+from crdkit.registry.encoding.serialization import SerializationCache
+from crdkit.resources.custom.resource import CustomResource
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.structural import Structural
 from crdkit.server.observability.metrics import SWEEP_EVERY

@@ -9,7 +9,7 @@ from crdkit.controllers.garbage_collection.collector import GarbageCollector
 from crdkit.controllers.namespaces import NamespaceController
 from crdkit.controllers.role_aggregation import RoleAggregation
 from crdkit.controllers.storage_migration import StorageMigration
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import MIGRATION
 
 

@@ -13,19 +13,19 @@ from collections.abc import Callable
 from dataclasses import field
 from typing import Final
 
-from crdkit.builtin.namespaces import FINALIZER
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal
 from crdkit.meta.types import JsonObject
-from crdkit.registry.deleteoptions import BACKGROUND, DeleteOptions
-from crdkit.registry.deletion import delete_entry
-from crdkit.registry.lifecycle import PREFIX
+from crdkit.registry.delete_options import BACKGROUND, DeleteOptions
+from crdkit.registry.field_management import CONTROLLER_MANAGER
+from crdkit.registry.handlers.delete import delete_entry
 from crdkit.registry.namespaces import NamespaceResource
-from crdkit.registry.owners import CONTROLLER_MANAGER
-from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource, ResourceChanged
+from crdkit.resources.admission_plugins.namespace_lifecycle import PREFIX
+from crdkit.resources.core.namespace import FINALIZER
+from crdkit.resources.registry import Registry
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event, EventKind
 

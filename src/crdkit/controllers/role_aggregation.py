@@ -11,7 +11,7 @@ from typing import Final
 from crdkit.builtin import label_selectors
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CLUSTER_ROLE
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event

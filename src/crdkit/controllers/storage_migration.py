@@ -12,19 +12,19 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from crdkit.access.user import MASTERS, User
-from crdkit.builtin import migrations
-from crdkit.builtin.migrations import FAILED, RUNNING, SUCCEEDED
 from crdkit.crd import migration as migrating
 from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.types import JsonObject
-from crdkit.registry.owners import CONTROLLER_MANAGER
-from crdkit.registry.patchtypes import MERGE_PATCH
-from crdkit.registry.registry import Registry
+from crdkit.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
+from crdkit.resources.registry import Registry
+from crdkit.resources.storagemigration import storage_version_migration
+from crdkit.resources.storagemigration.storage_version_migration import FAILED, RUNNING, SUCCEEDED
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MIGRATION
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event, EventKind
@@ -88,7 +88,9 @@ class _Gone(Exception):
 
 def is_open(migration: JsonObject) -> bool:
     """Whether there is something to do about a migration."""
-    ended = migrations.is_true(migration, SUCCEEDED) or migrations.is_true(migration, FAILED)
+    ended = storage_version_migration.is_true(migration, SUCCEEDED) or storage_version_migration.is_true(
+        migration, FAILED
+    )
     return not ended and migration["metadata"].get("deletionTimestamp") is None
 
 

@@ -20,10 +20,10 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import converting, documents
 from crdkit.offline.judging import FieldValidation, Judging
 from crdkit.offline.verdict import Problem, Verdict
-from crdkit.registry.customresource import CustomResource
-from crdkit.registry.definitionresource import CRDResource
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.metadata import metadata_of
+from crdkit.resources.apiextensions.custom_resource_definition import CRDResource
+from crdkit.resources.custom.resource import CustomResource
 
 KIND = "CustomResourceDefinition"
 GROUP = "apiextensions.k8s.io"

@@ -13,7 +13,8 @@ from crdkit.meta.status import GroupResource, Refusal, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.verdict import Problem, Verdict, problems_of
-from crdkit.registry import bodies, fieldvalidation, metadata
+from crdkit.registry import fieldvalidation, metadata
+from crdkit.registry.encoding import bodies
 from crdkit.registry.endpoint import Endpoint, Undecodable
 from crdkit.registry.options import IGNORE, STRICT, WARN, WriteOptions
 from crdkit.registry.resource import Resource

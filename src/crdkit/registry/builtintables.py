@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from crdkit.builtin import events, migrations
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.printer_columns import age, elapsed
 from crdkit.registry.tables.table import AGE, CREATED_DESCRIPTION, NAME, Column, Table
+from crdkit.resources.core import event as events
+from crdkit.resources.storagemigration import storage_version_migration
 
 Cell = Callable[[JsonObject], Json]
 _RBAC: Final = "rbac.authorization.k8s.io"
@@ -280,7 +281,7 @@ _TABLES: Final = {
     ("storagemigration.k8s.io", "StorageVersionMigration"): _table(
         (Column(NAME.name, NAME.type, "", NAME.description), _name),
         (Column("Resource", "string", "", "GroupResource to migrate"), _migrated),
-        (Column("Status", "string", "", "Status of the migration"), migrations.state_of),
+        (Column("Status", "string", "", "Status of the migration"), storage_version_migration.state_of),
     ),
     (_ADMISSION, "MutatingWebhookConfiguration"): _webhooks_table(),
     (_ADMISSION, "ValidatingWebhookConfiguration"): _webhooks_table(),

@@ -13,8 +13,8 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
+from crdkit.registry.field_management import Owners
 from crdkit.registry.options import COMPLETING, WriteOptions
-from crdkit.registry.owners import Owners
 from crdkit.registry.request import Request
 from crdkit.registry.tables.table import Table
 from crdkit.scheme.decode_errors import DecodeError, converter_message

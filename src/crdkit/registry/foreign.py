@@ -12,11 +12,11 @@ from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.status import unknown
 from crdkit.meta.types import JsonObject
-from crdkit.registry.rendering import Parts
+from crdkit.registry.encoding.serialization import Parts
 from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
-    from crdkit.registry.customresource import CustomResource
+    from crdkit.resources.custom.resource import CustomResource
 
 _TYPE_AND_METADATA: Final = ("apiVersion", "kind", "metadata")
 

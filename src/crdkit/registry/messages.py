@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
-from crdkit.registry.bodies import Unfit, Unreadable
+from crdkit.registry.encoding.bodies import Unfit, Unreadable
 from crdkit.registry.request import Request
 from crdkit.scheme.kinds import KINDS
 from crdkit.scheme.protobuf import envelope

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from crdkit.builtin import migrations
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
+from crdkit.resources.storagemigration import storage_version_migration
 from crdkit.scheme.kinds import MIGRATION as KIND
 
 
@@ -18,7 +18,7 @@ class MigrationResource(PlainResource):
     has_status = True
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(KIND, migrations.MIGRATION, kube)
+        super().__init__(KIND, storage_version_migration.MIGRATION, kube)
         self._status = MigrationStatusEndpoint(self)
 
     def endpoint(self, subresource: str) -> Endpoint | None:
@@ -36,4 +36,4 @@ class MigrationStatusEndpoint(PlainEndpoint):
 
     def check(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         found = self.resource.check_metadata_update(new, old)
-        return [*found, *migrations.check_status(new, old, self.resource.kube)]
+        return [*found, *storage_version_migration.check_status(new, old, self.resource.kube)]

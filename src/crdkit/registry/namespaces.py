@@ -6,8 +6,6 @@ import asyncio
 import contextlib
 from typing import Final
 
-from crdkit.builtin.behaviour import CORE_RULES
-from crdkit.builtin.namespaces import ACTIVE, FINALIZER, INITIAL, NAME_LABEL, NAMESPACE_FIELDS, TERMINATING
 from crdkit.meta import errors, names, objectmeta, time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import Decoded
@@ -16,13 +14,15 @@ from crdkit.meta.status import forbidden
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
-from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
-from crdkit.registry.definitionresource import check_plain_preconditions
-from crdkit.registry.deleteoptions import DeleteOptions
+from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.owners import APISERVER_MANAGER
+from crdkit.registry.field_management import APISERVER_MANAGER
 from crdkit.registry.tables.printer_columns import age
 from crdkit.registry.tables.table import AGE, NAME, Column, Table
+from crdkit.resources.apiextensions.custom_resource_definition import check_plain_preconditions
+from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
+from crdkit.resources.builtin.strategy import CORE_RULES
+from crdkit.resources.core.namespace import ACTIVE, FINALIZER, INITIAL, NAME_LABEL, NAMESPACE_FIELDS, TERMINATING
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from crdkit.builtin.behaviour import Behaviour
 from crdkit.meta.errors import FieldError
 from crdkit.meta.gostruct import Decoded
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
 from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.endpoint import Endpoint
+from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
+from crdkit.resources.builtin.strategy import Behaviour
 from crdkit.scheme.kinds import BuiltinKind
 
 

@@ -5,15 +5,15 @@ that has a status, in which the server tells what its type checker found.
 from __future__ import annotations
 
 from crdkit.builtin.admission import policies
-from crdkit.builtin.behaviour import Behaviour
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.paramrights import Judge
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
 from crdkit.registry.request import Request
+from crdkit.resources.admissionregistration.param_authorization import Judge
+from crdkit.resources.builtin.strategy import Behaviour
 from crdkit.scheme.kinds import VALIDATING_POLICY, BuiltinKind
 
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from crdkit.access.actions import ResourceAction
 from crdkit.access.escalation import Escalation
-from crdkit.builtin.behaviour import Behaviour
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.plainresource import PlainResource
 from crdkit.registry.request import Request
+from crdkit.resources.builtin.strategy import Behaviour
 from crdkit.scheme.kinds import BuiltinKind
 
 

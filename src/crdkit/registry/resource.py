@@ -17,11 +17,11 @@ from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.patch.strategic_merge import METADATA_KEYS, MergeKeys
-from crdkit.registry.deleteoptions import DeleteOptions, with_policy
+from crdkit.registry.delete_options import DeleteOptions, with_policy
 from crdkit.registry.encoding.label_cache import LabelCache
+from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
+from crdkit.registry.encoding.serialization import ListItems, Parts, Serialization, SerializationCache, Style
 from crdkit.registry.encoding.watch_events import LinesByForm
-from crdkit.registry.patchtypes import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
-from crdkit.registry.rendering import ListItems, Parts, Serialization, SerializationCache, Style
 from crdkit.registry.request import Request
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import ABSENT, Entry, Precondition, Revision

@@ -10,7 +10,6 @@ from crdkit.access.authorization import Authorizer
 from crdkit.access.gate import Gate
 from crdkit.access.rules import Rule
 from crdkit.access.user import User
-from crdkit.builtin import reviews
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
@@ -19,10 +18,11 @@ from crdkit.meta.status import GroupResource, bad_request, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import metadata
-from crdkit.registry.builtinresource import BuiltinEndpoint, BuiltinResource
 from crdkit.registry.builtintables import table_of
 from crdkit.registry.options import write_options
 from crdkit.registry.request import Request, Response
+from crdkit.resources.authorization import access_review
+from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
 from crdkit.scheme import kinds
 from crdkit.scheme.kinds import BuiltinKind
 
@@ -37,7 +37,9 @@ class ReviewResource(BuiltinResource):
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion, gate: Gate) -> None:
         fields = (
-            reviews.AUTHENTICATION_FIELDS if kind.group == kinds.TOKEN_REVIEW.group else reviews.AUTHORIZATION_FIELDS
+            access_review.AUTHENTICATION_FIELDS
+            if kind.group == kinds.TOKEN_REVIEW.group
+            else access_review.AUTHORIZATION_FIELDS
         )
         super().__init__(kind, fields, kube)
         self._gate = gate
@@ -186,10 +188,10 @@ def user_info(user: User) -> JsonObject:
 _KINDS: Final[Mapping[BuiltinKind, tuple[Check, Answer]]] = {
     kinds.SELF_SUBJECT_REVIEW: (_accept, _self),
     kinds.TOKEN_REVIEW: (_accept, _token),
-    kinds.LOCAL_SUBJECT_ACCESS_REVIEW: (reviews.check_local_access, _access),
-    kinds.SELF_SUBJECT_ACCESS_REVIEW: (reviews.check_self_access, _self_access),
+    kinds.LOCAL_SUBJECT_ACCESS_REVIEW: (access_review.check_local_access, _access),
+    kinds.SELF_SUBJECT_ACCESS_REVIEW: (access_review.check_self_access, _self_access),
     kinds.SELF_SUBJECT_RULES_REVIEW: (_accept, _rules),
-    kinds.SUBJECT_ACCESS_REVIEW: (reviews.check_access, _access),
+    kinds.SUBJECT_ACCESS_REVIEW: (access_review.check_access, _access),
 }
 
 

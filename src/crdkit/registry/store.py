@@ -10,7 +10,7 @@ from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.list_cache import ListCache
 from crdkit.registry.encoding.watch_events import Room
-from crdkit.registry.lifecycle import NamespaceLifecycle
+from crdkit.resources.admission_plugins.namespace_lifecycle import NamespaceLifecycle
 from crdkit.storage.cache import Cache
 
 

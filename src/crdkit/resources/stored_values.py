@@ -16,9 +16,9 @@ from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.builtinresource import BuiltinResource
-from crdkit.registry.builtinresources import builtin_resources
-from crdkit.registry.definitionresource import read_definition
+from crdkit.resources.apiextensions.custom_resource_definition import read_definition
+from crdkit.resources.builtin.resource import BuiltinResource
+from crdkit.resources.builtin.strategies import builtin_resources
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, KINDS
 from crdkit.scheme.protobuf import envelope

@@ -18,10 +18,10 @@ from crdkit.access.user import User
 from crdkit.gocompat.nesting import MOST_LEVELS
 from crdkit.meta.offload import SMALL_YAML
 from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, internal_error
-from crdkit.registry import bodies
-from crdkit.registry.registry import Registry
+from crdkit.registry.encoding import bodies
 from crdkit.registry.request import Request, Response, WatchResponse
 from crdkit.registry.resource import Resource
+from crdkit.resources.registry import Registry
 from crdkit.server import deadlines, storagefailures
 from crdkit.server.discovery.root import RootDocuments
 from crdkit.server.endpoints import asgi, negotiation, request_info

@@ -25,7 +25,7 @@ from crdkit.meta.offload import offload, offload_if
 from crdkit.meta.records import record
 from crdkit.meta.status import Refusal
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.server import kubeconfig
 from crdkit.server.app import Application

@@ -11,7 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from crdkit.controllers.manager import Controller, ControllerManager
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.fencing import fence
 from crdkit.storage.types import Driver, LocalDriver, Precondition, SharedDriver

@@ -9,8 +9,8 @@ from crdkit.gocompat import json
 from crdkit.meta.offload import offload
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.registry import Registry
 from crdkit.registry.request import Request
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
 

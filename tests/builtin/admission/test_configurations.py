@@ -8,9 +8,9 @@ import pytest
 
 from crdkit.builtin.admission.policies import MUTATING_BINDING, MUTATING_POLICY, VALIDATING_BINDING, VALIDATING_POLICY
 from crdkit.builtin.admission.webhooks import MUTATING, VALIDATING
-from crdkit.builtin.behaviour import Behaviour
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from tests.builtin.judging import change_faults, faults, read
+from crdkit.resources.builtin.strategy import Behaviour
+from tests.resources.helpers import change_faults, faults, read
 
 RULE = {"operations": ["*"], "apiGroups": ["g"], "apiVersions": ["v1"], "resources": ["parcels"]}
 WEBHOOK = {

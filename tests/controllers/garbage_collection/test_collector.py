@@ -11,8 +11,8 @@ import pytest
 from crdkit.controllers import work_queue
 from crdkit.controllers.garbage_collection.collector import USER, GarbageCollector
 from crdkit.meta.status import forbidden
-from crdkit.registry import deletion
-from crdkit.registry.registry import Registry
+from crdkit.registry.handlers import delete as deletion
+from crdkit.resources.registry import Registry
 from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, definition, kiln, kube, registry
 
 __all__ = ["kube", "registry"]

@@ -11,8 +11,8 @@ import pytest
 
 from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.list_cache import MOST_BYTES
+from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.handlers import listing
-from crdkit.registry.rendering import ListItems
 from tests.registry.conftest import MERGE, Api, Registry, kiln
 from tests.threads import threads_of
 

@@ -16,7 +16,7 @@ from crdkit.access.authentication import Authenticator
 from crdkit.access.authorization import AlwaysAllow
 from crdkit.access.user import User
 from crdkit.meta.version import DEFAULT
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.server.app import Application
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.builtin.admission import reserved
 from crdkit.builtin.admission.fields import FIELDS
-from crdkit.builtin.behaviour import NEW_RULES, Behaviour
+from crdkit.resources.builtin.strategy import NEW_RULES, Behaviour
 
 configuring: Final = partial(
     Behaviour,

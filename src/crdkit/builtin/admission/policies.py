@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Final
 from crdkit.builtin import label_selectors
 from crdkit.builtin.admission import matching
 from crdkit.builtin.admission.configuring import configuring
-from crdkit.builtin.conditions import check_conditions
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
@@ -18,6 +17,7 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.conditions import check_conditions
 
 if TYPE_CHECKING:
     from crdkit.builtin.admission.expressions import Compilation

@@ -23,12 +23,12 @@ from crdkit.controllers.work_queue import Work
 from crdkit.gocompat import json
 from crdkit.meta.status import PlainRefusal, Refusal
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.deleteoptions import DeleteOptions
-from crdkit.registry.deletion import delete_entry
-from crdkit.registry.patchtypes import MERGE_PATCH
-from crdkit.registry.registry import Registry
+from crdkit.registry.delete_options import DeleteOptions
+from crdkit.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.registry.handlers.delete import delete_entry
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource, ResourceChanged
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
 from crdkit.storage.types import Entry, Event, EventKind
 

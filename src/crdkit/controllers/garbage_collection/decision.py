@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.meta.objectmeta import FOREGROUND_DELETION, ORPHAN
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.registry.deleteoptions import FOREGROUND
+from crdkit.registry.delete_options import FOREGROUND
 
 
 class Standing(Enum):

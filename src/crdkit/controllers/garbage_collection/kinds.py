@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from crdkit.crd.model import CRD
-from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import EVENT
 
 

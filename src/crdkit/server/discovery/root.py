@@ -8,7 +8,7 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.server.endpoints import negotiation
 from crdkit.server.endpoints.messages import JSON, HttpRequest, HttpResponse
 from crdkit.server.endpoints.routing import method_not_allowed

@@ -8,9 +8,9 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.status import GroupResource, PlainRefusal, Refusal, bad_request, failure, not_found
-from crdkit.registry.customresource import CustomResource
-from crdkit.registry.registry import Registry
 from crdkit.registry.resource import Resource
+from crdkit.resources.custom.resource import CustomResource
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.endpoints.request_info import PATH_VERBS, RequestInfo
 

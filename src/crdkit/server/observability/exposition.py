@@ -11,7 +11,7 @@ from prometheus_client.metrics_core import Metric
 
 from crdkit.meta.histogram import Durations, cumulative
 from crdkit.meta.offload import offload
-from crdkit.registry.registry import Registry
+from crdkit.resources.registry import Registry
 from crdkit.server import conversions
 from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.server.observability.metrics import BOUNDS, Key, Metrics
