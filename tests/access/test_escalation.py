@@ -10,7 +10,7 @@ from crdkit.access.actions import ResourceAction
 from crdkit.access.escalation import Escalation
 from crdkit.access.rbac import RbacAuthorizer
 from crdkit.access.user import User
-from crdkit.meta.status import GroupResource, Refusal
+from crdkit.meta.status import GroupResource, StatusError
 from tests.access.conftest import RULE, Rights
 
 ALICE = User("alice", ("dev", "system:authenticated"))
@@ -42,7 +42,7 @@ def test_what_is_held_may_be_given(escalation: Escalation) -> None:
 
 
 def test_more_may_not(escalation: Escalation) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["get", "delete", "patch"]}), None)
     told = '{APIGroups:["g"], Resources:["kites"], Verbs:["delete" "patch"]}'
     assert refused.value.status["message"] == f'roles.{GROUP} "x" is forbidden: {ATTEMPT}{told}'
@@ -50,7 +50,7 @@ def test_more_may_not(escalation: Escalation) -> None:
 
 
 def test_aggregation_takes_everything(escalation: Escalation) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         escalation.check_role(
             ALICE, CREATE, ROLES, role(aggregationRule={}, rules=[]) | {"aggregationRule": {"x": 1}}, None
         )
@@ -70,7 +70,7 @@ async def test_the_verb_escalate_lets_everything_be_given(rights: Rights, escala
 async def test_only_roles_within_what_is_held_may_be_bound(rights: Rights, escalation: Escalation) -> None:
     await rights.role("more", {**RULE, "resourceNames": ["a"], "verbs": ["delete"]}, namespace="ns")
     escalation.check_binding(ALICE, BINDINGS, binding("held"), "ns")
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
     told = '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a"], Verbs:["delete"]}'
     assert refused.value.status["message"] == f'rolebindings.{GROUP} "x" is forbidden: {ATTEMPT}{told}'
@@ -83,7 +83,7 @@ async def test_only_roles_within_what_is_held_may_be_bound(rights: Rights, escal
 
 
 def test_a_missing_role_cannot_be_bound(escalation: Escalation) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         escalation.check_binding(ALICE, BINDINGS, binding("gone"), "ns")
     assert (refused.value.code, refused.value.status["message"]) == (404, f'rolebindings.{GROUP} "gone" not found')
 

@@ -11,7 +11,7 @@ from crdkit.access.authorization import AlwaysAllow
 from crdkit.access.impersonation import impersonate
 from crdkit.access.rbac import RbacAuthorizer
 from crdkit.access.user import User
-from crdkit.meta.status import PlainRefusal, Refusal
+from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.access.conftest import Rights
 
@@ -61,7 +61,7 @@ def test_who_one_becomes(headers: list[tuple[str, str]], user: User) -> None:
     ],
 )
 async def test_who_may_not_is_refused(rights: Rights, kube: KubeVersion, message: str) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         impersonate(ALICE, [("impersonate-user", "carol")], LIST, RbacAuthorizer(rights.roles), kube)
     assert refused.value.status["message"] == message
 
@@ -74,7 +74,7 @@ async def test_each_name_must_be_allowed(rights: Rights) -> None:
     authorizer = RbacAuthorizer(rights.roles)
     assert impersonate(ALICE, [("impersonate-user", "carol")], LIST, authorizer, V1_36).name == "carol"
     for headers in ([("impersonate-user", "dave")], [("impersonate-user", "carol"), ("impersonate-group", "x")]):
-        with pytest.raises(Refusal):
+        with pytest.raises(StatusError):
             impersonate(ALICE, headers, LIST, authorizer, V1_36)
 
 
@@ -87,17 +87,17 @@ async def test_each_name_must_be_allowed(rights: Rights) -> None:
     ],
 )
 def test_groups_uids_and_extras_need_a_user(headers: list[tuple[str, str]], shown: str) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         impersonate(ALICE, headers, PathAction("get", "/version"), AlwaysAllow(), V1_36)
     text = f'requested &user.DefaultInfo{{Name:"", {shown}}} without impersonating a user name'
     assert (refused.value.code, refused.value.status["message"]) == (400, text)
 
 
 def test_in_1_33_that_was_an_internal_error() -> None:
-    with pytest.raises(PlainRefusal) as refused:
+    with pytest.raises(PlainTextError) as refused:
         impersonate(ALICE, [("impersonate-group", "x")], PathAction("get", "/version"), AlwaysAllow(), V1_33)
     text = 'Internal Server Error: "/version": requested [{Group  x    }] without impersonating a user\n'
-    assert (refused.value.code, refused.value.text) == (500, text)
+    assert (refused.value.code, refused.value.body) == (500, text)
 
 
 @pytest.mark.parametrize(
@@ -141,7 +141,7 @@ async def test_constrained_rights_are_enough(
     await rights.bind("b", "r", {"kind": "User", "name": "alice"})
     authorizer = RbacAuthorizer(rights.roles)
     assert impersonate(ALICE, headers, LIST, authorizer, V1_36).groups == groups
-    with pytest.raises(Refusal):
+    with pytest.raises(StatusError):
         impersonate(ALICE, headers, ResourceAction("delete", "g", "kites", "ns"), authorizer, V1_36)
-    with pytest.raises(Refusal):
+    with pytest.raises(StatusError):
         impersonate(ALICE, headers, LIST, authorizer, V1_33)

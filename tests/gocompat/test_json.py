@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.gocompat import json, json_scanner
-from crdkit.gocompat.nesting import MOST_LEVELS, TooDeep
+from crdkit.gocompat.nesting import MAX_DEPTH, TooDeep
 
 VALUES = st.recursive(
     st.none()
@@ -133,12 +133,12 @@ def test_numbers_are_written_as_go_writes_them(value: Any, text: bytes) -> None:
 
 
 def test_as_many_levels_as_may_be_are_read_and_written() -> None:
-    text = b"[" * MOST_LEVELS + b"]" * MOST_LEVELS
+    text = b"[" * MAX_DEPTH + b"]" * MAX_DEPTH
     assert json.encode(json.decode(text)) == text
 
 
 def test_a_value_that_nests_deeper_is_not_written() -> None:
-    deepest = json.decode(b"[" * MOST_LEVELS + b"]" * MOST_LEVELS)
+    deepest = json.decode(b"[" * MAX_DEPTH + b"]" * MAX_DEPTH)
     with pytest.raises(TooDeep, match="nests deeper than 1024 levels"):
         json.encode([deepest])
 

@@ -2,22 +2,22 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.gocompat.netip import AddressError, Parsed, parse_address, parse_prefix
+from crdkit.gocompat.netip import AddressError, ParsedAddress, parse_address, parse_prefix
 
 
 @pytest.mark.parametrize(
     ("text", "address"),
     [
-        ("1.2.3.4", Parsed(0x01020304, 32, "")),
-        ("::", Parsed(0, 128, "")),
-        ("1::", Parsed(1 << 112, 128, "")),
-        ("::1:2", Parsed(0x10002, 128, "")),
-        ("fe80::1%eth0", Parsed((0xFE80 << 112) + 1, 128, "eth0")),
-        ("::ffff:1.2.3.4", Parsed(0xFFFF01020304, 128, "")),
-        ("1:2:3:4:5:6:7:8", Parsed(0x00010002000300040005000600070008, 128, "")),
+        ("1.2.3.4", ParsedAddress(0x01020304, 32, "")),
+        ("::", ParsedAddress(0, 128, "")),
+        ("1::", ParsedAddress(1 << 112, 128, "")),
+        ("::1:2", ParsedAddress(0x10002, 128, "")),
+        ("fe80::1%eth0", ParsedAddress((0xFE80 << 112) + 1, 128, "eth0")),
+        ("::ffff:1.2.3.4", ParsedAddress(0xFFFF01020304, 128, "")),
+        ("1:2:3:4:5:6:7:8", ParsedAddress(0x00010002000300040005000600070008, 128, "")),
     ],
 )
-def test_addresses(text: str, address: Parsed) -> None:
+def test_addresses(text: str, address: ParsedAddress) -> None:
     assert parse_address(text) == address
 
 

@@ -19,14 +19,14 @@ ZEROS = "0" * 5000
 @pytest.mark.parametrize("zeros", ["", "0" * 60])
 def test_numbers_are_read(text: str, zeros: str) -> None:
     sign = text[0] if text[0] in "+-" else ""
-    assert numeric.of_digits(sign + zeros + text.removeprefix(sign)) == int(text)
+    assert numeric.parse_decimal(sign + zeros + text.removeprefix(sign)) == int(text)
 
 
 @pytest.mark.parametrize("digits", ["1" + "0" * 40, LONG])
 def test_longer_ones_are_beyond_64_bits(digits: str) -> None:
-    assert numeric.of_digits(digits) >= 2**64
-    assert numeric.of_digits(f"+{digits}") >= 2**64
-    assert numeric.of_digits(f"-{digits}") < -(2**64)
+    assert numeric.parse_decimal(digits) >= 2**64
+    assert numeric.parse_decimal(f"+{digits}") >= 2**64
+    assert numeric.parse_decimal(f"-{digits}") < -(2**64)
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_long_numbers_select_nothing() -> None:
 )
 def test_an_index_is_a_number_as_go_reads_it(token: str, why: str) -> None:
     with pytest.raises(json_patch.PatchFailed) as failed:
-        json_patch.patched({"l": [1]}, [{"op": "add", "path": f"/l/{token}", "value": 1}])
+        json_patch.apply_patch({"l": [1]}, [{"op": "add", "path": f"/l/{token}", "value": 1}])
     assert why in str(failed.value)
 
 

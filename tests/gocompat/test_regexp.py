@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.gocompat.regexp import fault_of
+from crdkit.gocompat.regexp import compile_error
 
 
 @pytest.mark.parametrize(
@@ -29,11 +29,11 @@ from crdkit.gocompat.regexp import fault_of
     ],
 )
 def test_what_go_refuses(pattern: str, fault: str) -> None:
-    assert fault_of(pattern) == f"error parsing regexp: {fault}"
+    assert compile_error(pattern) == f"error parsing regexp: {fault}"
 
 
 @pytest.mark.parametrize(
     "pattern", ["", "^a$", "(?P<n>a)(?P<n>b)", r"\Q\C\E", r"^\p{L}{1,1000}$", "(?i:a)", r"[\d-]", "[(]" * 1200]
 )
 def test_what_go_takes(pattern: str) -> None:
-    assert fault_of(pattern) == ""
+    assert compile_error(pattern) == ""

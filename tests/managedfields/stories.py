@@ -11,10 +11,10 @@ import pytest
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.managedfields import entries, kinds
 from crdkit.managedfields.fieldpath import sets
-from crdkit.managedfields.manager import FieldManager, keep_times, without_managers
+from crdkit.managedfields.manager import FieldManager, ignore_timestamp_changes, without_managed_fields
 from crdkit.managedfields.typed.validate import conforms
 from crdkit.meta.changes import Changed, Changes
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.comparison import changes_between
 
@@ -128,10 +128,10 @@ class Story:
         def applied(*, sound: bool) -> Changed:
             return cast("Changed", run(manager.apply(live, config, who, force=force, now=self.now, sound=sound)))
 
-        ways = (False, True) if live is not None and conforms(manager._type, without_managers(live)) else (False,)
+        ways = (False, True) if live is not None and conforms(manager._type, without_managed_fields(live)) else (False,)
         if conflicts:
             for sound in ways:
-                with pytest.raises(Refusal) as refused:
+                with pytest.raises(StatusError) as refused:
                     applied(sound=sound)
                 causes = refused.value.status["details"]["causes"]
                 assert [(cause["message"], cause["field"]) for cause in causes] == [
@@ -174,7 +174,7 @@ class Story:
     def _store(self, new: Json, live: Json) -> None:
         new["metadata"]["uid"] = "u"
         if live is not None:
-            keep_times(new, live)
+            ignore_timestamp_changes(new, live)
         self.object = new
 
     @property
@@ -203,7 +203,7 @@ class Story:
 
 def refused(work: Callable[[], None]) -> tuple[int, str]:
     """The code and message that a step is refused with."""
-    with pytest.raises(Refusal) as error:
+    with pytest.raises(StatusError) as error:
         work()
     return error.value.code, str(error.value)
 

@@ -20,7 +20,7 @@ from tests.managedfields import reference
 from tests.managedfields.stories import Story, run
 from tests.managedfields.strategies import EVERYTHING, SPECS
 
-TYPE = type_converter.of_structural(build(EVERYTHING), V1_36)
+TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)
 
 
 def fields_in(managed: Any) -> Any:

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.managedfields.manager import keep_times
+from crdkit.managedfields.manager import ignore_timestamp_changes
 from crdkit.managedfields.manager_names import manager_name
 from tests.managedfields.stories import BAG, Story, entry, managers_of
 
@@ -70,7 +70,7 @@ def test_times_do_not_change_alone() -> None:
     live = {"metadata": {"managedFields": [entry("a", SIZE, time="t1")]}, "spec": {"size": 1}}
     new = {"metadata": {"managedFields": [entry("a", SIZE, time="t2")]}, "spec": {"size": 1}}
     changed = {"metadata": {"managedFields": [entry("a", SIZE, time="t2")]}, "spec": {"size": 2}}
-    keep_times(new, live)
-    keep_times(changed, live)
+    ignore_timestamp_changes(new, live)
+    ignore_timestamp_changes(changed, live)
     assert new == live
     assert changed["metadata"]["managedFields"][0]["time"] == "t2"

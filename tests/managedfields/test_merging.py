@@ -17,7 +17,7 @@ from tests.managedfields.stories import BAG, FREE, PORTS, SIZES, TAGS, obj
 
 
 def type_of(schema: Any) -> Type:
-    return type_converter.of_structural(build(schema), V1_36)
+    return type_converter.from_structural(build(schema), V1_36)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from crdkit.managedfields import kinds, outcomes
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.outcomes import Outcomes, OwnersText
 from crdkit.meta.changes import Changes
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.version import V1_36
 from crdkit.registry.comparison import changes_between
 from tests.managedfields.stories import definition
@@ -54,7 +54,7 @@ def applied(
 ) -> dict[str, Any] | None:
     try:
         made = asyncio.run(managing().apply(copy.deepcopy(live), copy.deepcopy(config), owner, force=force, now=now))
-    except Refusal:
+    except StatusError:
         return None
     return made.new
 

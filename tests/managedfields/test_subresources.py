@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.managedfields.scale import ScaleFieldManager, ScaleOwners
+from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.managedfields.stories import SIZES, Story, definition, entry, refused, run
 
@@ -76,10 +76,10 @@ REPLICAS: Any = {"f:spec": {"f:replicas": {}}}
 
 
 @pytest.fixture
-def owners() -> ScaleOwners:
+def owners() -> ScaleHandler:
     version = definition({"v1": SIZES, "v2": SIZES}, scale=".spec.replicas").version("v1")
     assert version is not None
-    return ScaleOwners(version)
+    return ScaleHandler(version)
 
 
 def scale(replicas: int, managed: Any = None) -> Any:
@@ -87,32 +87,32 @@ def scale(replicas: int, managed: Any = None) -> Any:
     return {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": metadata, "spec": {"replicas": replicas}}
 
 
-def test_a_scale_is_told_who_owns_the_replicas(owners: ScaleOwners) -> None:
+def test_a_scale_is_told_who_owns_the_replicas(owners: ScaleHandler) -> None:
     parent = [
         entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t"),
         entry("bob", {"f:spec": {"f:size": {}}}),
     ]
-    assert owners.of_scale(parent) == [{**entry("ann", REPLICAS, time="t"), "apiVersion": "autoscaling/v1"}]
+    assert owners.to_subresource(parent) == [{**entry("ann", REPLICAS, time="t"), "apiVersion": "autoscaling/v1"}]
 
 
-def test_who_scales_takes_the_replicas_and_has_no_time(owners: ScaleOwners) -> None:
+def test_who_scales_takes_the_replicas_and_has_no_time(owners: ScaleHandler) -> None:
     parent = [entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t")]
     new = scale(5)
-    run(ScaleFieldManager(V1_36).update(scale(2, owners.of_scale(parent)), new, "hpa", "2026-01-01T00:00:00Z"))
-    assert owners.of_parent(parent, new["metadata"]["managedFields"]) == [
+    run(ScaleFieldManager(V1_36).update(scale(2, owners.to_subresource(parent)), new, "hpa", "2026-01-01T00:00:00Z"))
+    assert owners.to_parent(parent, new["metadata"]["managedFields"]) == [
         entry("ann", {"f:spec": {"f:size": {}}}, time="t"),
         entry("hpa", REPLICAS, operation="Update", subresource="scale"),
     ]
 
 
-def test_a_scale_that_nobody_owns_is_not_tracked(owners: ScaleOwners) -> None:
+def test_a_scale_that_nobody_owns_is_not_tracked(owners: ScaleHandler) -> None:
     new = scale(5)
     run(ScaleFieldManager(V1_36).update(scale(2), new, "hpa", "2026-01-01T00:00:00Z"))
     assert "managedFields" not in new["metadata"]
 
 
-def test_applying_a_scale_works_only_where_it_changes_nothing(owners: ScaleOwners) -> None:
-    live = scale(2, owners.of_scale([entry("ann", REPLICAS)]))
+def test_applying_a_scale_works_only_where_it_changes_nothing(owners: ScaleHandler) -> None:
+    live = scale(2, owners.to_subresource([entry("ann", REPLICAS)]))
     manager = ScaleFieldManager(V1_36)
 
     def apply(replicas: int, live: Any = live) -> Any:

@@ -8,8 +8,9 @@ from typing import Any
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from crdkit.meta.changes import REMOVED, WRITTEN, Changes, Places, are_real, changes_of, same
-from crdkit.patch.merge_patch import merged, merged_into
+from crdkit.meta.changes import REMOVED, WRITTEN, Changes, Places, are_real, changes_of
+from crdkit.meta.values import deep_equal
+from crdkit.patch.merge_patch import apply_patch, merged_into
 
 NAMES = st.sampled_from(("a", "b", "c"))
 SCALARS = st.sampled_from((None, True, False, 0, 1, 1.0, 2, "", "x"))
@@ -39,9 +40,9 @@ def followed(changes: Changes, new: dict[str, Any], old: dict[str, Any]) -> dict
 @given(OBJECTS, OBJECTS)
 def test_what_differs_makes_the_one_out_of_the_other(new: dict[str, Any], old: dict[str, Any]) -> None:
     changes = changes_of(new, old)
-    assert same(followed(changes, new, old), new)
-    assert bool(changes) is not same(new, old)
-    assert are_real(changes, new, old) is not same(new, old)
+    assert deep_equal(followed(changes, new, old), new)
+    assert bool(changes) is not deep_equal(new, old)
+    assert are_real(changes, new, old) is not deep_equal(new, old)
 
 
 def test_numbers_and_truth_are_told_apart() -> None:
@@ -73,6 +74,6 @@ def test_what_became_equal_again_is_no_change() -> None:
 def test_a_merge_patch_tells_what_differs(old: dict[str, Any], patch: dict[str, Any]) -> None:
     before = copy.deepcopy(old)
     new, changes = merged_into(old, patch)
-    assert same(new, merged(old, patch))
+    assert deep_equal(new, apply_patch(old, patch))
     assert changes == changes_of(new, old)
-    assert same(old, before)
+    assert deep_equal(old, before)

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta import status
 from crdkit.meta.errors import required
-from crdkit.meta.status import GroupResource, Refusal
+from crdkit.meta.status import GroupResource, StatusError
 from crdkit.meta.version import V1_36
 
 ABOUT = GroupResource("a.io", "boxes")
@@ -19,5 +19,5 @@ ABOUT = GroupResource("a.io", "boxes")
         (status.forbidden(ABOUT, "", "no"), "boxes.a.io is forbidden: no"),
     ],
 )
-def test_names_are_quoted(refusal: Refusal, message: str) -> None:
+def test_names_are_quoted(refusal: StatusError, message: str) -> None:
     assert refusal.status["message"] == message

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.gocompat import json
 from crdkit.patch import json_patch
-from crdkit.patch.duplicate_fields import repeated
+from crdkit.patch.duplicate_fields import find_duplicates
 
 DOCUMENT = b'{"spec":{"bag":{"x":"1"},"list":[{"n":1}],"a/b":{}}}'
 
@@ -44,5 +44,5 @@ def test_what_did_not_stay_as_it_was_given_is_not_told_again(patch: bytes) -> No
 
 def _repeated(patch: bytes) -> list[str]:
     operations, duplicates = json.decode_strict(patch)
-    document = json_patch.patched(json.decode(DOCUMENT), operations)
-    return repeated(document, operations, duplicates)
+    document = json_patch.apply_patch(json.decode(DOCUMENT), operations)
+    return find_duplicates(document, operations, duplicates)

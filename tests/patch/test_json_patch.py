@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from crdkit.patch.json_patch import PatchFailed, patched
+from crdkit.patch.json_patch import PatchFailed, apply_patch
 
 
 def run(document: Any, *operations: dict[str, Any]) -> Any:
-    return patched(document, list(operations))
+    return apply_patch(document, list(operations))
 
 
 @pytest.mark.parametrize(

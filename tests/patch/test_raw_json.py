@@ -7,21 +7,21 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.patch import json_patch, raw_json
 
 VIEW: Any = {"kind": "Thing", "spec": {"names": {"plural": "b", "kind": "<a>"}, "group": "g"}}
 
 
 def merged(patch: str, *, typed: bool = False) -> str:
-    return raw_json.of_merge(patch.encode(), json.loads(patch), VIEW, typed=typed)
+    return raw_json.render_merge_patched(patch.encode(), json.loads(patch), VIEW, typed=typed)
 
 
 def operated(*operations: str, typed: bool = False) -> str:
     text = "[" + ",".join(operations) + "]"
     found = json.loads(text)
-    return raw_json.of_operations(
-        text.encode(), found, copied(VIEW), json_patch.patched(copied(VIEW), found), typed=typed
+    return raw_json.render_json_patched(
+        text.encode(), found, deep_copy(VIEW), json_patch.apply_patch(deep_copy(VIEW), found), typed=typed
     )
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.patch.strategic_merge import BadPatch, merged
+from crdkit.patch.strategic_merge import BadPatch, apply_patch
 
 KEYS = {"items": "name", "plain": ""}
 
@@ -40,12 +40,12 @@ KEYS = {"items": "name", "plain": ""}
     ],
 )
 def test_a_patch_is_merged(before: Any, patch: Any, after: Any) -> None:
-    assert merged(before, patch, KEYS) == after
+    assert apply_patch(before, patch, KEYS) == after
 
 
 def test_the_object_stays_as_it_was() -> None:
     before = {"items": [{"name": "x", "v": 1}]}
-    merged(before, {"items": [{"name": "x", "v": 2}]}, KEYS)
+    apply_patch(before, {"items": [{"name": "x", "v": 2}]}, KEYS)
     assert before == {"items": [{"name": "x", "v": 1}]}
 
 
@@ -75,5 +75,5 @@ def test_the_object_stays_as_it_was() -> None:
 )
 def test_a_patch_that_makes_no_sense_is_refused(patch: Any, why: str) -> None:
     with pytest.raises(BadPatch) as refused:
-        merged({"a": {}, "items": [{"name": "x"}], "plain": ["a"]}, patch, KEYS)
+        apply_patch({"a": {}, "items": [{"name": "x"}], "plain": ["a"]}, patch, KEYS)
     assert str(refused.value) == why

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta.status import PlainRefusal, Refusal
+from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query, Request, Response, ResponseFormat, WatchResponse
@@ -101,10 +101,10 @@ class Api:
         assert not more
         try:
             reply = await self.registry.handle(request)
-        except Refusal as refusal:
+        except StatusError as refusal:
             return Answer(refusal.code, refusal.status, request.warnings)
-        except PlainRefusal as refusal:
-            return Answer(refusal.code, refusal.text, request.warnings)
+        except PlainTextError as refusal:
+            return Answer(refusal.code, refusal.body, request.warnings)
         assert isinstance(reply, Response)
         body_text = reply.body.joined() if isinstance(reply.body, ChunkedBody) else reply.body
         return Answer(reply.code, json.loads(body_text), request.warnings)

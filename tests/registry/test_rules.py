@@ -85,7 +85,7 @@ async def test_rules_that_take_long_do_not_hold_up_others(api: Api, monkeypatch:
     await api.define(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
     await api.ask("create", body=kiln("first", spec={"heats": [1]}))
     offloaded = []
-    offload = checking.offload
+    offload = checking.run_in_thread
 
     async def noted(*arguments: Any) -> Any:
         offloaded.append(arguments[0].__name__)

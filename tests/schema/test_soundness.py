@@ -136,7 +136,7 @@ def test_items_that_keep_their_places_are_judged_one_by_one(live: list[Any], app
     compiled = ready({"type": "object", "properties": {"ports": PORTS}})
     old = sound(compiled, {"ports": live})
     assert old is not None
-    type_ = type_converter.of_structural(compiled.structural, V1_36)
+    type_ = type_converter.from_structural(compiled.structural, V1_36)
     new, differs = merge_object(type_, old, {**HEAD, "ports": copy.deepcopy(applied)})
     assert bool(differs) is (text(new) != text(old))
     expected = copy.deepcopy(new)

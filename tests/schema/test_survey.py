@@ -128,7 +128,7 @@ def check(schema: dict[str, Any], obj: dict[str, Any], kube: KubeVersion = V1_36
     errors = full.validate(expected)
     assert quick.validate_new(obj, told) == errors
     assert told is None or not told.is_valid or errors == []
-    assert told is None or told.floats or json.encode_told(obj, floats=False)[0] == json.encode(obj)
+    assert told is None or told.floats or json.encode_checked(obj, floats=False)[0] == json.encode(obj)
     return told
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.access.user import ANONYMOUS, AUTHENTICATED, User
-from crdkit.meta.status import Refusal, failure
+from crdkit.meta.status import StatusError, failure
 
 TOO_MANY_BLANKS: Final = (
     "the provided Authorization header contains extra space before the bearer token, and is ignored"
@@ -23,8 +23,8 @@ class TokenFileError(ValueError):
     """A token file cannot be read; the text says where it is wrong."""
 
 
-def unauthorized() -> Refusal:
-    return Refusal(failure(401, "Unauthorized", "Unauthorized"))
+def unauthorized() -> StatusError:
+    return StatusError(failure(401, "Unauthorized", "Unauthorized"))
 
 
 class Authenticator:
@@ -38,7 +38,7 @@ class Authenticator:
         self._users = {self._digest(token): _authenticated(user) for token, user in tokens.items()}
 
     def authenticate(self, authorization: str, warnings: list[str]) -> User:
-        """The user whom an Authorization header names. Raises `Refusal` (401) for a token that nobody has.
+        """The user whom an Authorization header names. Raises `StatusError` (401) for a token that nobody has.
 
         A header without a bearer token is no credential: whoever sends it is anonymous.
         """

@@ -10,7 +10,7 @@ from crdkit.access.rules import EVERYTHING, Rule
 from crdkit.access.user import User
 from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
-from crdkit.meta.status import GroupResource, Refusal, failure, forbidden
+from crdkit.meta.status import GroupResource, StatusError, failure, forbidden
 
 HTML: Final = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 
@@ -54,18 +54,18 @@ class AlwaysAllow:
 
 
 def require(authorizer: Authorizer, user: User, action: Action) -> None:
-    """Raises a `Refusal` (403) where a user may not do something."""
+    """Raises a `StatusError` (403) where a user may not do something."""
     decision = authorizer.decide(user, action)
     if not decision.allowed:
         raise refuse(user, action, decision)
 
 
-def refuse(user: User, action: Action, decision: Decision) -> Refusal:
+def refuse(user: User, action: Action, decision: Decision) -> StatusError:
     """The 403 that tells what is not allowed."""
     what = _describe(user, action).translate(HTML)
     why = f"{what}: {decision.reason}" if decision.reason else what
     if not action.is_resource:
-        return Refusal(failure(403, "Forbidden", f"forbidden: {why}", {}))
+        return StatusError(failure(403, "Forbidden", f"forbidden: {why}", {}))
     return forbidden(GroupResource(action.group, action.resource), action.name, why)
 
 

@@ -11,14 +11,14 @@ from crdkit.access.roles import RoleMissing, Roles
 from crdkit.access.rules import EVERYTHING, Rule
 from crdkit.access.user import MASTERS, User
 from crdkit.gocompat.fmt import quote
-from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
+from crdkit.meta.status import GroupResource, StatusError, forbidden, not_found
 from crdkit.meta.types import JsonObject
 
 _ROLE_RESOURCES: Final = {"Role": "roles", "ClusterRole": "clusterroles"}
 
 
 class Escalation:
-    """Judges what a user wants to give by what he holds. Each check raises a `Refusal`."""
+    """Judges what a user wants to give by what he holds. Each check raises a `StatusError`."""
 
     def __init__(self, roles: Roles, authorizer: Authorizer) -> None:
         self._roles, self._authorizer = roles, authorizer
@@ -37,7 +37,7 @@ class Escalation:
         if role.get("aggregationRule") or (old or {}).get("aggregationRule"):
             try:
                 self._check_held(user, action.namespace, about, name, EVERYTHING)
-            except Refusal as refusal:
+            except StatusError as refusal:
                 why = str(refusal).partition(" is forbidden: ")[2]
                 raise forbidden(
                     about, name, f"must have cluster-admin privileges to use the aggregationRule: {why}"

@@ -16,7 +16,7 @@ from crdkit.access.authorization import Authorizer, refuse
 from crdkit.access.user import ANONYMOUS, AUTHENTICATED, UNAUTHENTICATED, User
 from crdkit.gocompat import fmt
 from crdkit.meta.features import Feature
-from crdkit.meta.status import PlainRefusal, Refusal, bad_request
+from crdkit.meta.status import PlainTextError, StatusError, bad_request
 from crdkit.meta.version import KubeVersion
 
 USER: Final = "impersonate-user"
@@ -43,17 +43,17 @@ _OLD: Final = _Way("impersonate", "")
 def impersonate(
     user: User, headers: Sequence[tuple[str, str]], action: Action, authorizer: Authorizer, kube: KubeVersion
 ) -> User:
-    """The user whom the headers (names in lower case) ask to act as. Raises `Refusal` or `PlainRefusal` where that is not allowed."""
+    """The user whom the headers (names in lower case) ask to act as. Raises `StatusError` or `PlainTextError` where that is not allowed."""
     wanted = _wanted(headers)
     if not wanted.name:
         if wanted == User():
             return user
         raise _without_user(wanted, action, kube)
-    told: Refusal | None = None
+    told: StatusError | None = None
     for way in _ways(wanted, kube):
         try:
             return _by(way, user, wanted, action, authorizer)
-        except Refusal as refusal:
+        except StatusError as refusal:
             told = told or refusal
     assert told is not None
     raise told
@@ -90,7 +90,7 @@ def _constrained(mode: str) -> _Way:
 
 
 def _by(way: _Way, user: User, wanted: User, action: Action, authorizer: Authorizer) -> User:
-    """Become a user in one way. Raises a `Refusal` for the first right that lacks."""
+    """Become a user in one way. Raises a `StatusError` for the first right that lacks."""
     if way.mode:
         _require(authorizer, user, _Constrained(action, f"impersonate-on:{way.mode}:{action.verb}"))
     for asked in _asked(way, wanted):
@@ -138,7 +138,7 @@ def _service_account(name: str) -> tuple[str, str] | None:
     return (namespace, account) if colon and namespace and account and ":" not in account else None
 
 
-def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | PlainRefusal:
+def _without_user(wanted: User, action: Action, kube: KubeVersion) -> StatusError | PlainTextError:
     """The words for headers that name no user: Go values as Go prints them."""
     if kube.has(Feature.CONSTRAINED_IMPERSONATION):
         groups = fmt.strings(list(wanted.groups) or None).go
@@ -156,7 +156,7 @@ def _without_user(wanted: User, action: Action, kube: KubeVersion) -> Refusal | 
     ]
     references += [f"{{UID  {wanted.uid}  {_AUTHENTICATION}/v1  }}"] if wanted.uid else []
     why = f"requested [{' '.join(references)}] without impersonating a user"
-    return PlainRefusal(500, f"Internal Server Error: {fmt.quote(action.path)}: {why}\n")
+    return PlainTextError(500, f"Internal Server Error: {fmt.quote(action.path)}: {why}\n")
 
 
 class _Constrained:

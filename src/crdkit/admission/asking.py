@@ -8,7 +8,7 @@ from crdkit.admission.conditions import ConditionFailed
 from crdkit.admission.evaluation import Sight, in_time
 from crdkit.admission.webhook import Webhook
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta.status import Refusal, forbidden, internal_error
+from crdkit.meta.status import StatusError, forbidden, internal_error
 from crdkit.meta.types import JsonObject
 
 Objects = tuple[JsonObject | None, JsonObject | None]
@@ -18,7 +18,7 @@ Objects = tuple[JsonObject | None, JsonObject | None]
 async def condition_holds(
     webhook: Webhook, attributes: Attributes, variant: Variant, objects: Objects, authorizer: Authorizer
 ) -> bool:
-    """Whether the conditions of a webhook, if it has any, let it be asked. Raises a `Refusal` (403) if that cannot be told."""
+    """Whether the conditions of a webhook, if it has any, let it be asked. Raises a `StatusError` (403) if that cannot be told."""
     if webhook.conditions is None:
         return True
     try:
@@ -27,6 +27,6 @@ async def condition_holds(
         raise forbidden(attributes.about, attributes.name, str(error)) from error
 
 
-def conversion_refused(error: ConversionFailed, *, twice: bool = False) -> Refusal:
+def conversion_refused(error: ConversionFailed, *, twice: bool = False) -> StatusError:
     """The refusal of a request whose objects a webhook cannot be shown; a real server tells some twice that it is internal."""
     return internal_error(f"Internal error occurred: {error}" if twice else str(error))

@@ -24,7 +24,7 @@ from crdkit.cel.program import PER_CALL_LIMIT as LIMIT
 from crdkit.cel.program import Program
 from crdkit.cel.types import DYN, Type
 from crdkit.cel.values import MISSING, MapValue, Value
-from crdkit.meta.offload import Impatient, offload
+from crdkit.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -95,7 +95,7 @@ class Sight(NamedTuple):
     namespace: JsonObject | None = None
     params: JsonObject | None = None
     patience: int | None = None
-    """What evaluating may cost at once; above it `Impatient` is raised."""
+    """What evaluating may cost at once; above it `BudgetExceeded` is raised."""
 
     def bindings(self) -> dict[str, Value]:
         attributes = self.attributes
@@ -153,7 +153,7 @@ class Evaluation:
         return [self._bindings[name] for name in _ROOTS]
 
     def run(self, program: Program) -> tuple[Value, int, CelError | None]:
-        """The value or the error, and the cost. Raises `Impatient`."""
+        """The value or the error, and the cost. Raises `BudgetExceeded`."""
         patience = self.sight.patience
         limit = LIMIT if patience is None else min(LIMIT, patience - self.spent)
         error: CelError | None = None
@@ -162,7 +162,7 @@ class Evaluation:
             value, cost = program.evaluate(self._bindings, limit)
         except CostLimitExceeded as failure:
             if limit < LIMIT:
-                raise Impatient from failure
+                raise BudgetExceeded from failure
             error, cost = failure, failure.cost
         except CelError as failure:
             error, cost = failure, failure.cost
@@ -211,5 +211,5 @@ async def in_time(run: Callable[[Sight], T], sight: Sight) -> T:
     """Evaluate at once, or if that takes long in a worker thread: then all of it anew."""
     try:
         return run(sight._replace(patience=PATIENCE))
-    except Impatient:
-        return await offload(run, sight)
+    except BudgetExceeded:
+        return await run_in_thread(run, sight)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat.fmt import quote
-from crdkit.meta.status import Refusal, bad_request, internal_error
+from crdkit.meta.status import StatusError, bad_request, internal_error
 from crdkit.meta.types import JsonObject
 
 _LEAST_CODE: Final = 400
@@ -19,12 +19,12 @@ class CallingFailed(Exception):
         super().__init__(f"failed calling webhook {quote(name)}: {why}")
 
 
-def refused(failure: CallingFailed) -> Refusal:
+def refused(failure: CallingFailed) -> StatusError:
     """The refusal of a request because a webhook that may not fail did."""
     return internal_error(str(failure))
 
 
-def denied(name: str, result: JsonObject | None) -> Refusal:
+def denied(name: str, result: JsonObject | None) -> StatusError:
     """The refusal of a request that a webhook does not allow, for the reasons that it gives."""
     result = dict(result or {})
     by = f"admission webhook {quote(name)} denied the request"
@@ -40,14 +40,14 @@ def denied(name: str, result: JsonObject | None) -> Refusal:
     }
     status |= {name: result[name] for name in ("reason", "details") if result.get(name)}
     status["code"] = min(max(result.get("code") or 0, _LEAST_CODE), _GREATEST_CODE)
-    return Refusal(status)
+    return StatusError(status)
 
 
-def dry_run_unsupported(name: str) -> Refusal:
+def dry_run_unsupported(name: str) -> StatusError:
     return bad_request(f"admission webhook {quote(name)} does not support dry run")
 
 
-def modification_unsupported(name: str) -> Refusal:
+def modification_unsupported(name: str) -> StatusError:
     return internal_error(
         f"admission webhook {quote(name)} attempted to modify the object, which is not supported for this operation"
     )

@@ -19,13 +19,13 @@ from crdkit.gocompat import json
 from crdkit.gocompat.fmt import quote
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.features import Feature
-from crdkit.meta.offload import is_long, offload_if
+from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import internal_error, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
-from crdkit.patch.json_patch import NoPatch, PatchFailed
+from crdkit.patch.json_patch import InvalidPatch, PatchFailed
 from crdkit.webhooks.caller import Caller
 
 
@@ -89,8 +89,8 @@ class MutatingWebhooks:
     async def _ask(self, webhook: Webhook, changing: Changing, variant: Variant) -> bool:
         """Ask one webhook, and do as it says. Tells whether the object became another one."""
         verdict = await webhook.ask(self._caller, changing.attributes, variant, changing.obj, changing.old)
-        long = is_long(verdict.patch)
-        operations = await offload_if(long, self._operations, webhook, verdict)
+        long = is_large(verdict.patch)
+        operations = await run_in_thread_if(long, self._operations, webhook, verdict)
         if not operations:
             return False
         before = changing.obj
@@ -99,7 +99,7 @@ class MutatingWebhooks:
         if verdict.patch_type != JSON_PATCH:
             raise CallingFailed(webhook.name, f"unsupported patch type {quote(verdict.patch_type)}")
         try:
-            after = await offload_if(long, json_patch.patched, copied(before), operations, self._kube)
+            after = await run_in_thread_if(long, json_patch.apply_patch, deep_copy(before), operations, self._kube)
         except PatchFailed as error:
             raise internal_error(str(error)) from error
         is_other = changing.is_retyped_by_patch or not json_patch.equal(before, after)
@@ -110,8 +110,8 @@ class MutatingWebhooks:
         if not verdict.patch:
             return []
         try:
-            return json_patch.operations_of(json.decode(verdict.patch))
-        except (JsonError, NoPatch) as error:
+            return json_patch.decode_patch(json.decode(verdict.patch))
+        except (JsonError, InvalidPatch) as error:
             if not self._kube.has(Feature.IGNORABLE_UNDECODABLE_PATCH):
                 raise internal_error(str(error)) from error
             raise CallingFailed(webhook.name, f"received undecodable patch in webhook response: {error}") from error

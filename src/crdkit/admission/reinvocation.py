@@ -7,7 +7,7 @@ from dataclasses import field
 
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.patch.json_patch import equal
 
 
@@ -33,7 +33,7 @@ class Reinvocation:
             self.note_change()
 
     def end(self, obj: JsonObject | None) -> None:
-        self._output = copied(obj)
+        self._output = deep_copy(obj)
 
     def note_change(self) -> None:
         """All that were asked before the object changed are to be asked again."""

@@ -15,7 +15,7 @@ from crdkit.admission.namespaces import Namespaces
 from crdkit.admission.versioned import Versions
 from crdkit.admission.webhook import Webhook
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.webhooks.caller import Caller
 
 _Asked = tuple[Webhook, Variant, Objects]
@@ -30,7 +30,7 @@ class ValidatingWebhooks:
         self._authorizer = authorizer
 
     async def run(self, webhooks: Sequence[Webhook], attributes: Attributes) -> None:
-        """Raises the `Refusal` of the first webhook that does not let the request pass."""
+        """Raises the `StatusError` of the first webhook that does not let the request pass."""
         asked = await self._asked(webhooks, attributes)
         if not asked:
             return
@@ -58,12 +58,12 @@ class ValidatingWebhooks:
                 found.append((webhook, variant, objects))
         return found
 
-    async def _ask(self, asked: _Asked, attributes: Attributes) -> Refusal | None:
+    async def _ask(self, asked: _Asked, attributes: Attributes) -> StatusError | None:
         webhook, variant, (obj, old) = asked
         try:
             await webhook.ask(self._caller, attributes, variant, obj, old)
         except CallingFailed as failure:
             return None if webhook.ignores_failures else refused(failure)
-        except Refusal as refusal:
+        except StatusError as refusal:
             return refusal
         return None

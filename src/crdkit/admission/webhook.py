@@ -11,7 +11,7 @@ from crdkit.admission.attributes import Attributes, Variant
 from crdkit.admission.conditions import Conditions
 from crdkit.admission.failures import CallingFailed, denied, dry_run_unsupported
 from crdkit.admission.review import InvalidReview, UnreadableReview, Verdict
-from crdkit.meta.offload import offload_if
+from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
@@ -92,7 +92,7 @@ class Webhook:
         body = review.request(version, uid, told, obj, old)
         try:
             answer = await ask(caller, self._address, body, seconds=self.raw["timeoutSeconds"])
-            return await offload_if(
+            return await run_in_thread_if(
                 takes_long(answer), review.verdict, answer, version, uid, self.kube, mutating=self.mutating
             )
         except (CallFailed, UnreadableReview) as error:

@@ -16,7 +16,7 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import BACKGROUND, DeleteOptions
 from crdkit.registry.field_management import CONTROLLER_MANAGER
@@ -199,7 +199,7 @@ class NamespaceController:
             for entry in self._cache.list(prefix).entries:
                 try:
                     await self._delete(resource, entry.key)
-                except Refusal as refusal:
+                except StatusError as refusal:
                     if refusal.status.get("reason") != "NotFound":
                         remains.failures[str(refusal)] = None
             left = self._cache.list(prefix).entries

@@ -16,7 +16,7 @@ from crdkit.crd import migration as migrating
 from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
-from crdkit.meta.status import PlainRefusal, Refusal
+from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.registry.field_management import CONTROLLER_MANAGER
@@ -238,7 +238,7 @@ class StorageMigration:
         definition = self._registry.crds.get(target.definition)
         if definition is None or not definition.served_versions:
             return None
-        with contextlib.suppress(Refusal):  # its webhook cannot be called
+        with contextlib.suppress(StatusError):  # its webhook cannot be called
             return self._registry.crds.resource(target.group, definition.served_versions[0].name, target.resource)
         return None
 
@@ -258,10 +258,10 @@ class StorageMigration:
         )
         try:
             await self._registry.handle(request)
-        except Refusal as refusal:
+        except StatusError as refusal:
             if refusal.status.get("reason") not in _PASSED_OVER:
                 raise MigrationFailed(f"migration encountered unhandled error: {refusal}") from refusal
-        except PlainRefusal as refusal:
+        except PlainTextError as refusal:
             raise MigrationFailed(
                 "migration encountered unhandled error: the server could not find the requested resource"
             ) from refusal

@@ -8,7 +8,7 @@ from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.storage.errors import StorageError
 
 logger = logging.getLogger(__name__)
@@ -97,7 +97,7 @@ class Work:
     def _retry(self, key: str, error: Exception) -> None:
         failures = self._failures[key] = self._failures.get(key, 0) + 1
         pause = min(FIRST_PAUSE * 2 ** min(failures - 1, 30), LONGEST_PAUSE)
-        unexpected = not isinstance(error, StorageError | Refusal)
+        unexpected = not isinstance(error, StorageError | StatusError)
         logger.warning(
             "%s is looked at again in %g seconds: %s", key, pause, error, exc_info=unexpected and failures == 1
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from crdkit.meta.histogram import Durations
+from crdkit.meta.histogram import Histogram
 
 DEFINITION_BOUNDS: Final = tuple(0.001 * 2**power for power in range(15))
 CALL_BOUNDS: Final = (0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 45.0, 60.0)
@@ -34,16 +34,16 @@ class Calls:
     """Counts calls."""
 
     def __init__(self) -> None:
-        self._series: dict[Key, Durations] = {}
+        self._series: dict[Key, Histogram] = {}
 
     def note(self, key: Key, seconds: float) -> None:
         series = self._series.get(key)
         if series is None:
             if len(self._series) >= MOST_SERIES:
                 del self._series[next(iter(self._series))]
-            series = self._series[key] = Durations(BOUNDS)
-        series.note(seconds)
+            series = self._series[key] = Histogram(BOUNDS)
+        series.observe(seconds)
 
-    def series(self) -> Mapping[Key, Durations]:
+    def series(self) -> Mapping[Key, Histogram]:
         """All that was counted, now."""
         return dict(self._series)

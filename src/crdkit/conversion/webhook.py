@@ -14,7 +14,7 @@ from crdkit.conversion.objects import accepted
 from crdkit.conversion.review import Answered, BadReview
 from crdkit.conversion.texts import Text
 from crdkit.gocompat import json
-from crdkit.meta.offload import offload_if
+from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
@@ -68,7 +68,7 @@ class WebhookConverter:
         try:
             asked = review.request(version, uid, [text.data for text in texts], wanted)
             answer = await ask(self._caller, self._address, asked, seconds=SECONDS)
-            answered = await offload_if(takes_long(answer), review.read, answer, version, self._kube, sent=texts)
+            answered = await run_in_thread_if(takes_long(answer), review.read, answer, version, self._kube, sent=texts)
             failure = MALFORMED
             found = answered.objects(uid)
             failure = PARTIAL

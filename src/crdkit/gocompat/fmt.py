@@ -167,7 +167,7 @@ def to_json(value: Any) -> str:
     raise TypeError(msg)
 
 
-def to_text(value: Any) -> str:
+def format_value(value: Any) -> str:
     """fmt's ``%v`` of a value decoded from JSON into ``interface{}``: ``map[a:1 b:[x y]]``, ``<nil>``."""
     if value is None:
         return "<nil>"
@@ -176,9 +176,9 @@ def to_text(value: Any) -> str:
     if isinstance(value, float):
         return format_float(value)
     if isinstance(value, dict):
-        return "map[" + " ".join(f"{key}:{to_text(value[key])}" for key in sorted(value)) + "]"
+        return "map[" + " ".join(f"{key}:{format_value(value[key])}" for key in sorted(value)) + "]"
     if isinstance(value, list | tuple):
-        return "[" + " ".join(to_text(item) for item in value) + "]"
+        return "[" + " ".join(format_value(item) for item in value) + "]"
     return str(value)
 
 

@@ -17,7 +17,7 @@ import orjson
 
 from crdkit.gocompat import fmt, json_scanner, nesting
 from crdkit.gocompat.json_scanner import JsonError, NumberError
-from crdkit.gocompat.nesting import MOST_LEVELS, TooDeep
+from crdkit.gocompat.nesting import MAX_DEPTH, TooDeep
 from crdkit.meta.types import Json
 
 __all__ = [
@@ -27,7 +27,7 @@ __all__ = [
     "decode_exact",
     "decode_strict",
     "encode",
-    "encode_told",
+    "encode_checked",
     "encode_without_floats",
     "unsigned_zeros",
 ]
@@ -61,7 +61,7 @@ def _replace_byte(error: UnicodeError) -> tuple[str, int]:
 
 
 codecs.register_error("crdkit.go", _replace_byte)
-nesting.make_room()
+nesting.raise_recursion_limit()
 
 
 def decode(data: bytes) -> Json:
@@ -74,7 +74,7 @@ def decode(data: bytes) -> Json:
 
 
 def decode_exact(data: bytes) -> Json:
-    """The same for what `encode_told` wrote and told to be exact: there is nothing in it to look out for."""
+    """The same for what `encode_checked` wrote and told to be exact: there is nothing in it to look out for."""
     return orjson.loads(data)
 
 
@@ -161,10 +161,10 @@ def encode(value: Json, *, sort: bool = False) -> bytes:
     Fields come in the order of their names if ``sort``, so that equal values have equal texts; else in their own order.
     Raises `TooDeep`.
     """
-    return encode_told(value, sort=sort)[0]
+    return encode_checked(value, sort=sort)[0]
 
 
-def encode_told(value: Json, *, sort: bool = False, floats: bool = True) -> tuple[bytes, bool]:
+def encode_checked(value: Json, *, sort: bool = False, floats: bool = True) -> tuple[bytes, bool]:
     """The same, and whether the text is exact: it reads as the very same value, whoever reads it. A no may be wrong.
 
     ``floats`` tells whether there may be any: the look for them takes longer than all else.
@@ -237,8 +237,8 @@ def _encode_deep(value: Json, *, sort: bool = False) -> bytes:
             parts.append(fmt.to_json(item))
             continue
         level += 1
-        if level > MOST_LEVELS:
-            msg = f"a value nests deeper than {MOST_LEVELS} levels"
+        if level > MAX_DEPTH:
+            msg = f"a value nests deeper than {MAX_DEPTH} levels"
             raise TooDeep(msg)
         _open(item, todo, sort=sort)
     return "".join(parts).encode("utf-8")

@@ -11,7 +11,7 @@ from dataclasses import field
 from typing import Any, Final
 
 from crdkit.gocompat import fmt
-from crdkit.gocompat.nesting import MOST_LEVELS
+from crdkit.gocompat.nesting import MAX_DEPTH
 from crdkit.meta.records import record
 from crdkit.meta.types import Json
 
@@ -100,7 +100,7 @@ class _Scanner:
         if char not in ("{", "["):
             return self._scalar(char)
         path = stack[-1].below() if stack else ""
-        if len(stack) >= MOST_LEVELS:
+        if len(stack) >= MAX_DEPTH:
             msg = "exceeded max depth"
             raise JsonError(msg)
         self._at += 1

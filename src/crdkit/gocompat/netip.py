@@ -17,7 +17,7 @@ class AddressError(ValueError):
     """A text is no address or network; ``str`` is Go's text."""
 
 
-class Parsed(NamedTuple):
+class ParsedAddress(NamedTuple):
     """An address: so many bits (32 or 128), and the zone it is in, if any."""
 
     number: int
@@ -25,7 +25,7 @@ class Parsed(NamedTuple):
     zone: str
 
 
-def parse_prefix(text: str) -> tuple[Parsed, int]:
+def parse_prefix(text: str) -> tuple[ParsedAddress, int]:
     """netip.ParsePrefix: an address, host bits and all, and the length of its prefix. Raises `AddressError`."""
     try:
         return _parse_prefix(text)
@@ -34,7 +34,7 @@ def parse_prefix(text: str) -> tuple[Parsed, int]:
         raise AddressError(msg) from error
 
 
-def _parse_prefix(text: str) -> tuple[Parsed, int]:
+def _parse_prefix(text: str) -> tuple[ParsedAddress, int]:
     head, slash, length = text.rpartition("/")
     if not slash:
         msg = "no '/'"
@@ -57,16 +57,16 @@ def _error(text: str, why: str, at: str = "") -> AddressError:
     return AddressError(f"ParseAddr({quote(text)}): {why}{place}")
 
 
-def parse_address(text: str) -> Parsed:
+def parse_address(text: str) -> ParsedAddress:
     """netip.ParseAddr. Raises `AddressError`."""
     first = next((char for char in text if char in ".:%"), "")
     if first == ".":
-        return Parsed(_four(text, text), _V4_BITS, "")
+        return ParsedAddress(_four(text, text), _V4_BITS, "")
     if first == ":":
         address, percent, zone = text.partition("%")
         if percent and not zone:
             raise _error(text, "zone must be a non-empty string")
-        return Parsed(_six(text, address), _V6_BITS, zone)
+        return ParsedAddress(_six(text, address), _V6_BITS, zone)
     raise _error(text, "missing IPv6 address" if first else "unable to parse IP")
 
 

@@ -14,7 +14,7 @@ _EXACT: Final = 1 << 53
 """Below this every whole number is a float of its own."""
 
 
-def of_digits(text: str) -> int:
+def parse_decimal(text: str) -> int:
     """The number that decimal digits write, with a sign or without.
 
     One that is far beyond 64 bits comes out smaller, but still beyond: Python takes very long for many digits, or refuses.
@@ -26,7 +26,7 @@ def of_digits(text: str) -> int:
     return -size if text[0] == "-" else size
 
 
-def whole(value: float) -> Json:
+def round_trip(value: float) -> Json:
     """A number as Go writes and reads it again: one without a fraction, within 64 bits, is an integer.
 
     Go writes no more digits than tell a number from its neighbours: of 9223372036854774784 it leaves 9223372036854775000.
@@ -39,7 +39,7 @@ def whole(value: float) -> Json:
 def canonical(value: Json) -> Json:
     """A free JSON value as it is after Go has decoded and written it: floats without a fraction become integers."""
     if type(value) is float:
-        return whole(value)
+        return round_trip(value)
     if type(value) is list:
         return [canonical(item) for item in value]
     if type(value) is dict:

@@ -14,7 +14,7 @@ class Block(NamedTuple):
     """One block. ``body`` is None where it is no base64."""
 
     type: str
-    headed: bool
+    has_headers: bool
     """Whether it has headers of its own."""
     body: bytes | None
 

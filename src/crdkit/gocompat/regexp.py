@@ -56,7 +56,7 @@ def compile_pattern(pattern: str) -> Any:
     raise PatternError(msg)
 
 
-def fault_of(pattern: str) -> str:
+def compile_error(pattern: str) -> str:
     """What Go's error says where it does not compile the pattern, or "" where it does."""
     try:
         compile_pattern(pattern)

@@ -16,7 +16,7 @@ import yaml as pyyaml
 
 from crdkit.gocompat import fmt, json, nesting, numeric
 from crdkit.gocompat.json import JsonError
-from crdkit.gocompat.nesting import MOST_LEVELS
+from crdkit.gocompat.nesting import MAX_DEPTH
 from crdkit.meta.types import Json, JsonObject
 
 _Base: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
@@ -47,7 +47,7 @@ _MERGE: Final = "<<"
 _TOO_DEEP: Final = "yaml: exceeded max depth"
 _TOO_DEEP_FOR_LIBYAML: Final = "exceeded maximum nesting depth"
 
-nesting.make_room()
+nesting.raise_recursion_limit()
 
 
 class YamlError(ValueError):
@@ -245,7 +245,7 @@ class _AliasReader(_Reader):
         if type(node) is pyyaml.ScalarNode:
             return super().value(node)
         key = id(node)
-        if len(self._open) >= MOST_LEVELS:  # what is repeated nests deeper than the text does
+        if len(self._open) >= MAX_DEPTH:  # what is repeated nests deeper than the text does
             raise YamlError(_TOO_DEEP)
         if key in self._open:
             found = _anchor(self._text, node.start_mark.index)
@@ -327,6 +327,6 @@ def _integer(text: str) -> int | None:
             return sign * int(digits, 0)
         if len(digits) > 1 and digits[0] == "0":
             return sign * int(digits, 8)
-        return sign * numeric.of_digits(digits)
+        return sign * numeric.parse_decimal(digits)
     except ValueError:
         return None

@@ -57,7 +57,7 @@ def _sorted(value: Json) -> Json:
 def _natural(key: str) -> list[tuple[int, int, str]]:
     """Go-yaml's order of keys: numbers within them by value, digits and signs before letters."""
     return [
-        (0, numeric.of_digits(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part)
+        (0, numeric.parse_decimal(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part)
         for part in _number_in_key(key)
     ]
 

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from crdkit.managedfields.entries import Identity
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import FieldSet, Path
-from crdkit.meta.status import Refusal, failure
+from crdkit.meta.status import StatusError, failure
 from crdkit.meta.types import JsonObject
 
 
@@ -36,7 +36,7 @@ class Conflicts(Exception):
         owners = sorted(owned, key=lambda owner: owner.text)
         return cls([Conflict(owner, path) for owner in owners for path in sets.paths(owned[owner])])
 
-    def refusal(self) -> Refusal:
+    def refusal(self) -> StatusError:
         causes = [
             {
                 "reason": "FieldManagerConflict",
@@ -46,7 +46,7 @@ class Conflicts(Exception):
             for conflict in self.conflicts
         ]
         details: JsonObject = {"causes": causes}
-        return Refusal(failure(409, "Conflict", str(self), details))
+        return StatusError(failure(409, "Conflict", str(self), details))
 
 
 def message_of(conflicts: list[Conflict]) -> str:

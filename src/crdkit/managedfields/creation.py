@@ -14,8 +14,8 @@ from crdkit.managedfields.oneversion import OneVersion
 from crdkit.managedfields.ownable import ownable
 from crdkit.managedfields.shapes import ByShape, Shape, compile_shape
 from crdkit.managedfields.typed.compare import compare
-from crdkit.managedfields.typed.list_items import Unnameable
-from crdkit.managedfields.typed.validate import NotOfType, require
+from crdkit.managedfields.typed.list_items import InvalidListItem
+from crdkit.managedfields.typed.validate import ValidationErrors, validate
 from crdkit.meta.types import Json, JsonObject
 
 if TYPE_CHECKING:
@@ -63,11 +63,11 @@ class Creations:
     def fields_of(self, obj: JsonObject, outline: Outline | None) -> FieldSet:
         """The fields that the creator of an object owns, with an outline as `FieldManager.create` takes it.
 
-        Raises `NotOfType` and `Unnameable`.
+        Raises `ValidationErrors` and `InvalidListItem`.
         """
         type_ = self._version.type
         if outline is None and "status" in obj:  # it may be dropped, and nobody else finds out what is wrong with it
-            require(type_, obj, duplicates=True)
+            validate(type_, obj, duplicates=True)
         shape: Hashable = None
         try:
             shape = self._version.shape(obj) if outline is None else (outline, self._shape_of_metadata(obj["metadata"]))
@@ -77,7 +77,7 @@ class Creations:
                 return known
         except (TypeError, AttributeError):
             shape = None  # a value of another type than it should be, which is found out below
-        require(type_, obj, duplicates=True)
+        validate(type_, obj, duplicates=True)
         fields = sets.ordered(ownable(self._version.settable(compare(type_, self._empty, obj).written)))
         self._known.keep(shape, fields, fields)
         return fields
@@ -99,7 +99,7 @@ class Creations:
         version = self._version
         try:
             fields = self.fields_of(obj, outline)
-        except (NotOfType, Unnameable):
+        except (ValidationErrors, InvalidListItem):
             return None
         if not fields:
             return None

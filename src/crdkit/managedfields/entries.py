@@ -17,7 +17,7 @@ _FIELDS_TYPE: Final = "FieldsV1"
 _IDENTITIES_KEPT: Final = 1024
 
 
-class InvalidManagers(ValueError):
+class InvalidManagedFields(ValueError):
     """A list of managers that a client wrote and that cannot be used; the text says why."""
 
 
@@ -77,19 +77,19 @@ def read(entries: Iterable[JsonObject]) -> Managers:
 
 
 def decode(entries: Iterable[JsonObject]) -> Managers:
-    """The owners that a client says an object has. Raises `InvalidManagers`."""
+    """The owners that a client says an object has. Raises `InvalidManagedFields`."""
     found: Managers = {}
     for index, entry in enumerate(entries):
         operation, api_version = entry.get("operation"), entry.get("apiVersion")
         if operation not in (APPLY, UPDATE):
-            raise InvalidManagers("operation must be `Apply` or `Update`")
+            raise InvalidManagedFields("operation must be `Apply` or `Update`")
         if not api_version:
-            raise InvalidManagers("apiVersion must not be empty")
+            raise InvalidManagedFields("apiVersion must not be empty")
         _check_fields_type(entry.get("fieldsType"), index)
         try:
             fields = sets.decode(entry.get("fieldsV1"))
         except InvalidFields as error:
-            raise InvalidManagers(f"error decoding set: {error}") from error
+            raise InvalidManagedFields(f"error decoding set: {error}") from error
         key = identity(entry.get("manager", ""), operation, api_version, entry.get("subresource", ""))
         found[key] = Owned(sets.ordered(fields), api_version, entry.get("time") or "")
     return found
@@ -98,10 +98,10 @@ def decode(entries: Iterable[JsonObject]) -> Managers:
 def _check_fields_type(fields_type: Json, index: int) -> None:
     if not fields_type:
         msg = f"missing fieldsType in managed fields entry {index}"
-        raise InvalidManagers(msg)
+        raise InvalidManagedFields(msg)
     if fields_type != _FIELDS_TYPE:
         msg = f"invalid fieldsType {fmt.quote(fields_type)} in managed fields entry {index}"
-        raise InvalidManagers(msg)
+        raise InvalidManagedFields(msg)
 
 
 def is_reset(entries: Json) -> bool:

@@ -44,7 +44,7 @@ class CustomVersions:
         found = self._types.get(api_version)
         if found is None:
             schema = self._version(api_version).compiled.structural
-            found = self._types[api_version] = type_converter.of_structural(schema, self._definition.kube)
+            found = self._types[api_version] = type_converter.from_structural(schema, self._definition.kube)
         return found
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
@@ -78,7 +78,7 @@ class BuiltinVersions:
     def type_in(self, api_version: str) -> Type:
         if api_version != self._api_version:
             raise UnknownVersion(api_version)
-        return type_converter.of_builtin(self._name, self._kube)
+        return type_converter.from_builtin(self._name, self._kube)
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         del obj

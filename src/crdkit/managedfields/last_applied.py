@@ -11,7 +11,7 @@ from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import EMPTY, FieldSet
 from crdkit.managedfields.typed.compare import compare
 from crdkit.managedfields.typed.to_field_set import fields_of
-from crdkit.managedfields.typed.validate import NotOfType, require
+from crdkit.managedfields.typed.validate import ValidationErrors, validate
 from crdkit.managedfields.versioned import Typed
 from crdkit.meta.types import Json, JsonObject
 
@@ -33,11 +33,11 @@ def _still_as_applied(live: Typed) -> FieldSet:
         return EMPTY
     try:
         last = json.decode(text.encode())
-        require(live.type, live.value, duplicates=False)
+        validate(live.type, live.value, duplicates=False)
         if not isinstance(last, dict) or last.get("apiVersion") != live.api_version or not last.get("kind"):
             return EMPTY
-        require(live.type, last, duplicates=False)
-    except (JsonError, NotOfType):
+        validate(live.type, last, duplicates=False)
+    except (JsonError, ValidationErrors):
         return EMPTY
     fields = fields_of(live.type, last)
     for changed in compare(live.type, last, live.value):

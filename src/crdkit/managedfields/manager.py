@@ -7,7 +7,7 @@ It reads and writes ``metadata.managedFields``:
 - an update or a patch (JSON, merge) calls `FieldManager.update` with the object as the request makes it, before anything is put back
   that requests cannot change;
 - an apply calls `FieldManager.apply`, which gives the object that it makes; it is completed (defaults) and written like an update's;
-- all but creates call `keep_times` last, just before what is to be written is compared with what is there.
+- all but creates call `ignore_timestamp_changes` last, just before what is to be written is compared with what is there.
 
 Objects are in the version of the manager and belong to the caller; those passed as ``live`` are never changed, but parts of them,
 and of configurations, are shared by what is made of them. ``now`` is a time as `crdkit.meta.time.now` gives it.
@@ -22,16 +22,16 @@ from typing import TYPE_CHECKING, Final
 from crdkit.managedfields import entries, last_applied
 from crdkit.managedfields.conflicts import Conflicts
 from crdkit.managedfields.creation import Creations
-from crdkit.managedfields.entries import APPLY, UPDATE, Identity, InvalidManagers, Managers, Owned
+from crdkit.managedfields.entries import APPLY, UPDATE, Identity, InvalidManagedFields, Managers, Owned
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.oneversion import OneVersion
 from crdkit.managedfields.ownable import ownable
 from crdkit.managedfields.ownertexts import OwnerTexts
 from crdkit.managedfields.typed.compare import compare_changes, same
-from crdkit.managedfields.typed.list_items import Unnameable
+from crdkit.managedfields.typed.list_items import InvalidListItem
 from crdkit.managedfields.typed.merge import merge_object
-from crdkit.managedfields.typed.validate import NotOfType, require, require_beside
+from crdkit.managedfields.typed.validate import ValidationErrors, require_beside, validate
 from crdkit.managedfields.updater import Tracking
 from crdkit.managedfields.versioned import Typed
 from crdkit.managedfields.versions import ConversionFailed, Versions
@@ -91,7 +91,7 @@ class FieldManager:
         metadata.pop("managedFields", None)
         try:
             fields = self.creations.fields_of(obj, outline)
-        except (NotOfType, Unnameable):
+        except (ValidationErrors, InvalidListItem):
             return
         if fields:
             metadata["managedFields"] = entries.encode(
@@ -109,11 +109,11 @@ class FieldManager:
         managers = self._given(live, metadata.pop("managedFields", None))
         if (not managers and live["metadata"].get("uid")) or not _is_same_kind(live, new):
             return
-        before = without_managers(live)
+        before = without_managed_fields(live)
         try:
             self._require_both(before, new, sound=sound)
             managers = await self._updated(before, new, managers, self._version.identity(manager, UPDATE), now)
-        except (ConversionFailed, NotOfType, Unnameable):
+        except (ConversionFailed, ValidationErrors, InvalidListItem):
             return
         if managers:
             metadata["managedFields"] = entries.encode(managers)
@@ -132,7 +132,7 @@ class FieldManager:
             return True
         try:
             compared = compare_changes(self._type, live, new, changes)
-        except Unnameable:
+        except InvalidListItem:
             return True
         if left := self._version.after_update(managers, compared, self._version.identity(manager, UPDATE), now):
             metadata["managedFields"] = entries.encode(left)
@@ -161,7 +161,7 @@ class FieldManager:
                 manager == last_applied.KUBECTL and last_applied.has_annotation(applied.new)
             ):
                 return applied
-        before = without_managers(live)
+        before = without_managed_fields(live)
         if not sound:
             self._require_typed(before, "live", duplicates=True)
         new = await self._applied(before, config, managers, manager, force=force, now=now)
@@ -182,7 +182,7 @@ class FieldManager:
                 return {}
             try:
                 managers = entries.decode(given)
-            except InvalidManagers:
+            except InvalidManagedFields:
                 managers = {}
             if managers:
                 return managers
@@ -192,7 +192,7 @@ class FieldManager:
         if sound:
             require_beside(self._type, new, live)
         else:
-            require(self._type, new, duplicates=True)
+            validate(self._type, new, duplicates=True)
             require_beside(self._type, live, new)
 
     async def _updated(
@@ -219,10 +219,10 @@ class FieldManager:
         """What was never tracked belongs to one owner of its own from the first apply on, so that the applier meets conflicts."""
         owner = self._version.identity(BEFORE_FIRST_APPLY, UPDATE)
         try:
-            tracked = without_managers(live)
-            require(self._type, tracked, duplicates=True)
+            tracked = without_managed_fields(live)
+            validate(self._type, tracked, duplicates=True)
             return await self._updated(self._empty, tracked, {}, owner, now)
-        except (ConversionFailed, NotOfType, Unnameable) as error:
+        except (ConversionFailed, ValidationErrors, InvalidListItem) as error:
             told = f"failed to convert new object ({self.shown(live)}) to smd typed: {error}"
             msg = f"failed to create manager for existing fields: {told}"
             raise unknown(msg) from error
@@ -255,7 +255,7 @@ class FieldManager:
             if left:
                 raise Conflicts(left).refusal() from conflicts
             return await self._merged(live, config, managers, owner, force=True)
-        except (ConversionFailed, NotOfType, Unnameable) as error:
+        except (ConversionFailed, ValidationErrors, InvalidListItem) as error:
             raise unknown(str(error)) from error
 
     def _applied_here(
@@ -271,7 +271,7 @@ class FieldManager:
             new, changes = merge_object(self._type, live, config)
             fields = self._version.fields_of(config)
             compared = compare_changes(self._type, live, new, changes, conforms=True)
-        except Unnameable:
+        except InvalidListItem:
             return None
         if not changes or (compared.is_same and same(live, new)):
             new, changes = live, {}
@@ -287,8 +287,8 @@ class FieldManager:
 
     def _require_typed(self, obj: JsonObject, which: str, *, duplicates: bool) -> None:
         try:
-            require(self._type, obj, duplicates=duplicates)
-        except NotOfType as error:
+            validate(self._type, obj, duplicates=duplicates)
+        except ValidationErrors as error:
             msg = f"failed to create typed {which} object ({self.shown(obj)}): {error}"
             raise unknown(msg) from error
 
@@ -305,7 +305,7 @@ def _tells_owners(given: Json) -> bool:
     return isinstance(given, list) and all(isinstance(entry, dict) for entry in given)
 
 
-def keep_times(new: JsonObject, live: JsonObject) -> None:
+def ignore_timestamp_changes(new: JsonObject, live: JsonObject) -> None:
     """Put back, in place, the times of owners if nothing but times would change, so that nothing is written."""
     metadata, before = new["metadata"], live["metadata"]
     written, held = metadata.get("managedFields"), before.get("managedFields")
@@ -315,7 +315,7 @@ def keep_times(new: JsonObject, live: JsonObject) -> None:
         return
     if [entry.get("time") for entry in written] == [entry.get("time") for entry in held]:
         return
-    one, other = without_managers(new), without_managers(live)
+    one, other = without_managed_fields(new), without_managed_fields(live)
     if one != other or not same(one, other):
         return
     if [_without_time(entry) for entry in written] == [_without_time(entry) for entry in held]:
@@ -326,7 +326,7 @@ def _without_time(entry: JsonObject) -> JsonObject:
     return {name: value for name, value in entry.items() if name != "time"}
 
 
-def without_managers(obj: JsonObject) -> JsonObject:
+def without_managed_fields(obj: JsonObject) -> JsonObject:
     """A shallow copy without ``metadata.managedFields``."""
     metadata = dict(obj["metadata"] or ())  # what was applied may have null there
     metadata.pop("managedFields", None)
@@ -335,7 +335,7 @@ def without_managers(obj: JsonObject) -> JsonObject:
 
 def _with_managers(obj: JsonObject, managers: Managers) -> JsonObject:
     managers = {key: owned for key, owned in managers.items() if owned.fields}
-    new = without_managers(obj)
+    new = without_managed_fields(obj)
     if managers:
         new["metadata"]["managedFields"] = entries.encode(managers)
     return new

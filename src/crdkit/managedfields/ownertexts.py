@@ -16,7 +16,7 @@ from crdkit.managedfields.oneversion import OneVersion
 from crdkit.managedfields.outcomes import Outcomes, OwnersText
 from crdkit.managedfields.shapes import ByShape
 from crdkit.managedfields.typed.compare import Comparison, compare_changes
-from crdkit.managedfields.typed.list_items import Unnameable
+from crdkit.managedfields.typed.list_items import InvalidListItem
 from crdkit.managedfields.typed.merge import merge_object
 from crdkit.managedfields.typed.validate import conforms
 from crdkit.meta.changes import Changes
@@ -50,7 +50,7 @@ class OwnerTexts:
         version = self._version
         try:
             compared = compare_changes(version.type, live, new, changes)
-        except Unnameable:
+        except InvalidListItem:
             return None
         owner = version.identity(manager, UPDATE)
         key = (owner, _text_of(compared), owners.sort)
@@ -69,7 +69,7 @@ class OwnerTexts:
             new, changes = merge_object(version.type, live, config)
             compared = compare_changes(version.type, live, new, changes, conforms=True)
             fields, sort = self._fields_of(config)
-        except Unnameable:
+        except InvalidListItem:
             return None
         if (changes and compared.is_same) or (manager == last_applied.KUBECTL and last_applied.has_annotation(new)):
             return None
@@ -104,7 +104,7 @@ class OwnerTexts:
         )
 
     def _fields_of(self, config: JsonObject) -> tuple[FieldSet, Hashable]:
-        """The fields that a configuration sets, and something that stands for them. Raises `Unnameable`."""
+        """The fields that a configuration sets, and something that stands for them. Raises `InvalidListItem`."""
         shape: Hashable = None
         try:
             shape = self._version.shape(config)

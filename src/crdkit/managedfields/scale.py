@@ -11,7 +11,7 @@ from crdkit.managedfields.entries import Managers, Owned
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import Path
 from crdkit.managedfields.kinds import INVALID_VERSION, scale_versions
-from crdkit.managedfields.manager import FieldManager, without_managers
+from crdkit.managedfields.manager import FieldManager, without_managed_fields
 from crdkit.managedfields.typed.compare import same
 from crdkit.meta.changes import Changed
 from crdkit.meta.status import unknown
@@ -49,13 +49,13 @@ class ScaleFieldManager(FieldManager):
         self, live: JsonObject | None, config: JsonObject, manager: str, *, force: bool, now: str, sound: bool = False
     ) -> Changed:
         applied = await super().apply(live, config, manager, force=force, now=now, sound=sound)
-        if live is not None and not same(without_managers(applied.new), without_managers(live)):
+        if live is not None and not same(without_managed_fields(applied.new), without_managed_fields(live)):
             msg = f"failed to convert new object ({self.shown(config)}) to proper version: {_UNCONVERTED}"
             raise unknown(msg)
         return Changed(applied.new)
 
 
-class ScaleOwners:
+class ScaleHandler:
     """Carries owners over between an object of a definition and its Scale, which is told of those of the replicas only."""
 
     def __init__(self, version: CRDVersion) -> None:
@@ -65,7 +65,7 @@ class ScaleOwners:
             for other in version.crd.versions
         }
 
-    def of_scale(self, parent: list[JsonObject]) -> list[JsonObject]:
+    def to_subresource(self, parent: list[JsonObject]) -> list[JsonObject]:
         """The owners that the Scale of an object with these has."""
         found: Managers = {}
         for key, owned in entries.read(parent).items():
@@ -74,7 +74,7 @@ class ScaleOwners:
                 found[key] = Owned(_REPLICAS_ONLY, _API_VERSION, owned.time)
         return entries.encode(found)
 
-    def of_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
+    def to_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
         """The owners of an object after a change of its Scale, which has left these."""
         left = entries.read(scale)
         before = entries.read(parent)

@@ -20,13 +20,13 @@ _QUANTITY: Final = "io.k8s.apimachinery.pkg.api.resource.Quantity"
 _RAW_EXTENSION: Final = "io.k8s.apimachinery.pkg.runtime.RawExtension"
 
 
-def of_structural(schema: Structural, kube: KubeVersion) -> Type:
+def from_structural(schema: Structural, kube: KubeVersion) -> Type:
     """The type of a definition's objects. Metadata, kind and apiVersion are known whatever the schema says of them."""
     build = _StructuralBuilder(kube)
     return build.type_of(schema, keep=False, resource=True)
 
 
-def of_builtin(name: str, kube: KubeVersion) -> Type:
+def from_builtin(name: str, kube: KubeVersion) -> Type:
     """The type of a built-in kind, by its full name (``io.k8s.api.core.v1.ConfigMap``)."""
     return _builtin_types(kube).named(name)
 
@@ -67,7 +67,7 @@ class _StructuralBuilder:
         fields = {name: self.type_of(child, keep=keep) for name, child in schema.properties.items()}
         if resource:
             fields["apiVersion"] = fields["kind"] = Type(scalar=Scalar.STRING)
-            fields["metadata"] = of_builtin(_OBJECT_META, self._kube)
+            fields["metadata"] = from_builtin(_OBJECT_META, self._kube)
         defaults = {name: child.default for name, child in schema.properties.items() if child.has_default}
         return MapType(
             fields, defaults, self._values(schema, known=bool(fields), keep=keep), schema.map_type == "atomic"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Self
 
 
-class Foreign(str):
+class NonJsonValue(str):
     """Such a value, which is its own text (fmt's ``%v``). ``syntax`` is its text as Go source (``%#v``), ``go_type`` its type (``%T``)."""
 
     __slots__ = ("go_type", "syntax")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.typed.validate import require
+from crdkit.managedfields.typed.validate import validate
 from crdkit.managedfields.versions import Versions
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -27,5 +27,5 @@ async def convert(obj: Typed, api_version: str, versions: Versions) -> Typed:
         return obj
     value = await versions.convert(obj.value, api_version)
     type_ = versions.type_in(api_version)
-    require(type_, value, duplicates=False)
+    validate(type_, value, duplicates=False)
     return Typed(value, type_, api_version)

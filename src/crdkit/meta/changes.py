@@ -6,6 +6,7 @@ import enum
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_equal
 
 _ABSENT: Final = object()
 """Is no value: a null differs from a field that is not there."""
@@ -56,7 +57,7 @@ def changes_of(new: JsonObject, old: JsonObject) -> Changes:
         elif before is _ABSENT:
             added += 1
             found[name] = WRITTEN
-        elif kind is not before.__class__ or value != before or (kind is list and not _same_types(value, before)):
+        elif kind is not before.__class__ or value != before or (kind is list and not deep_equal(value, before)):
             found[name] = WRITTEN
     if len(new) - added < len(old):
         found.update((name, REMOVED) for name in old if name not in new)
@@ -69,29 +70,6 @@ def are_real(changes: Changes, new: JsonObject, old: JsonObject) -> bool:
         if isinstance(below, dict):
             if are_real(below, new[name], old[name]):
                 return True
-        elif not same(new.get(name, _ABSENT), old.get(name, _ABSENT)):
+        elif not deep_equal(new.get(name, _ABSENT), old.get(name, _ABSENT)):
             return True
     return False
-
-
-def same(one: Json, other: Json) -> bool:
-    """Whether two values are equal in type and content."""
-    return bool(one == other) and (one is other or _same_types(one, other))
-
-
-def _same_types(one: Json, other: Json) -> bool:
-    """Whether values that Python holds for equal have equal types throughout. What equals a text is one."""
-    if one is other:
-        return True
-    kind = one.__class__
-    if kind is not other.__class__:
-        return False
-    if kind is dict:
-        for name, value in one.items():
-            if value.__class__ is not str and not _same_types(value, other[name]):
-                return False
-    elif kind is list:
-        for value, counterpart in zip(one, other, strict=True):
-            if value.__class__ is not str and not _same_types(value, counterpart):
-                return False
-    return True

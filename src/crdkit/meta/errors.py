@@ -30,7 +30,7 @@ class ErrorKind(enum.Enum):
 
     def __init__(self, reason: str, words: str) -> None:
         self.reason = reason
-        self.words = words
+        self.label = words
 
 
 class _Omitted(enum.Enum):
@@ -53,9 +53,9 @@ class FieldError:
 
     def body(self, kube: KubeVersion = DEFAULT) -> str:
         """The text after the field: ``Invalid value: "x": must be shorter``."""
-        text = self.kind.words
+        text = self.kind.label
         if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
-            text = f"{text}: {value_text(self.value, kube)}"
+            text = f"{text}: {format_value(self.value, kube)}"
         return f"{text}: {self.detail}" if self.detail else text
 
     def text(self, kube: KubeVersion = DEFAULT) -> str:
@@ -66,7 +66,7 @@ class FieldError:
         return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
 
 
-def value_text(value: Any, kube: KubeVersion) -> str:
+def format_value(value: Any, kube: KubeVersion) -> str:
     """How an error tells the value it is about."""
     if isinstance(value, bool):
         return "true" if value else "false"
@@ -83,10 +83,10 @@ def value_text(value: Any, kube: KubeVersion) -> str:
 
 def aggregate(errors: Iterable[FieldError], kube: KubeVersion = DEFAULT) -> str:
     """The text of several errors as one: each said once, in brackets where there are more than one."""
-    return joined(error.text(kube) for error in errors)
+    return join_messages(error.text(kube) for error in errors)
 
 
-def joined(texts: Iterable[str]) -> str:
+def join_messages(texts: Iterable[str]) -> str:
     """Texts of errors as one."""
     told = list(dict.fromkeys(texts))
     return told[0] if len(told) == 1 else "[" + ", ".join(told) + "]"

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.gocompat import rfc3339
-from crdkit.gocompat.numeric import canonical, whole
+from crdkit.gocompat.numeric import canonical, round_trip
 from crdkit.gocompat.std_base64 import CorruptInput
 from crdkit.gocompat.std_base64 import decode as decode_base64
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.scheme.decode_errors import DecodeError, Decoding, Kind
 
 _WITH_EXPONENT: Final = 1e21
@@ -65,7 +65,7 @@ class Float(Kind):
 
     def decode(self, value: Json, run: Decoding) -> Json:
         if isinstance(value, int | float) and not isinstance(value, bool):
-            return whole(float(value))
+            return round_trip(float(value))
         if value is not None:
             run.wrong(value, self)
         return 0
@@ -92,7 +92,7 @@ class Free(Kind):
     """``interface{}`` and raw JSON: everything is kept."""
 
     def decode(self, value: Json, run: Decoding) -> Json:
-        return copied(value) if run.keep_empty else canonical(value)
+        return deep_copy(value) if run.keep_empty else canonical(value)
 
     def is_empty(self, value: Json) -> bool:
         return value is None

@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 
 
-class Durations:
+class Histogram:
     """How many durations there were, how long together, and how many up to each of the ``bounds``, in seconds and in order."""
 
     __slots__ = ("bounds", "buckets", "count", "seconds")
@@ -17,13 +17,13 @@ class Durations:
         self.seconds = 0.0
         self.buckets = [0] * (len(bounds) + 1)
 
-    def note(self, seconds: float) -> None:
+    def observe(self, seconds: float) -> None:
         self.count += 1
         self.seconds += seconds
         self.buckets[bisect_left(self.bounds, seconds)] += 1
 
 
-def cumulative(parts: Sequence[Durations], told: Collection[float]) -> Iterator[tuple[str, float]]:
+def cumulative(parts: Sequence[Histogram], told: Collection[float]) -> Iterator[tuple[str, float]]:
     """How many durations of all parts, which have the same bounds, are no longer than each of those ``told``."""
     total = 0
     for index, bound in enumerate(parts[0].bounds):

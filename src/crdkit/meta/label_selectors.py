@@ -69,7 +69,7 @@ def _integer(text: str) -> int | None:
     digits = text[1:] if text[:1] in ("+", "-") else text
     if not (digits.isascii() and digits.isdigit()):
         return None
-    number = numeric.of_digits(text)
+    number = numeric.parse_decimal(text)
     return number if -(2**63) <= number < 2**63 else None
 
 

@@ -1,71 +1,89 @@
-"""Work that may take longer than a request should hold up the others: it runs in a worker thread."""
+"""Worker threads for CPU-bound work that would otherwise block the event loop.
+
+Threads share the GIL, so they add fairness, not throughput. They do not help with one long C call that holds the GIL,
+such as an `re` match: bound the input of such a call instead.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import inspect
 import sys
+from bisect import bisect_left
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
-from functools import cache
+from functools import cache, partial
 from typing import Any, Final, ParamSpec, TypeVar
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
-WORKERS: Final = 2
 SMALL_YAML: Final = 4 * 1024
 SMALL_JSON: Final = 128 * 1024
-"""Bytes of text that are read or written within some 10 ms."""
-_TURN: Final = 0.0005
-"""Seconds that a worker may go on while the event loop waits for its turn, of which a request needs several."""
+"""The number of bytes that can be decoded or encoded in about 10 ms."""
+
+WORKERS: Final = 8
+_SIZE_CLASSES: Final = (16 << 10, 64 << 10, 256 << 10, 1 << 20)
+_SWITCH_INTERVAL: Final = 0.0005
+"""Seconds that a worker keeps the GIL while the event loop waits for it. One request needs several turns."""
 
 
-def is_long(text: bytes) -> bool:
-    """Whether it takes long to do anything with what a text holds."""
-    return len(text) > SMALL_JSON
+class BudgetExceeded(Exception):
+    """Work on the event loop used up its inline budget. It had no effect and should be repeated in a thread."""
 
 
-class Impatient(Exception):
-    """Work takes longer than whoever asked is willing to wait for at once; nothing has come of it yet."""
+def is_large(data: bytes) -> bool:
+    """Return whether a JSON document is too large to process on the event loop."""
+    return len(data) > SMALL_JSON
 
 
-@cache
-def _workers() -> ThreadPoolExecutor:
-    sys.setswitchinterval(_TURN)
-    return ThreadPoolExecutor(WORKERS, thread_name_prefix="crdkit")
+async def run_in_thread(function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    """Call a function in a worker thread. Use this for work that may take more than about 20 ms."""
+    return await _run(_pool("worker", WORKERS), partial(function, *args, **kwargs))
 
 
-async def offload(function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Run ``function`` in a worker thread; for what may take more than some 20 ms. In a worker already, it runs where it is."""
+async def run_in_thread_if(large: bool, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    """Call a function in a worker thread if ``large`` is true, and directly otherwise."""
+    return await run_in_thread(function, *args, **kwargs) if large else function(*args, **kwargs)
+
+
+async def run_by_size(size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+    """Call a function in the one worker thread reserved for inputs of about ``size`` bytes.
+
+    Small inputs never queue behind large ones, and large ones take turns, which bounds the memory used to parse them.
+    """
+    return await _run(_pool(f"size-{bisect_left(_SIZE_CLASSES, size)}", 1), partial(function, *args, **kwargs))
+
+
+async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine that never suspends in a worker thread. Raises `RuntimeError` if it does suspend."""
     try:
-        loop = asyncio.get_running_loop()
-    except RuntimeError:
-        return function(*args, **kwargs)
-    return await loop.run_in_executor(_workers(), lambda: function(*args, **kwargs))
-
-
-async def offload_if(long: bool, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Run ``function`` in a worker thread where that is worth it, else at once."""
-    return await offload(function, *args, **kwargs) if long else function(*args, **kwargs)
-
-
-async def aside(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run in a worker thread what is written as a coroutine, but here has nobody to wait for."""
-    try:
-        return await offload(_finished, coroutine)
+        return await run_in_thread(_run_to_completion, coroutine)
     except asyncio.CancelledError:
-        if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:  # it was still to begin
+        if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
             coroutine.close()
         raise
 
 
-def _finished(coroutine: Coroutine[Any, Any, T]) -> T:
+@cache
+def _pool(name: str, workers: int) -> ThreadPoolExecutor:
+    sys.setswitchinterval(_SWITCH_INTERVAL)
+    return ThreadPoolExecutor(workers, thread_name_prefix=f"crdkit-{name}")
+
+
+async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
+    try:
+        loop = asyncio.get_running_loop()
+    except RuntimeError:  # already in a worker thread
+        return call()
+    return await loop.run_in_executor(pool, call)
+
+
+def _run_to_completion(coroutine: Coroutine[Any, Any, T]) -> T:
     try:
         coroutine.send(None)
-    except StopIteration as end:
-        value: T = end.value
-        return value
+    except StopIteration as stop:
+        result: T = stop.value
+        return result
     coroutine.close()
-    msg = f"{coroutine} waits for somebody"
-    raise RuntimeError(msg)
+    raise RuntimeError(f"{coroutine} suspended outside the event loop")

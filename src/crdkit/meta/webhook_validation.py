@@ -84,7 +84,7 @@ def _bundle_fault(data: bytes) -> str:
     blocks = pem.blocks(data)
     fault = "no valid certificate authority data seen" if blocks else "unable to parse bytes as PEM block"
     for block in blocks:
-        if block.type != "CERTIFICATE" or block.headed:
+        if block.type != "CERTIFICATE" or block.has_headers:
             continue
         try:
             x509.load_der_x509_certificate(block.body or b"")

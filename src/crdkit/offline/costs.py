@@ -13,7 +13,7 @@ from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.checking import Input
 from crdkit.offline.definition import is_definition
@@ -75,7 +75,7 @@ def price(inputs: Iterable[Input], kube: KubeVersion, *, advance: Callable[[], N
 def _definition(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
     name = str((document.value.get("metadata") or {}).get("name") or "")
     try:
-        definition: JsonObject = decoding.decode(copied(document.value), kube=kube).value
+        definition: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value
     except DecodeError as error:
         yield VersionCosts(file, name, "", error=str(error))
         return

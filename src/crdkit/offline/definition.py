@@ -15,7 +15,7 @@ from crdkit.crd import decoding, status
 from crdkit.crd.model import CRD as StoredDefinition
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import converting, documents
 from crdkit.offline.judging import FieldValidation, Judging
@@ -152,8 +152,8 @@ class Definition:
         Raises `NeedsWebhook` where ``old`` is of another version and the definition converts by a webhook.
         """
         return self.judge(
-            copied(obj),
-            None if old is None else copied(old),
+            deep_copy(obj),
+            None if old is None else deep_copy(old),
             version=version,
             subresource=subresource,
             field_validation=FieldValidation(field_validation),
@@ -206,17 +206,17 @@ class Definition:
             raise NeedsWebhook(f"{self.name} converts by a webhook")
         else:
             converter = NoneConverter()
-        return converting.at_once(converting.convert(self.stored, copied(obj), version, converter))
+        return converting.at_once(converting.convert(self.stored, deep_copy(obj), version, converter))
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """The object without the fields that its schema does not name."""
-        result: JsonObject = copied(obj)
+        result: JsonObject = deep_copy(obj)
         self._known_resource(result, version).compiled.prune(result)
         return result
 
     def default(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """The object with its defaults filled in."""
-        result: JsonObject = copied(obj)
+        result: JsonObject = deep_copy(obj)
         self._known_resource(result, version).compiled.default(result)
         return result
 
@@ -282,8 +282,8 @@ def judge_definition(
 ) -> Verdict:
     """A server's answer to a definition: to its creation, or to its change of an older one, which has been accepted (`Verdict.object`)."""
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    judging = Judging(CRDResource(kube).main, copied(raw), validation)
-    verdict = judging.create() if old is None else judging.update(copied(old))
+    judging = Judging(CRDResource(kube).main, deep_copy(raw), validation)
+    verdict = judging.create() if old is None else judging.update(deep_copy(old))
     return verdict if verdict.object is None else replace(verdict, object=decoding.normalize(verdict.object, kube=kube))
 
 

@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.meta.errors import FieldError
 from crdkit.meta.records import record
-from crdkit.meta.status import GroupResource, Refusal, invalid
+from crdkit.meta.status import GroupResource, StatusError, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.verdict import Problem, Verdict, problems_of
@@ -59,7 +59,7 @@ class Judging:
             self._refuse_if(
                 self._resource.with_rules(self._resource.check_create(self.obj), self.obj, None, self.warnings)
             )
-        except Refusal as refusal:
+        except StatusError as refusal:
             return self._refused(refusal)
         self.warnings += self.endpoint.warnings(self.obj, None)
         if not named:
@@ -77,7 +77,7 @@ class Judging:
             metadata.carry_over(meta, old_meta)
             self.endpoint.prepare(self.obj, old)
             self._refuse_if(self._resource.with_rules(self.endpoint.check(self.obj, old), self.obj, old, self.warnings))
-        except Refusal as refusal:
+        except StatusError as refusal:
             return self._refused(refusal)
         self.warnings += self.endpoint.warnings(self.obj, old)
         meta = self.obj["metadata"]
@@ -86,7 +86,7 @@ class Judging:
         return self._accepted(200)
 
     def _read(self) -> None:
-        """Decode, prune and default. Raises a `Refusal` (400)."""
+        """Decode, prune and default. Raises a `StatusError` (400)."""
         endpoint, obj = self.endpoint, self.obj
         sent_kind, sent_version = obj.get("kind"), obj.get("apiVersion") or ""
         text = b"" if sent_kind else json.encode(obj, sort=True)
@@ -130,13 +130,13 @@ class Judging:
         self.obj["metadata"].pop("managedFields", None)
         return Verdict(code, self.obj, [], self.warnings, self.unknown_fields)
 
-    def _refused(self, refusal: Refusal) -> Verdict:
+    def _refused(self, refusal: StatusError) -> Verdict:
         status = refusal.status
         return Verdict(
             status["code"], None, self._problems(refusal), self.warnings, self.unknown_fields, status["message"]
         )
 
-    def _problems(self, refusal: Refusal) -> list[Problem]:
+    def _problems(self, refusal: StatusError) -> list[Problem]:
         if isinstance(refusal, _Invalid):
             return problems_of(refusal.found, self._resource.kube)
         reason = refusal.status.get("reason", "")
@@ -145,7 +145,7 @@ class Judging:
         return [Problem("", refusal.status["message"], reason)]
 
 
-class _Invalid(Refusal):
+class _Invalid(StatusError):
     """A refusal that keeps what was found as data."""
 
     def __init__(self, about: GroupResource, name: str, found: list[FieldError], kube: KubeVersion) -> None:

@@ -14,7 +14,7 @@ _GIVING: Final = frozenset(("add", "replace"))
 _in_value = re.compile(r'duplicate field "\[(\d+)\]\.value(.+)"').fullmatch
 
 
-def repeated(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
+def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
     """The texts of strict decoding for what stands twice in a patched document, by those for the patch itself (``duplicates``).
 
     Where a later operation has changed a value, it is read as others are, and nothing is twice in it.
@@ -45,5 +45,5 @@ def _place(document: Json, operation: JsonObject) -> str | None:
 
 
 def _index(name: str, size: int) -> int | None:
-    index = size - 1 if name == "-" else numeric.of_digits(name) if name.removeprefix("-").isdecimal() else size
+    index = size - 1 if name == "-" else numeric.parse_decimal(name) if name.removeprefix("-").isdecimal() else size
     return index % size if -size <= index < size else None

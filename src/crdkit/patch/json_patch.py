@@ -10,7 +10,7 @@ from crdkit.gocompat import json, numeric
 from crdkit.gocompat.fmt import Rendered, quote, to_json
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.scheme.decode_errors import TYPE_META, json_type_name
 
@@ -38,27 +38,27 @@ class TestFailed(PatchFailed):
     __test__ = False
 
 
-class NoPatch(ValueError):
+class InvalidPatch(ValueError):
     """A JSON value is no patch; ``str()`` is Go's text."""
 
 
-def operations_of(value: Json) -> list[JsonObject]:
-    """A JSON value as a patch. Raises `NoPatch`."""
+def decode_patch(value: Json) -> list[JsonObject]:
+    """A JSON value as a patch. Raises `InvalidPatch`."""
     if value is None:
         return []
     if type(value) is not list:
         msg = f"json: cannot unmarshal {json_type_name(value)} into Go value of type jsonpatch.Patch"
-        raise NoPatch(msg)
+        raise InvalidPatch(msg)
     for position, operation in enumerate(value):
         if operation is not None and type(operation) is not dict:
             msg = (
                 f"json: cannot unmarshal {json_type_name(operation)} into Patch.{position} of type jsonpatch.Operation"
             )
-            raise NoPatch(msg)
+            raise InvalidPatch(msg)
     return [operation or {} for operation in value]
 
 
-def patched(document: JsonObject, operations: list[JsonObject], kube: KubeVersion = DEFAULT) -> JsonObject:
+def apply_patch(document: JsonObject, operations: list[JsonObject], kube: KubeVersion = DEFAULT) -> JsonObject:
     """The document with the operations applied in order. It may change in place: the caller gives it away.
 
     Raises `PatchFailed` at the first operation that does not fit.
@@ -148,7 +148,7 @@ def _number(token: str) -> int:
     if not _integer(token):
         msg = f"strconv.Atoi: parsing {quote(token)}: invalid syntax"
         raise PatchFailed(msg)
-    number = numeric.of_digits(token)
+    number = numeric.parse_decimal(token)
     if not -(2**63) <= number < 2**63:
         msg = f"strconv.Atoi: parsing {quote(token)}: value out of range"
         raise PatchFailed(msg)
@@ -197,7 +197,7 @@ def _wrapped(error: PatchFailed, context: str) -> PatchFailed:
 
 
 def _add(root: Json, operation: JsonObject) -> Json:
-    path, value = _path(operation), copied(operation.get("value"))
+    path, value = _path(operation), deep_copy(operation.get("value"))
     holder, key = _holder(root, path, f'add operation does not apply: doc is missing path: "{path}"')
     try:
         _put(holder, key, value)
@@ -217,7 +217,7 @@ def _remove(root: Json, operation: JsonObject) -> Json:
 
 
 def _replace(root: Json, operation: JsonObject) -> Json:
-    path, value = _path(operation), copied(operation.get("value"))
+    path, value = _path(operation), deep_copy(operation.get("value"))
     if not path:
         return value
     holder, key = _holder(root, path, f"replace operation does not apply: doc is missing path: {path}")
@@ -245,7 +245,7 @@ def _duplicate(root: Json, operation: JsonObject) -> Json:
     source = _path(operation, "from")
     holder, key = _holder(root, source, f"copy operation does not apply: doc is missing from path: {source}")
     try:
-        value = copied(_get(holder, key))
+        value = deep_copy(_get(holder, key))
     except PatchFailed as error:
         raise _wrapped(error, f"error in copy for from: '{source}'") from error
     return _place(root, operation, value, "copy", "error while adding value during copy")

@@ -4,20 +4,21 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.changes import REMOVED, WRITTEN, Changes, same
+from crdkit.meta.changes import REMOVED, WRITTEN, Changes
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_equal
 
 _ABSENT: Final = object()
 
 
-def merged(target: Json, patch: JsonObject) -> JsonObject:
+def apply_patch(target: Json, patch: JsonObject) -> JsonObject:
     """The target with the patch applied; the target stays as it is, but shares what the patch does not touch."""
     result: JsonObject = dict(target) if type(target) is dict else {}
     for name, value in patch.items():
         if value is None:
             result.pop(name, None)
         elif type(value) is dict:
-            result[name] = merged(result.get(name), value)
+            result[name] = apply_patch(result.get(name), value)
         else:
             result[name] = _replacing(result.get(name), value)
     return result
@@ -38,8 +39,8 @@ def merged_into(target: JsonObject, patch: JsonObject) -> tuple[JsonObject, Chan
             if below:
                 result[name], changes[name] = new, below
         else:
-            whole = merged(None, value) if value.__class__ is dict else _replacing(before, value)
-            if not same(whole, before):
+            whole = apply_patch(None, value) if value.__class__ is dict else _replacing(before, value)
+            if not deep_equal(whole, before):
                 result[name], changes[name] = whole, WRITTEN
     return result, changes
 
@@ -54,7 +55,7 @@ def without_nulls(items: list[Json]) -> list[Json]:
     found: list[Json] = []
     for item in items:
         if type(item) is dict:
-            found.append(merged(None, item))
+            found.append(apply_patch(None, item))
         else:
             found.append(without_nulls(item) if type(item) is list else item)
     return found

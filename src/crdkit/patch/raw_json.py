@@ -29,14 +29,14 @@ _IN_OTHER_WORDS: Final = re.compile(rb"[\\<>&]|[0-9][.eE]|-0|[0-9]{17}|\xe2\x80[
 _ESCAPED_IN_HTML: Final = re.compile("[<>&\u2028\u2029]")
 
 
-def of_merge(body: bytes, patch: JsonObject, view: JsonObject, *, typed: bool) -> str:
+def render_merge_patched(body: bytes, patch: JsonObject, view: JsonObject, *, typed: bool) -> str:
     """The text of a view with a merge patch applied; ``typed`` tells whether a Go struct is behind it."""
     spelled = _spelled(body, in_html=True)
-    patched = merge_patch.merged(view, patch if spelled is None else spelled)
+    patched = merge_patch.apply_patch(view, patch if spelled is None else spelled)
     return fmt.to_json(_as_written(patched, view) if typed else patched)
 
 
-def of_operations(
+def render_json_patched(
     body: bytes, operations: list[JsonObject], view: JsonObject, patched: JsonObject, *, typed: bool
 ) -> str:
     """The same of ``patched``, which the operations made of a view."""
@@ -48,7 +48,7 @@ def of_operations(
             {**operation, "value": one.fields.get("value")} for operation, one in zip(operations, spelled, strict=True)
         ]
         with suppress(json_patch.PatchFailed):  # one looks into what another has put there
-            patched = json_patch.patched(view, given)
+            patched = json_patch.apply_patch(view, given)
     return fmt.to_json(_beside_paths(patched, _looked_into(operations)) if typed else patched)
 
 
@@ -66,7 +66,7 @@ def check_tests(body: bytes, operations: list[JsonObject], view: JsonObject) -> 
             {**operation, "value": one["value"]} if "value" in operation else operation
             for operation, one in zip(operations, spelled, strict=True)
         ]
-        json_patch.patched(view, given)
+        json_patch.apply_patch(view, given)
 
 
 def _looked_into(operations: list[JsonObject]) -> _Places:

@@ -34,7 +34,7 @@ class MalformedPatch(BadPatch):
     """A directive has not the form that it must have."""
 
 
-def merged(target: Json, patch: JsonObject, keys: MergeKeys, at: str = "") -> JsonObject:
+def apply_patch(target: Json, patch: JsonObject, keys: MergeKeys, at: str = "") -> JsonObject:
     """The target with the patch applied; it stays as it is, but shares what the patch does not touch. Raises `BadPatch`.
 
     The patch is used up: directives are taken out of it.
@@ -83,7 +83,7 @@ def _put(result: JsonObject, name: str, value: Json, keys: MergeKeys, at: str) -
         return
     old = result.get(name)
     if type(value) is dict and type(old) is dict:
-        result[name] = merged(old, value, keys, at)
+        result[name] = apply_patch(old, value, keys, at)
     elif type(value) is list and type(old) is list:
         key = keys.get(at)
         result[name] = value if key is None else _merged_list(old, value, key, keys, at)
@@ -109,7 +109,7 @@ def _is_directive(value: Json) -> bool:
 def _merged_list(old: list[Json], patch: list[Json], key: str, keys: MergeKeys, at: str) -> list[Json]:
     """A list with a patch merged into it, by a key or (where that is empty) by value: what the patch names comes in its order."""
     if len({type(item) for item in (*old, *patch)}) > 1:
-        raise BadPatch(f"list element types are not identical: [{fmt.to_text(old)} {fmt.to_text(patch)}]")
+        raise BadPatch(f"list element types are not identical: [{fmt.format_value(old)} {fmt.format_value(patch)}]")
     if not key:
         return _ordered(_distinct([*old, *patch]), patch, old, key)
     old, patch = _without_deleted(old, patch, key)
@@ -142,14 +142,14 @@ def _merge_item(items: list[Json], item: Json, key: str, keys: MergeKeys, at: st
     if place is None:
         items.append(item)
     else:
-        items[place] = merged(items[place], item, keys, at)
+        items[place] = apply_patch(items[place], item, keys, at)
 
 
 def _key_of(item: Json, key: str) -> Json:
     if type(item) is not dict:
         raise BadPatch(f"expected a map[string]interface {{}}, but received a {fmt.type_of(item)}")
     if key not in item:
-        raise BadPatch(f"map: {fmt.to_text(item)} does not contain declared merge key: {key}")
+        raise BadPatch(f"map: {fmt.format_value(item)} does not contain declared merge key: {key}")
     return item[key]
 
 
@@ -182,7 +182,7 @@ def _check_order(patch: list[Json], order: list[Json], key: str) -> None:
     rest = iter(order)
     for item in patch:
         if not _is_directive(item) and not any(_is_named(item, entry, key) for entry in rest):
-            texts = fmt.to_text(patch), fmt.to_text(order)
+            texts = fmt.format_value(patch), fmt.format_value(order)
             raise BadPatch("The order in patch list:\n{}\n doesn't match $setElementOrder list:\n{}\n".format(*texts))
 
 
@@ -225,4 +225,4 @@ def _distinct(items: list[Json]) -> list[Json]:
 
 
 def _unknown_directive(directive: Json, patch: JsonObject) -> BadPatch:
-    return BadPatch(f"unknown patch type: {fmt.to_text(directive)} in map: {fmt.to_text(patch)}")
+    return BadPatch(f"unknown patch type: {fmt.format_value(directive)} in map: {fmt.format_value(patch)}")

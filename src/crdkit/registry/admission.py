@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 
 from crdkit.admission.attributes import CREATE, DELETE, UPDATE, Attributes, Kind, Target, Variant
 from crdkit.managedfields import entries
-from crdkit.managedfields.entries import InvalidManagers
+from crdkit.managedfields.entries import InvalidManagedFields
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import Json, JsonObject
@@ -158,7 +158,7 @@ def _restore_managers(meta: JsonObject, before: Json, warnings: list[str]) -> No
         return
     try:
         entries.decode(after)
-    except InvalidManagers as error:
+    except InvalidManagedFields as error:
         warnings.append(_SPOILT.format(error))
         meta.pop("managedFields")
         if before:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.errors import FieldError
-from crdkit.meta.offload import Impatient, offload
+from crdkit.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.meta.types import JsonObject
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.resource import Resource
@@ -16,17 +16,17 @@ _PATIENCE: Final = 10_000
 
 async def check_new(resource: Resource, obj: JsonObject, warnings: list[str]) -> list[FieldError]:
     """What is wrong with a prepared new object; ``warnings`` are added to."""
-    found = await offload(resource.check_create, obj) if resource.takes_long(obj) else resource.check_create(obj)
+    found = await run_in_thread(resource.check_create, obj) if resource.takes_long(obj) else resource.check_create(obj)
     try:
         return resource.with_rules(found, obj, None, warnings, patience=_PATIENCE)
-    except Impatient:
-        return await offload(resource.with_rules, found, obj, None, warnings)
+    except BudgetExceeded:
+        return await run_in_thread(resource.with_rules, found, obj, None, warnings)
 
 
 async def check_change(endpoint: Endpoint, new: JsonObject, old: JsonObject, warnings: list[str]) -> list[FieldError]:
     """What is wrong with a prepared object as a change of the old one; ``warnings`` are added to."""
     resource = endpoint.resource
-    found = await offload(endpoint.check, new, old) if resource.takes_long(new) else endpoint.check(new, old)
+    found = await run_in_thread(endpoint.check, new, old) if resource.takes_long(new) else endpoint.check(new, old)
     return await with_rules(resource, found, new, old, warnings)
 
 
@@ -43,5 +43,5 @@ async def with_rules(
     """
     try:
         return resource.with_rules(found, new, old, warnings, patience=_PATIENCE)
-    except Impatient:
-        return await offload(resource.with_rules, found, new, old, warnings)
+    except BudgetExceeded:
+        return await run_in_thread(resource.with_rules, found, new, old, warnings)

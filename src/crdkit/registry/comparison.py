@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.changes import Changes, changes_of, same
+from crdkit.meta.changes import Changes, changes_of
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 
 _METADATA: Final = "metadata"
 _OWNERS: Final = "managedFields"
@@ -22,18 +23,18 @@ def changes_between(new: JsonObject, old: JsonObject) -> Changes:
 
 def is_reordered(one: bytes, other: bytes) -> bool:
     """Whether two texts tell the same object: in Go's maps, and so in built-in kinds, the order of keys is nothing."""
-    return len(one) == len(other) and same(json.decode(one), json.decode(other))
+    return len(one) == len(other) and deep_equal(json.decode(one), json.decode(other))
 
 
 def same_but_for_metadata(one: JsonObject, other: JsonObject) -> bool:
     """Whether the content of two objects is the same: all of them but their metadata."""
     names = one.keys() - {_METADATA}
-    return names == other.keys() - {_METADATA} and all(same(one[name], other[name]) for name in names)
+    return names == other.keys() - {_METADATA} and all(deep_equal(one[name], other[name]) for name in names)
 
 
 def same_but_for_owners(one: JsonObject, other: JsonObject) -> bool:
     """Whether two objects are the same, whoever owns their fields."""
-    return same_but_for_metadata(one, other) and same(_without_owners(one), _without_owners(other))
+    return same_but_for_metadata(one, other) and deep_equal(_without_owners(one), _without_owners(other))
 
 
 def _without_owners(obj: JsonObject) -> JsonObject:

@@ -9,7 +9,7 @@ from crdkit.meta import errors, objectmeta
 from crdkit.meta.features import Feature
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
-from crdkit.meta.status import GroupResource, Refusal, bad_request, invalid, unknown
+from crdkit.meta.status import GroupResource, StatusError, bad_request, invalid, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
@@ -61,7 +61,7 @@ class DeleteOptions:
 
 
 def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
-    """Read and check the options; a body, be it empty of options, makes the query of no account. Raises a `Refusal`."""
+    """Read and check the options; a body, be it empty of options, makes the query of no account. Raises a `StatusError`."""
     raw = _from_body(request, kube) if request.body else _from_query(request.query)
     preconditions = raw.get("preconditions") or {}
     options = DeleteOptions(
@@ -124,7 +124,7 @@ def _from_body(request: Request, kube: KubeVersion) -> JsonObject:
     return raw
 
 
-def _unreadable(message: str, kube: KubeVersion) -> Refusal:
+def _unreadable(message: str, kube: KubeVersion) -> StatusError:
     return bad_request(message) if kube.has(Feature.BAD_DELETE_OPTIONS_ARE_400) else unknown(message)
 
 

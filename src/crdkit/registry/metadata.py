@@ -91,7 +91,7 @@ def parse_revision(text: str) -> int:
     if not text.isascii() or not text.isdigit():
         msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: invalid syntax"
         raise ValueError(msg)
-    value = numeric.of_digits(text)
+    value = numeric.parse_decimal(text)
     if value >= _UINT64:
         msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: value out of range"
         raise ValueError(msg)

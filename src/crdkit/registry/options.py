@@ -99,7 +99,7 @@ def integer(query: Query, name: str) -> int | None:
         return None
     if not _INTEGER.match(text):
         raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: invalid syntax")
-    value = numeric.of_digits(text)
+    value = numeric.parse_decimal(text)
     if not -_INT64 <= value < _INT64:
         raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: value out of range")
     return value

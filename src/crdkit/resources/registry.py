@@ -11,7 +11,7 @@ from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
 from crdkit.conversion.strategies import Strategies
 from crdkit.meta.features import Feature
-from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, not_found
+from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.definitionchores import DefinitionChores
@@ -157,7 +157,7 @@ class Registry:
         return resource.known(entry) if entry is not None else None
 
     async def handle(self, request: Request) -> Response | WatchResponse:
-        """Answer a request. Raises `Refusal` or `PlainRefusal` for every other outcome."""
+        """Answer a request. Raises `StatusError` or `PlainTextError` for every other outcome."""
         told = len(request.warnings)
         for _ in range(_STALE_ATTEMPTS):
             del request.warnings[told:]
@@ -165,17 +165,17 @@ class Registry:
                 return await self._handle(request)
             except ResourceChanged:
                 continue
-        raise Refusal(
+        raise StatusError(
             failure(503, "ServiceUnavailable", "the definition of the resource changes too often; please try again")
         )
 
     def check_read(self, request: Request) -> None:
-        """Of a request whose answer cannot be put in any form that it accepts: refuse what is refused before that. Raises `Refusal`."""
+        """Of a request whose answer cannot be put in any form that it accepts: refuse what is refused before that. Raises `StatusError`."""
         if request.verb in ("list", "watch") and not self.store.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.store.kube)
 
     async def check_options(self, request: Request) -> None:
-        """Of a request whose body is of no type: refuse what is refused before that is looked at. Raises `Refusal`."""
+        """Of a request whose body is of no type: refuse what is refused before that is looked at. Raises `StatusError`."""
         resource = self.find(request.group, request.version, request.resource)
         if request.verb == "update":
             write_options(request, self.store.kube)
@@ -185,7 +185,7 @@ class Registry:
     async def _handle(self, request: Request) -> Response | WatchResponse:
         resource = self.find(request.group, request.version, request.resource)
         if resource is None or not _in_scope(resource, request):
-            raise PlainRefusal(404, NOT_FOUND)
+            raise PlainTextError(404, NOT_FOUND)
         if isinstance(resource, CustomResource) and (warning := resource.served.deprecation_warning):
             request.warnings.append(warning)
         endpoint = resource.endpoint(request.subresource)
@@ -227,10 +227,10 @@ def _in_scope(resource: Resource, request: Request) -> bool:
     return not request.namespace or not isinstance(resource, CustomResource)
 
 
-def not_supported(resource: Resource, verb: str) -> Refusal:
+def not_supported(resource: Resource, verb: str) -> StatusError:
     details: JsonObject = {"group": resource.group} if resource.group else {}
     details["kind"] = resource.plural
-    return Refusal(
+    return StatusError(
         failure(
             405,
             "MethodNotAllowed",

@@ -9,7 +9,7 @@ import dataclasses
 from typing import Final, TypeAlias
 
 from crdkit.meta.types import Json
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.schema.pruning import prune
 from crdkit.schema.structural import Structural
 
@@ -57,7 +57,7 @@ class _Pruning:
 
     def _pruned(self, default: Json, path: _Path) -> Json:
         """A default pruned at its place within an object: what stands above may keep what it does not know."""
-        value = holder = copied(default)
+        value = holder = deep_copy(default)
         for step in reversed(path):
             holder = [holder] if step is None else {step: holder}
         prune(self._root, holder, is_resource=True)

@@ -15,9 +15,9 @@ from typing import Final
 from crdkit.access.authentication import Authenticator
 from crdkit.access.authorization import Authorizer, refuse
 from crdkit.access.user import User
-from crdkit.gocompat.nesting import MOST_LEVELS
+from crdkit.gocompat.nesting import MAX_DEPTH
 from crdkit.meta.offload import SMALL_YAML
-from crdkit.meta.status import PlainRefusal, Refusal, bad_request, failure, internal_error
+from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, internal_error
 from crdkit.registry.encoding import bodies
 from crdkit.registry.request import Request, Response, WatchResponse
 from crdkit.registry.resource import Resource
@@ -93,17 +93,17 @@ class Application:
         try:
             info = exchange.info = request_info.parse(incoming.method, incoming.path, incoming.query)
             return await self._answer(exchange, info)
-        except Refusal as refusal:
+        except StatusError as refusal:
             return await exchange.refuse(refusal)
-        except PlainRefusal as refusal:
-            return exchange.plain(refusal.code, refusal.text)
+        except PlainTextError as refusal:
+            return exchange.plain(refusal.code, refusal.body)
         except StorageError as error:
             logger.warning("the store failed: %s", error)
             return await exchange.refuse(storagefailures.refusal(error))
         except RecursionError:
             incoming = exchange.incoming
             logger.warning("nested too deeply: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.refuse(bad_request(f"objects may not be nested deeper than {MOST_LEVELS} levels"))
+            return await exchange.refuse(bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels"))
         except Exception:
             incoming = exchange.incoming
             logger.exception("unhandled error: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
@@ -144,7 +144,7 @@ class Application:
         return await exchange.document(await self._document(exchange.incoming))
 
     def _authenticated(self, exchange: Exchange) -> User:
-        """Who sent the request. Raises `Refusal`."""
+        """Who sent the request. Raises `StatusError`."""
         incoming, authenticator = exchange.incoming, self._authenticator
         headers = incoming.headers
         if incoming.certified is not None:
@@ -178,14 +178,14 @@ class Application:
             need_name(info)
         try:
             media = negotiation.for_objects(exchange.accept, endpoint)
-        except Refusal:
+        except StatusError:
             self._registry.check_read(_request(exchange, info, user, content_type, Media()))
             raise
         if info.verb in WITH_BODY or (info.verb in WITH_OPTIONS and incoming.body != b""):
             if info.verb != "patch":
                 try:
                     content_type = negotiation.check_body_type(content_type)
-                except Refusal:
+                except StatusError:
                     await self._registry.check_options(_request(exchange, info, user, content_type, media))
                     raise
             if incoming.body is None:
@@ -246,5 +246,5 @@ def _request(exchange: Exchange, info: RequestInfo, user: User, content_type: st
     )
 
 
-def _too_large() -> Refusal:
-    return Refusal(failure(413, "RequestEntityTooLarge", f"Request entity too large: limit is {BODY_LIMIT}"))
+def _too_large() -> StatusError:
+    return StatusError(failure(413, "RequestEntityTooLarge", f"Request entity too large: limit is {BODY_LIMIT}"))

@@ -9,13 +9,13 @@ from prometheus_client.core import CounterMetricFamily, HistogramMetricFamily
 from prometheus_client.metrics_core import Metric
 
 from crdkit.conversion.calls import CALL_BOUNDS, DEFINITION_BOUNDS, Key
-from crdkit.meta.histogram import Durations, cumulative
+from crdkit.meta.histogram import Histogram, cumulative
 
 _DEFINITION: Final = ("crd_name", "from_version", "to_version", "succeeded")
 _OUTCOME: Final = ("result", "failure_type")
 
 
-def families(series: Mapping[Key, Durations]) -> list[Metric]:
+def families(series: Mapping[Key, Histogram]) -> list[Metric]:
     """All that is told of them."""
     by_definition = HistogramMetricFamily(
         "apiserver_crd_conversion_webhook_duration_seconds",
@@ -47,16 +47,16 @@ def _outcome(key: Key) -> tuple[str, ...]:
 
 
 def _together(
-    series: Mapping[Key, Durations], labels: Callable[[Key], tuple[str, ...]]
-) -> dict[tuple[str, ...], list[Durations]]:
-    found: dict[tuple[str, ...], list[Durations]] = {}
+    series: Mapping[Key, Histogram], labels: Callable[[Key], tuple[str, ...]]
+) -> dict[tuple[str, ...], list[Histogram]]:
+    found: dict[tuple[str, ...], list[Histogram]] = {}
     for key, counted in series.items():
         found.setdefault(labels(key), []).append(counted)
     return found
 
 
 def _add(
-    family: HistogramMetricFamily, counted: Mapping[tuple[str, ...], list[Durations]], bounds: Sequence[float]
+    family: HistogramMetricFamily, counted: Mapping[tuple[str, ...], list[Histogram]], bounds: Sequence[float]
 ) -> None:
     for labels, parts in counted.items():
         family.add_metric(labels, list(cumulative(parts, bounds)), sum(part.seconds for part in parts))

@@ -6,19 +6,19 @@ import asyncio
 from time import perf_counter
 from typing import Final, Protocol
 
-from crdkit.meta.status import Refusal, bad_request, failure
+from crdkit.meta.status import StatusError, bad_request, failure
 from crdkit.server import durations
 
 LONGEST_REQUEST: Final = 60.0
 TICK: Final = 1.0
 
 
-def timed_out() -> Refusal:
-    return Refusal(failure(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {}))
+def timed_out() -> StatusError:
+    return StatusError(failure(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {}))
 
 
 def requested(timeout: str | None) -> float:
-    """The seconds that the parameter ``timeout`` leaves. Raises `Refusal` (400)."""
+    """The seconds that the parameter ``timeout`` leaves. Raises `StatusError` (400)."""
     if not timeout:
         return LONGEST_REQUEST
     try:

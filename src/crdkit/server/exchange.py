@@ -9,7 +9,7 @@ from typing import Final
 
 from crdkit.access.user import User
 from crdkit.gocompat import json
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Response
@@ -140,7 +140,7 @@ class Exchange:
             body = await rendering.render(body, JSON, pretty=pretty)
         return await self.whole(answer.code, body, answer.content_type, answer.cache_control, answer.headers)
 
-    async def refuse(self, refusal: Refusal, more: Iterable[tuple[str, str]] = ()) -> Outgoing:
+    async def refuse(self, refusal: StatusError, more: Iterable[tuple[str, str]] = ()) -> Outgoing:
         """A Status. Its sender may have accepted only what a Status cannot be: then it is JSON."""
         self.refusal = refusal.status
         details = refusal.status.get("details") or {}
@@ -153,7 +153,7 @@ class Exchange:
                 return outgoing
         return await self.objects(refusal.code, json.encode(refusal.status), media, more)
 
-    def late(self, refusal: Refusal) -> Outgoing:
+    def late(self, refusal: StatusError) -> Outgoing:
         """What is told past the deadline, as a real server does past all its encoders: a Status that does not say so, and is a text."""
         self.refusal = refusal.status
         told = {name: value for name, value in refusal.status.items() if name not in ("kind", "apiVersion")}

@@ -21,9 +21,9 @@ from crdkit.access.user import MASTERS, User
 from crdkit.controllers.manager import Controller
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.conversion.strategies import Strategies
-from crdkit.meta.offload import offload, offload_if
+from crdkit.meta.offload import run_in_thread, run_in_thread_if
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.resources.registry import Registry
 from crdkit.scheme.runtime_config import RuntimeConfig
@@ -153,7 +153,7 @@ class Server:
         await self._connections.drain(seconds)
         await self._close()
         for log in self._logs.values():
-            await offload(log.close)
+            await run_in_thread(log.close)
 
     async def reset(self) -> None:
         """Forget every object of a store in memory, under the same address; watches end."""
@@ -236,7 +236,7 @@ class Server:
         settings = self._settings
         if not settings.encrypted:
             return None
-        return await offload_if(settings.warmed, self._identity.serving_context, settings.client_authorities)
+        return await run_in_thread_if(settings.warmed, self._identity.serving_context, settings.client_authorities)
 
     def _locate(self, listening: socket.socket, token: str) -> Address:
         settings = self._settings
@@ -271,7 +271,7 @@ def _openapi(registry: Registry) -> PathHandler:
 def _is_served(registry: Registry, group: str, version: str, resource: str) -> bool:
     try:
         return registry.find(group, version, resource) is not None
-    except Refusal:  # it is, but its objects cannot be converted
+    except StatusError:  # it is, but its objects cannot be converted
         return True
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.status import Refusal, failure, internal_error
+from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.registry.request import Query
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
@@ -12,12 +12,12 @@ from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
 _READS: Final = frozenset(("get", "list", "watch"))
 
 
-def refusal(error: StorageError) -> Refusal:
+def refusal(error: StorageError) -> StatusError:
     """Say what is wrong. None of it invites a client to try again by itself: a write may have been made."""
     if isinstance(error, Unavailable):
-        return Refusal(failure(504, "Timeout", str(error), {}))
+        return StatusError(failure(504, "Timeout", str(error), {}))
     if isinstance(error, StorageClosed):
-        return Refusal(failure(503, "ServiceUnavailable", "the server is stopping", {}))
+        return StatusError(failure(503, "ServiceUnavailable", "the server is stopping", {}))
     return internal_error(str(error))
 
 

@@ -6,7 +6,7 @@ import asyncio
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import offload
+from crdkit.meta.offload import run_in_thread
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Request
@@ -79,7 +79,7 @@ _OBJECT: Final[JsonObject] = {
 async def warm_up(registry: Registry) -> None:
     """Load it in a worker thread, and try it in another: what is tried has work for the workers."""
     await asyncio.sleep(AFTER)
-    await offload(_load, registry.kube)
+    await run_in_thread(_load, registry.kube)
     await asyncio.to_thread(lambda: asyncio.run(_rehearse(registry.kube)))
 
 

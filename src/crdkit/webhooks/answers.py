@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta.offload import offload_if
+from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import Json
 from crdkit.webhooks.address import Address
 from crdkit.webhooks.caller import JSON, Answer, Caller, CallFailed
@@ -32,7 +32,7 @@ async def ask(caller: Caller, address: Address, body: bytes, *, seconds: float) 
     """Post a body and give that of the answer, which is not empty. Raises `CallFailed`."""
     answer = await caller.post(address, body, seconds=seconds)
     if not 200 <= answer.status <= 206:
-        message = await offload_if(takes_long(answer.body), _status_message, answer.body)
+        message = await run_in_thread_if(takes_long(answer.body), _status_message, answer.body)
         raise CallFailed(_generic(answer) if message is None else message)
     if not answer.body:
         raise CallFailed(

@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple, TypeVar
 
 from crdkit.gocompat import fmt
 from crdkit.meta.begun import within_task
-from crdkit.meta.offload import offload
+from crdkit.meta.offload import run_in_thread
 from crdkit.webhooks.address import DEFAULT_PORT, Address
 from crdkit.webhooks.caller import Answer, CallFailed
 from crdkit.webhooks.connection import Broken, TimedOut
@@ -142,7 +142,7 @@ class HttpCaller:
 
 async def _open(place: _Place) -> Pool:
     """A pool, whose certificates are loaded in a worker thread, for that takes long."""
-    context = None if place.plain else await offload(trusting, place.bundle)
+    context = None if place.plain else await run_in_thread(trusting, place.bundle)
     return Pool(place.host, place.port, place.name, context)
 
 

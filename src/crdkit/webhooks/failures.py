@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta.offload import offload
+from crdkit.meta.offload import run_in_thread
 from crdkit.webhooks.caller import CallFailed
 
 TIMED_OUT: Final = "context deadline exceeded"
@@ -54,7 +54,7 @@ async def words_of(error: OSError, host: str, port: int, name: str, bundle: byte
         reason = error.reason or ""
         return next((words for part, words in _TLS if part in reason), f"tls: {reason.lower().replace('_', ' ')}")
     if isinstance(error, socket.gaierror):
-        return f"dial tcp: lookup {host} on {await offload(_name_server)}: no such host"
+        return f"dial tcp: lookup {host} on {await run_in_thread(_name_server)}: no such host"
     if "handshake is taking longer" in str(error):
         return "net/http: TLS handshake timeout"
     if error.errno == errno.ECONNRESET or isinstance(error, ConnectionAbortedError):

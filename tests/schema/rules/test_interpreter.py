@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta.offload import Impatient
+from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.version import V1_33
 from tests.schema.rules.helpers import Schema, failures, outcome, rooted, ruled, rules_of
 
@@ -199,6 +199,6 @@ class TestBudgets:
         rules = rules_of(schema)
         for _ in range(20):
             assert rules.validate({"spec": {"v": [1] * 10}}, inline_budget=50_000).errors == []
-            with pytest.raises(Impatient):
+            with pytest.raises(BudgetExceeded):
                 rules.validate({"spec": {"v": [1] * 300}}, inline_budget=50_000)
         assert rules.validate({"spec": {"v": [1] * 300}}).errors == []

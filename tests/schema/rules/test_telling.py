@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from crdkit.meta.offload import Impatient
+from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.schema.rules import rule_set
 from crdkit.schema.rules.interpreter import RuleResults, Run
@@ -83,7 +83,7 @@ def test_a_dear_message_takes_patience() -> None:
     rule = {"rule": "self.size() == 0", "messageExpression": f"{PAIRS} ? 'none' : ''"}
     rules, obj = warm(rules_of(rooted(v=ruled(DEAR, rule)))), {"spec": {"v": ["a"] * 30}}
     assert [error.detail for error in rules.validate(obj).errors] == ["none"]
-    with pytest.raises(Impatient):
+    with pytest.raises(BudgetExceeded):
         rules.validate(obj, inline_budget=10_000)
 
 

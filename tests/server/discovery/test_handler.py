@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.gocompat import json
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
@@ -67,7 +67,7 @@ async def test_most_documents_answer_any_method(path: str) -> None:
 
 @pytest.mark.parametrize("path", ["/api", "/api/v1", "/apis/apiextensions.k8s.io/v1"])
 async def test_those_of_built_in_versions_can_only_be_read(path: str) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         await ask(path, method="HEAD")
     assert refused.value.code == 405
 
@@ -83,18 +83,18 @@ async def test_the_aggregated_form_wins(accept: str) -> None:
 
 async def test_an_older_aggregated_form_is_gone() -> None:
     assert await kind("/apis", f"{V2_BETA},application/json") == "APIGroupList"
-    with pytest.raises(Refusal, match="only the following media types are accepted"):
+    with pytest.raises(StatusError, match="only the following media types are accepted"):
         await ask("/apis", V2_BETA)
 
 
 async def test_one_group_has_no_aggregated_form() -> None:
-    with pytest.raises(Refusal, match="only the following media types are accepted"):
+    with pytest.raises(StatusError, match="only the following media types are accepted"):
         await ask("/apis/example.com", V2)
 
 
 async def test_the_core_group_tells_what_it_could_be_read_as() -> None:
     with pytest.raises(
-        Refusal, match="406: Not Acceptable\n\nAvailable representations: application/json, application/yaml"
+        StatusError, match="406: Not Acceptable\n\nAvailable representations: application/json, application/yaml"
     ):
         await ask("/api", "text/html")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints import negotiation
 from crdkit.server.endpoints.negotiation import Media
@@ -55,7 +55,7 @@ def test_the_best_of_what_is_accepted_is_written(accept: str, expected: str) -> 
     ],
 )
 def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         negotiation.for_objects(accept)
     assert refused.value.status == {
         "kind": "Status",
@@ -87,14 +87,14 @@ def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
 )
 def test_other_forms_are_asked_for_by_parameters(accept: str, form: ResponseFormat | None) -> None:
     if form is None:
-        with pytest.raises(Refusal):
+        with pytest.raises(StatusError):
             negotiation.for_objects(accept)
     else:
         assert negotiation.for_objects(accept).form == form
 
 
 def test_a_watch_cannot_be_yaml() -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         negotiation.check_streamed(negotiation.for_objects(YAML))
     assert str(refused.value) == (
         "only the following media types are accepted: application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
@@ -126,7 +126,7 @@ def test_the_type_of_a_body_is_read_leniently(content_type: str, expected: str) 
     "content_type", ["text/plain", "application/json;x", "application/json; a=1; a=2", "application/x-yaml", ";"]
 )
 def test_other_types_of_a_body_are_unsupported(content_type: str) -> None:
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         negotiation.check_body_type(content_type)
     assert refused.value.code == 415
     assert (
@@ -137,7 +137,7 @@ def test_other_types_of_a_body_are_unsupported(content_type: str) -> None:
 
 def test_patches_have_types_of_their_own() -> None:
     assert negotiation.check_patch_type("application/merge-patch+json; charset=utf-8") == "application/merge-patch+json"
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(StatusError) as refused:
         negotiation.check_patch_type("application/strategic-merge-patch+json")
     assert str(refused.value) == (
         "the body of the request was in an unknown format - accepted media types include: "

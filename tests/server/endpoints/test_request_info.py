@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta.status import PlainRefusal
+from crdkit.meta.status import PlainTextError
 from crdkit.server.endpoints import request_info
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.endpoints.target import split
@@ -87,10 +87,10 @@ def test_a_name_in_the_path_differs_from_one_in_a_selector() -> None:
 
 
 def test_a_watch_without_a_resource_cannot_be_made_out() -> None:
-    with pytest.raises(PlainRefusal) as refused:
+    with pytest.raises(PlainTextError) as refused:
         info_of("GET /apis/example.com/v1/watch")
     assert refused.value.code == 500
-    assert refused.value.text == (
+    assert refused.value.body == (
         'Internal Server Error: "/apis/example.com/v1/watch": failed to create RequestInfo: '
         "unable to determine kind and namespace from url, /apis/example.com/v1/watch\n"
     )

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.admission.attributes import Attributes
-from crdkit.meta.status import Refusal, forbidden
+from crdkit.meta.status import StatusError, forbidden
 
 _NAMELESS: Final = "Unknown"
 
 
-def forbidden_by(attributes: Attributes, why: str) -> Refusal:
+def forbidden_by(attributes: Attributes, why: str) -> StatusError:
     """Names the object as far as it has a name yet."""
     metadata = (attributes.obj or {}).get("metadata")
     name = attributes.name

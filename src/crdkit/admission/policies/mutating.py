@@ -25,7 +25,7 @@ from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat.fmt import quote
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, failure, internal_error
+from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.meta.types import JsonObject
 from crdkit.patch import json_patch
 
@@ -102,7 +102,7 @@ class _Pass:
     faults: _Faults = field(default_factory=_Faults)
 
     async def follow(self, invocation: _Invocation, namespace: JsonObject | None) -> None:
-        """Raises a `Refusal` where the object cannot be changed at all."""
+        """Raises a `StatusError` where the object cannot be changed at all."""
         policy, binding, variant, param = invocation
         before, old = self.objects.known[variant.kind]
         sight = Sight(self.objects.attributes, variant, before, old, self.authorizer, namespace, param)
@@ -150,7 +150,7 @@ class MutatingPolicies:
     async def run(
         self, policies: Sequence[InForce], attributes: Attributes, round_: Round, again: Reinvocation
     ) -> None:
-        """Let them change the request's object. Raises a `Refusal`."""
+        """Let them change the request's object. Raises a `StatusError`."""
         if not policies:
             return
         pass_ = _Pass(_Objects(attributes), round_, again, self._authorizer)
@@ -183,7 +183,7 @@ class MutatingPolicies:
             if variant is None:
                 return []
             resource = params.resource_of(policy.spec, self._source)
-        except (BadConfiguration, Refusal) as error:
+        except (BadConfiguration, StatusError) as error:
             faults.add(policy, None, f"failed to configure policy: {error}")
             return []
         found: list[_Invocation] = []
@@ -192,7 +192,7 @@ class MutatingPolicies:
                 found += await self._bound(_Invocation(policy, binding, variant, None), resource, pass_.objects)
             except ConversionFailed as error:
                 faults.add(policy, None, f"failed to configure policy: {error}")
-            except (BadConfiguration, Refusal) as error:
+            except (BadConfiguration, StatusError) as error:
                 faults.add(policy, binding, f"failed to configure binding: {error}")
         return found
 
@@ -210,16 +210,16 @@ class MutatingPolicies:
 
 
 def _type_of(attributes: Attributes, kind: Kind) -> Type:
-    """Raises a `Refusal` (503) where it is not known how such objects are merged."""
+    """Raises a `StatusError` (503) where it is not known how such objects are merged."""
     type_ = attributes.target.type_of(kind)
     if type_ is None:
         why = "There can be a delay between when CustomResourceDefinitions are created and when they are available."
         message = f"Resource kind {kind.api_version}, Kind={kind.kind} not found. {why}"
-        raise Refusal(failure(503, "ServiceUnavailable", message))
+        raise StatusError(failure(503, "ServiceUnavailable", message))
     return type_
 
 
-def _refusal(attributes: Attributes, faults: _Faults) -> Refusal:
+def _refusal(attributes: Attributes, faults: _Faults) -> StatusError:
     """All that went wrong is told, the first of it as the message."""
     refusal = forbidden_by(attributes, "admission request denied by policy")
     message, reason = faults.told[0]

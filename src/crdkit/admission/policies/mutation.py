@@ -13,12 +13,12 @@ from crdkit.admission.policies.policy import Policy
 from crdkit.builtin.admission.expressions import MUTATIONS, Scope
 from crdkit.builtin.admission.messages import NotJson, ObjectValue, Operation
 from crdkit.cel.values import Value
-from crdkit.managedfields.typed.list_items import Unnameable
+from crdkit.managedfields.typed.list_items import InvalidListItem
 from crdkit.managedfields.typed.merge import merge
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.typed.validate import NotOfType, explain, require
+from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import PatchFailed, TestFailed
 
@@ -83,7 +83,7 @@ def _patched(value: Value, obj: JsonObject, type_: Type, roots: Sequence[Value])
             _check_places(written)
         operations.append(_json(operation, roots))
     try:
-        return json_patch.patched(copied(obj), operations)
+        return json_patch.apply_patch(deep_copy(obj), operations)
     except TestFailed:
         return obj
     except PatchFailed as error:
@@ -104,23 +104,23 @@ def _merged(value: Value, obj: JsonObject, type_: Type, roots: Sequence[Value]) 
         msg = "invalid return type: *dynamic.ObjectVal"
         raise MutationFailed(msg) from error
     try:
-        if natives.foreign and (wrong := list(explain(type_, patch, duplicates=False))):
-            raise NotOfType(wrong)  # noqa: TRY301 (told like all that does not fit)
-        require(type_, patch, duplicates=False)
-    except NotOfType as error:
+        if natives.foreign and (wrong := list(find_errors(type_, patch, duplicates=False))):
+            raise ValidationErrors(wrong)  # noqa: TRY301 (told like all that does not fit)
+        validate(type_, patch, duplicates=False)
+    except ValidationErrors as error:
         msg = f"error applying patch: failed to convert patch object to typed object: {error}"
         raise MutationFailed(msg) from error
     if wholes := list(_wholes(type_, patch, "")):
         msg = f"error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: {', '.join(wholes)}"
         raise MutationFailed(msg)
     try:
-        require(type_, obj, duplicates=True)
-    except NotOfType as error:
+        validate(type_, obj, duplicates=True)
+    except ValidationErrors as error:
         msg = f"error applying patch: failed to convert original object to typed object: {error}"
         raise MutationFailed(msg) from error
     try:
-        merged: JsonObject = copied(merge(type_, obj, patch))
-    except Unnameable as error:
+        merged: JsonObject = deep_copy(merge(type_, obj, patch))
+    except InvalidListItem as error:
         msg = f"error applying patch: failed to merge patch: {error}"
         raise MutationFailed(msg) from error
     return merged

@@ -27,10 +27,10 @@ from crdkit.cel.values import (
     find,
 )
 from crdkit.gocompat import fmt
-from crdkit.managedfields.value import Foreign
+from crdkit.managedfields.value import NonJsonValue
 from crdkit.meta.types import Json, JsonObject
 
-_NULL: Final = Foreign("NULL_VALUE", "0", "structpb.NullValue")
+_NULL: Final = NonJsonValue("NULL_VALUE", "0", "structpb.NullValue")
 _UNITS: Final = (("h", 3600 * 10**9), ("m", 60 * 10**9))
 _MONTHS: Final = (
     "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December",
@@ -78,7 +78,7 @@ class Natives:
             try:
                 return self.object(value)
             except Unkeyed as error:
-                return self._strange(Foreign(str(error), "(*types.Err)", "*types.Err"))
+                return self._strange(NonJsonValue(str(error), "(*types.Err)", "*types.Err"))
         if isinstance(value, ConcatList):
             return [self._element(element) for element in value]
         if isinstance(value, (*LISTS, *MAPS)):
@@ -87,18 +87,20 @@ class Natives:
             return value
         return self._strange(_scalar(value))
 
-    def _strange(self, value: Foreign) -> Foreign:
+    def _strange(self, value: NonJsonValue) -> NonJsonValue:
         self.foreign = True
         return value
 
-    def _container(self, value: Value) -> Foreign:
+    def _container(self, value: Value) -> NonJsonValue:
         if isinstance(value, LISTS):
             elements = [self._element(element) for element in value]
             kind = "[]string" if isinstance(value, StringList) else "[]ref.Val"
-            return Foreign(fmt.to_text(elements), fmt.go_syntax(elements).replace("[]interface {}", kind, 1), kind)
+            return NonJsonValue(
+                fmt.format_value(elements), fmt.go_syntax(elements).replace("[]interface {}", kind, 1), kind
+            )
         entries = {str(key): self._element(find(value, key)) for key in value}
         syntax = fmt.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
-        return Foreign(fmt.to_text(entries), syntax, "map[ref.Val]ref.Val")
+        return NonJsonValue(fmt.format_value(entries), syntax, "map[ref.Val]ref.Val")
 
     def _is_taken(self, value: Value) -> bool:
         if self._known is None:
@@ -136,19 +138,19 @@ def _collect(value: Value, known: set[int]) -> None:
             _collect(below, known)
 
 
-def _scalar(value: Value) -> Foreign:
+def _scalar(value: Value) -> NonJsonValue:
     if value is None:
         return _NULL
     if isinstance(value, Uint):
-        return Foreign(str(int(value)), hex(value), "uint64")
+        return NonJsonValue(str(int(value)), hex(value), "uint64")
     if isinstance(value, bytes):
-        return Foreign(fmt.to_text(list(value)), f"[]uint8{{{', '.join(map(hex, value))}}}", "[]uint8")
+        return NonJsonValue(fmt.format_value(list(value)), f"[]uint8{{{', '.join(map(hex, value))}}}", "[]uint8")
     if isinstance(value, Duration):
-        return Foreign(_duration(value.nanos), str(value.nanos), "time.Duration")
+        return NonJsonValue(_duration(value.nanos), str(value.nanos), "time.Duration")
     if isinstance(value, Timestamp):
         return _moment(value)
     name = type(value).__name__.lower()
-    return Foreign(name, name, name)
+    return NonJsonValue(name, name, name)
 
 
 def _duration(nanos: int) -> str:
@@ -170,7 +172,7 @@ def _fraction(value: int, size: int) -> str:
     return f"{whole}.{rest:0{len(str(size)) - 1}d}".rstrip("0") if rest else str(whole)
 
 
-def _moment(value: Timestamp) -> Foreign:
+def _moment(value: Timestamp) -> NonJsonValue:
     text = format_timestamp(value)
     date, _, clock = text.partition("T")
     clock, zone = (clock[:-1], "Z") if clock.endswith("Z") else (clock[:-6], clock[-6:])
@@ -180,7 +182,7 @@ def _moment(value: Timestamp) -> Foreign:
     hour, minute, second = map(int, clock.partition(".")[0].split(":"))
     place = "time.UTC" if zone == "Z" else 'time.Location("")'
     nanos = value.nanos % 10**9
-    return Foreign(
+    return NonJsonValue(
         shown,
         f"time.Date({year}, time.{_MONTHS[month - 1]}, {day}, {hour}, {minute}, {second}, {nanos}, {place})",
         "time.Time",
@@ -193,14 +195,14 @@ def in_protobuf(value: Json) -> Json:
         return {name: in_protobuf(below) for name, below in value.items()}
     if isinstance(value, list):
         return [in_protobuf(element) for element in value]
-    if isinstance(value, Foreign):
+    if isinstance(value, NonJsonValue):
         return _foreign_in_protobuf(value)
     if isinstance(value, int | float) and not isinstance(value, bool):
         return _double(float(value))
     return value
 
 
-def _foreign_in_protobuf(value: Foreign) -> Json:
+def _foreign_in_protobuf(value: NonJsonValue) -> Json:
     if value.go_type == "uint64":
         return _double(float(value))
     if value.go_type == "[]uint8":

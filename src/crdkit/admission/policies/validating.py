@@ -20,7 +20,7 @@ from crdkit.admission.versioned import Versions
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 
 _CODES: Final = {"Forbidden": 403, "Unauthorized": 401, "RequestEntityTooLarge": 413, INVALID: 422}
@@ -58,7 +58,7 @@ class ValidatingPolicies:
         self._source = source
 
     async def run(self, policies: Sequence[InForce], attributes: Attributes) -> None:
-        """Raises the `Refusal` of the first policy that denies the request."""
+        """Raises the `StatusError` of the first policy that denies the request."""
         versions, outcome = Versions(attributes), _Outcome()
         for policy, bindings in policies:
             await self._follow(policy, bindings, versions, outcome)
@@ -76,7 +76,7 @@ class ValidatingPolicies:
             if variant is None:
                 return
             resource = params.resource_of(policy.spec, self._source)
-        except (BadConfiguration, Refusal) as error:
+        except (BadConfiguration, StatusError) as error:
             _deny(outcome, policy, "", f"failed to configure policy: {error}")
             return
         namespace = self._namespaces.shown(attributes)
@@ -84,7 +84,7 @@ class ValidatingPolicies:
         for binding in bindings:
             try:
                 sights = await self._sights(binding, variant, resource, versions)
-            except (BadConfiguration, Refusal) as error:
+            except (BadConfiguration, StatusError) as error:
                 _deny(outcome, policy, binding.name, f"failed to configure binding: {error}")
                 continue
             for sight in sights:
@@ -98,7 +98,7 @@ class ValidatingPolicies:
     async def _sights(
         self, binding: Binding, variant: Variant, resource: ParamResource | None, versions: Versions
     ) -> list[Sight]:
-        """What a policy sees by way of a binding, once for each parameter. Raises `BadConfiguration`, or a `Refusal`."""
+        """What a policy sees by way of a binding, once for each parameter. Raises `BadConfiguration`, or a `StatusError`."""
         attributes = versions.attributes
         constraints = binding.spec.get("matchResources")
         if constraints is not None and matching.policy_variant(constraints, attributes, self._namespaces) is None:
@@ -143,7 +143,7 @@ def _act(
     outcome.denials += [_Denial(policy.name, binding.name, Objection(fault)) for fault in opinion.faults]
 
 
-def _refusal(attributes: Attributes, denial: _Denial) -> Refusal:
+def _refusal(attributes: Attributes, denial: _Denial) -> StatusError:
     message = str(denial)
     refusal = forbidden_by(attributes, message)
     reason = denial.objection.reason

@@ -32,7 +32,7 @@ class Parsed:
 
 def parse(text: str, macros: Macros) -> Parsed:
     """Raises `CompileError`."""
-    nesting.make_room()  # an expression nests up to 250 levels, and each takes dozens of frames to parse or check
+    nesting.raise_recursion_limit()  # an expression nests up to 250 levels, and each takes dozens of frames to parse or check
     source = Source(text)
     if len(text) > MAX_SIZE:
         issue = Issue(NOWHERE, f"expression code point size exceeds limit: size: {len(text)}, limit {MAX_SIZE}")

@@ -136,7 +136,7 @@ def int_of_duration(value: Duration) -> int:
 @LIBRARY.function("int", (STRING,), INT, id="string_to_int64")
 def int_of_string(text: str) -> int:
     """Decimal digits with a sign or without."""
-    if _INT.match(text) and MIN_INT <= (value := numeric.of_digits(text)) <= MAX_INT:
+    if _INT.match(text) and MIN_INT <= (value := numeric.parse_decimal(text)) <= MAX_INT:
         return value
     raise unconvertible(text, INT)
 
@@ -171,7 +171,7 @@ def uint_of_int(value: int) -> Uint:
 @LIBRARY.function("uint", (STRING,), UINT, id="string_to_uint64")
 def uint_of_string(text: str) -> Uint:
     """Decimal digits."""
-    if _UINT.match(text) and (value := numeric.of_digits(text)) < 2**64:
+    if _UINT.match(text) and (value := numeric.parse_decimal(text)) < 2**64:
         return Uint(value)
     raise unconvertible(text, UINT)
 

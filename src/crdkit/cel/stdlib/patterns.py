@@ -69,6 +69,6 @@ def _width(encoded: bytes, position: int) -> int:
 @lru_cache(maxsize=_REMEMBERED)
 def compile_pattern(pattern: str) -> Pattern:
     """Compile a pattern. Raises `EvaluationError` with Go's text."""
-    if fault := regexp.fault_of(pattern):
+    if fault := regexp.compile_error(pattern):
         raise EvaluationError(fault)
     return Pattern(pattern)

@@ -119,7 +119,7 @@ def _atoi(text: str) -> int:
     if not (digits.isascii() and digits.isdigit()):
         msg = f'strconv.Atoi: parsing "{text}": invalid syntax'
         raise EvaluationError(msg)
-    return numeric.of_digits(text)
+    return numeric.parse_decimal(text)
 
 
 def _local_seconds(value: Timestamp, zone: str) -> int:

@@ -21,7 +21,7 @@ from crdkit.controllers.garbage_collection.kinds import Kinds, group_of, is_igno
 from crdkit.controllers.garbage_collection.owners import Owners
 from crdkit.controllers.work_queue import Work
 from crdkit.gocompat import json
-from crdkit.meta.status import PlainRefusal, Refusal
+from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.encoding.patch_types import MERGE_PATCH
@@ -149,12 +149,12 @@ class GarbageCollector:
                     await self._finish(entry, metadata, decision)
         except ResourceChanged:
             self._work.add((key,))
-        except PlainRefusal:
+        except PlainTextError:
             self._await(group_of(key), key)
-        except Refusal as refusal:
+        except StatusError as refusal:
             self._overlook(refusal, key)
 
-    def _overlook(self, refusal: Refusal, key: str) -> None:
+    def _overlook(self, refusal: StatusError, key: str) -> None:
         """What has changed meanwhile is looked at again, what has gone is in order. Raises any other refusal."""
         reason = refusal.status.get("reason")
         if reason == "Conflict":
@@ -189,7 +189,7 @@ class GarbageCollector:
         request.content_type, request.user_agent = "application/json", _AGENT
         try:
             await self._registry.handle(request)
-        except Refusal as refusal:
+        except StatusError as refusal:
             logger.info("an event about %s was refused: %s", key, refusal)
 
     # Doing what is decided
@@ -228,7 +228,7 @@ class GarbageCollector:
                 return
             try:
                 await self._patch(entry, metadata, {"ownerReferences": kept or None})
-            except Refusal as refusal:
+            except StatusError as refusal:
                 if refusal.status.get("reason") not in ("Conflict", "NotFound"):
                     raise
 
@@ -247,7 +247,7 @@ class GarbageCollector:
             )
 
     async def _patch(self, entry: Entry, metadata: JsonObject, change: dict[str, Json]) -> None:
-        """Change the metadata of an object as it stands in an entry. Raises a `Refusal`, or a `PlainRefusal` if it is not served."""
+        """Change the metadata of an object as it stands in an entry. Raises a `StatusError`, or a `PlainTextError` if it is not served."""
         resource = self._resource(entry.key)
         if resource is None:
             return

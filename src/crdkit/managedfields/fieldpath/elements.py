@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 
 from crdkit.gocompat import fmt, json
 from crdkit.gocompat.json import JsonError
-from crdkit.managedfields.value import Foreign
+from crdkit.managedfields.value import NonJsonValue
 from crdkit.meta.types import Json
 
 Element: TypeAlias = str
@@ -166,7 +166,7 @@ def shown_value(item: Json) -> str:
     """A value within a path that is shown."""
     if item is None:
         return "null"
-    if isinstance(item, Foreign):
+    if isinstance(item, NonJsonValue):
         return "{{undefined}}"
     if isinstance(item, str):
         return fmt.quote(item)
@@ -174,4 +174,4 @@ def shown_value(item: Json) -> str:
         return "[" + ",".join(shown_value(part) for part in item) + "]"
     if isinstance(item, dict):
         return "".join(f"{name}={shown_value(item[name])}" for name in sorted(item))
-    return fmt.to_text(item)
+    return fmt.format_value(item)

@@ -38,7 +38,7 @@ class Comparison(NamedTuple):
 
 
 def compare(type_: Type, old: Json, new: Json) -> Comparison:
-    """Compare two values that are of the type. Raises `Unnameable` if one is not, somewhere where they differ."""
+    """Compare two values that are of the type. Raises `InvalidListItem` if one is not, somewhere where they differ."""
     removed, modified, added = _compare(type_, old, new)
     return Comparison(removed or {}, modified or {}, added or {})
 
@@ -48,7 +48,7 @@ def compare_changes(
 ) -> Comparison:
     """The same for an object that is known to be equal, but for some of its fields, to one which is of the type.
 
-    Unless it is known that it ``conforms`` itself, raises `Unnameable` if one of these fields is not of its type now.
+    Unless it is known that it ``conforms`` itself, raises `InvalidListItem` if one of these fields is not of its type now.
     """
     removed, modified, added = _compare_fields(type_, old, new, changes, _take_for_granted if conforms else _check)
     return Comparison(removed or {}, modified or {}, added or {})
@@ -73,7 +73,7 @@ def same(one: Json, other: Json) -> bool:
 
 
 Check: TypeAlias = Callable[[Type, Json], None]
-"""Raises `Unnameable` for what is not of the type."""
+"""Raises `InvalidListItem` for what is not of the type."""
 _Nodes: TypeAlias = tuple[FieldSet | None, FieldSet | None, FieldSet | None]
 """What a comparison has to say of one element: its nodes of what was removed, modified and added; None where there is nothing."""
 _NOTHING: Final[_Nodes] = (None, None, None)
@@ -120,7 +120,7 @@ def _compare_maps(map_: MapType, old: Mapping[str, Json], new: Mapping[str, Json
             continue
         type_ = fields.get(name, values)
         if type_ is None:
-            raise list_items.Unnameable(f".{name}: field not declared in schema")
+            raise list_items.InvalidListItem(f".{name}: field not declared in schema")
         if before is _ABSENT:
             added["f:" + name] = everything(type_, value)
         elif before != value or is_loose(type_):
@@ -151,7 +151,7 @@ def _compare_fields(type_: Type, old: Json, new: Json, changes: Changes, check: 
                 removed["f:" + name] = everything(child, old[name])
             continue
         if child is None:
-            raise list_items.Unnameable(f".{name}: field not declared in schema")
+            raise list_items.InvalidListItem(f".{name}: field not declared in schema")
         value, before = new[name], old.get(name, _ABSENT)
         if isinstance(below, dict):
             _note("f:" + name, _compare_fields(child, before, value, below, check), removed, modified, added)
@@ -189,7 +189,7 @@ def _compare_places(list_: ListType, old: list[Json], new: list[Json], places: P
 
 def _check(type_: Type, value: Json) -> None:
     if not conforms(type_, value):
-        raise list_items.Unnameable("not of the type")
+        raise list_items.InvalidListItem("not of the type")
 
 
 def _take_for_granted(_type: Type, _value: Json) -> None:
@@ -292,23 +292,23 @@ def _node_of_items(type_: Type, found: list[Json]) -> FieldSet | None:
 
 
 def everything(type_: Type, value: Json) -> FieldSet:
-    """The node of a value that is wholly new, or wholly gone: itself and all in it. Raises `Unnameable`."""
+    """The node of a value that is wholly new, or wholly gone: itself and all in it. Raises `InvalidListItem`."""
     facet = type_.facet(value)
     if not value or isinstance(facet, Scalar) or facet.atomic:
         return LEAF
     node: FieldSet = {SELF: LEAF}
     if isinstance(facet, MapType):
         if value.__class__ is not dict:
-            raise list_items.Unnameable("expected map")
+            raise list_items.InvalidListItem("expected map")
         fields, values = facet.fields, facet.values
         for name, child in value.items():
             child_type = fields.get(name, values)
             if child_type is None:
-                raise list_items.Unnameable(f".{name}: field not declared in schema")
+                raise list_items.InvalidListItem(f".{name}: field not declared in schema")
             node[elements.field(name)] = everything(child_type, child)
         return node
     if value.__class__ is not list:
-        raise list_items.Unnameable("expected list")
+        raise list_items.InvalidListItem("expected list")
     for item in value:
         element = list_items.element_of(facet, item)
         node[element] = LEAF if element in node else everything(facet.items, item)

@@ -13,7 +13,7 @@ from crdkit.managedfields.typed.schema import ListType
 from crdkit.meta.types import Json
 
 
-class Unnameable(ValueError):
+class InvalidListItem(ValueError):
     """An item that nothing names; the text says why."""
 
 
@@ -26,7 +26,7 @@ _ALL_MISSING: Final = "associative list with keys has an element that omits all 
 
 
 def element_of(list_: ListType, item: Json) -> Element:
-    """The element that names an item of a set or map list. Raises `Unnameable`."""
+    """The element that names an item of a set or map list. Raises `InvalidListItem`."""
     keys = list_.keys
     if not keys:
         check_set_item(item)
@@ -37,7 +37,7 @@ def element_of(list_: ListType, item: Json) -> Element:
 
 
 def elements_of(list_: ListType, values: list[Json]) -> list[Element]:
-    """Those of all items of a list. Raises `Unnameable`."""
+    """Those of all items of a list. Raises `InvalidListItem`."""
     if len(list_.keys) == 1:
         (name,) = list_.keys
         try:
@@ -50,21 +50,21 @@ def elements_of(list_: ListType, values: list[Json]) -> list[Element]:
 
 
 def check_set_item(item: Json) -> None:
-    """A set has scalars. Raises `Unnameable`."""
+    """A set has scalars. Raises `InvalidListItem`."""
     if isinstance(item, dict):
-        raise Unnameable("associative list without keys has an element that's a map type")
+        raise InvalidListItem("associative list without keys has an element that's a map type")
     if isinstance(item, list):
-        raise Unnameable("not supported: associative list with lists as elements")
+        raise InvalidListItem("not supported: associative list with lists as elements")
     if item is None:
-        raise Unnameable("associative list without keys has an element that's an explicit null")
+        raise InvalidListItem("associative list without keys has an element that's an explicit null")
 
 
 def keys_of(list_: ListType, item: Json) -> list[tuple[str, Json]]:
-    """The keys of an item and their values, in the order of their names; what is missing has its default. Raises `Unnameable`."""
+    """The keys of an item and their values, in the order of their names; what is missing has its default. Raises `InvalidListItem`."""
     if item is None:
-        raise Unnameable("associative list with keys may not have a null element")
+        raise InvalidListItem("associative list with keys may not have a null element")
     if not isinstance(item, dict):
-        raise Unnameable("associative list with keys may not have non-map elements")
+        raise InvalidListItem("associative list with keys may not have non-map elements")
     map_ = list_.items.map
     defaults = map_.defaults if map_ is not None else {}
     found = []
@@ -74,11 +74,11 @@ def keys_of(list_: ListType, item: Json) -> list[tuple[str, Json]]:
             key = defaults.get(name)
             if key is None:
                 if list_.needs_all_keys:
-                    raise Unnameable(_ONE_MISSING.format(fmt.quote(name)))
+                    raise InvalidListItem(_ONE_MISSING.format(fmt.quote(name)))
                 continue
         found.append((name, key))
     if not found:
-        raise Unnameable(_ALL_MISSING.format(" ".join(fmt.quote(name) for name in list_.keys)))
+        raise InvalidListItem(_ALL_MISSING.format(" ".join(fmt.quote(name) for name in list_.keys)))
     return found if len(found) == 1 else sorted(found, key=_name)
 
 

@@ -11,9 +11,9 @@ from typing import Any, Final, NamedTuple
 from crdkit.gocompat import fmt
 from crdkit.managedfields.fieldpath import elements
 from crdkit.managedfields.typed import list_items
-from crdkit.managedfields.typed.list_items import Unnameable
+from crdkit.managedfields.typed.list_items import InvalidListItem
 from crdkit.managedfields.typed.schema import Facet, ListType, MapType, Scalar, Type
-from crdkit.managedfields.value import Foreign
+from crdkit.managedfields.value import NonJsonValue
 from crdkit.meta.types import Json
 
 Conforms = Callable[[Json], bool]
@@ -35,7 +35,7 @@ class Mismatch(NamedTuple):
         return f"{self.path}: {self.message}" if self.path else self.message
 
 
-class NotOfType(ValueError):
+class ValidationErrors(ValueError):
     """A value that is not of the type it should be of."""
 
     def __init__(self, mismatches: list[Mismatch]) -> None:
@@ -43,10 +43,10 @@ class NotOfType(ValueError):
         super().__init__(texts[0] if len(texts) == 1 else "\n  ".join(["errors:", *texts]))
 
 
-def require(type_: Type, value: Json, *, duplicates: bool) -> None:
-    """A value is of a type; ``duplicates`` in sets and map lists are allowed or not. Raises `NotOfType`."""
+def validate(type_: Type, value: Json, *, duplicates: bool) -> None:
+    """A value is of a type; ``duplicates`` in sets and map lists are allowed or not. Raises `ValidationErrors`."""
     if not conforms(type_, value, duplicates=duplicates):
-        raise NotOfType(list(explain(type_, value, duplicates=duplicates)))
+        raise ValidationErrors(list(find_errors(type_, value, duplicates=duplicates)))
 
 
 def conforms(type_: Type, value: Json, *, duplicates: bool = True) -> bool:
@@ -56,9 +56,9 @@ def conforms(type_: Type, value: Json, *, duplicates: bool = True) -> bool:
 
 
 def require_beside(type_: Type, value: Json, known: Json) -> None:
-    """The same, duplicates allowed, for a value that shares much with one which is known to be of the type. Raises `NotOfType`."""
+    """The same, duplicates allowed, for a value that shares much with one which is known to be of the type. Raises `ValidationErrors`."""
     if not _conforms_beside(type_, value, known):
-        raise NotOfType(list(explain(type_, value, duplicates=True)))
+        raise ValidationErrors(list(find_errors(type_, value, duplicates=True)))
 
 
 def _conforms_beside(type_: Type, value: Json, known: Json) -> bool:
@@ -174,7 +174,7 @@ def _are_nameable(list_: ListType, value: list[Json]) -> bool:
 def _are_named(list_: ListType, value: list[Json], *, duplicates: bool) -> bool:
     try:
         names = {list_items.element_of(list_, item) for item in value}
-    except Unnameable:
+    except InvalidListItem:
         return False
     return duplicates or len(names) == len(value)
 
@@ -187,9 +187,9 @@ _SCALARS: Final[dict[Scalar, Conforms]] = {
 }
 
 
-def explain(type_: Type, value: Json, *, duplicates: bool) -> Iterator[Mismatch]:
+def find_errors(type_: Type, value: Json, *, duplicates: bool) -> Iterator[Mismatch]:
     """All that is wrong with a value."""
-    if isinstance(value, Foreign):
+    if isinstance(value, NonJsonValue):
         yield Mismatch("", _foreign(type_.facet(None), value))
         return
     facet = type_.facet(value)
@@ -212,7 +212,7 @@ _WRONG_SCALAR: Final[dict[Scalar, Callable[[Json], str]]] = {
 }
 
 
-def _foreign(facet: Facet, value: Foreign) -> str:
+def _foreign(facet: Facet, value: NonJsonValue) -> str:
     """What is wrong with a value that fits no type."""
     if isinstance(facet, MapType):
         return f"expected map, got {_boxed(value)}"
@@ -220,19 +220,19 @@ def _foreign(facet: Facet, value: Foreign) -> str:
 
 
 def _go_type(value: Json) -> str:
-    if isinstance(value, Foreign):
+    if isinstance(value, NonJsonValue):
         return value.go_type
     names = {str: "string", bool: "bool", dict: "map[string]interface {}", list: "[]interface {}"}
     return names[value.__class__]
 
 
 def _syntax(value: Json) -> str:
-    return value.syntax if isinstance(value, Foreign) else fmt.go_syntax(value)
+    return value.syntax if isinstance(value, NonJsonValue) else fmt.go_syntax(value)
 
 
 def _boxed(value: Json) -> str:
     """fmt's ``%v`` of a pointer to the struct that holds the value."""
-    return f"&{{{fmt.to_text(value)}}}"
+    return f"&{{{fmt.format_value(value)}}}"
 
 
 def _explain_map(map_: MapType, value: Json, *, duplicates: bool) -> Iterator[Mismatch]:
@@ -244,7 +244,7 @@ def _explain_map(map_: MapType, value: Json, *, duplicates: bool) -> Iterator[Mi
         if type_ is None:
             yield Mismatch(f".{name}", "field not declared in schema")
             return
-        for mismatch in explain(type_, child, duplicates=duplicates):
+        for mismatch in find_errors(type_, child, duplicates=duplicates):
             yield mismatch.under(f".{name}")
 
 
@@ -258,14 +258,14 @@ def _explain_list(list_: ListType, value: Json, *, duplicates: bool) -> Iterator
         if not list_.atomic:
             try:
                 element = list_items.element_of(list_, item)
-            except Unnameable as error:
+            except InvalidListItem as error:
                 yield Mismatch("", f"element {index}: {error}")
                 return
             at = _shown(list_, item)
             if element in seen and not duplicates:
                 yield Mismatch("", f"duplicate entries for key {at}")
             seen.add(element)
-        for mismatch in explain(list_.items, item, duplicates=duplicates):
+        for mismatch in find_errors(list_.items, item, duplicates=duplicates):
             yield mismatch.under(at)
 
 

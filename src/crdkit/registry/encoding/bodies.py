@@ -7,9 +7,9 @@ from typing import Final, Protocol
 
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError, NumberError
-from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
+from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, run_in_thread
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, bad_request
+from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.options import IGNORE
 from crdkit.registry.request import Request
@@ -35,7 +35,7 @@ class Body:
 
 
 def read(request: Request, kind: str, *, strict: bool) -> Body:
-    """Read the body of a request whose resource has this kind. Raises a `Refusal` (400) for what is no JSON or YAML object."""
+    """Read the body of a request whose resource has this kind. Raises a `StatusError` (400) for what is no JSON or YAML object."""
     try:
         return parse(request, strict=strict)
     except Unfit as error:
@@ -91,7 +91,7 @@ def parse(request: Request, *, strict: bool) -> Body:
 async def parse_in_thread(request: Request) -> None:
     """Read a long body in a worker thread, before it is asked for: others are answered meanwhile. What is wrong with it is told later."""
     if len(request.body) > (SMALL_JSON if _is_json(request.content_type) else SMALL_YAML):
-        request.parsed_body = await offload(_try_decode, request)
+        request.parsed_body = await run_in_thread(_try_decode, request)
 
 
 def _try_decode(request: Request) -> tuple[Json, list[str]] | Exception:
@@ -210,7 +210,7 @@ def json_sort(value: Json) -> str:
     return {dict: "object", list: "array", str: "string", type(None): "null"}.get(type(value), "number")
 
 
-def unrecognized(kind: str, why: str, body: bytes) -> Refusal:
+def unrecognized(kind: str, why: str, body: bytes) -> StatusError:
     """The body cannot be taken for an object at all."""
     return bad_request(f"the object provided is unrecognized (must be of type {kind}): {why} ({_summary(body)})")
 
@@ -228,13 +228,13 @@ def _summary(body: bytes) -> str:
     return f"{shown} ..." if len(body) > _SUMMARY else shown
 
 
-def unhandled(sent_kind: str, api_version: str, kind: str, why: str) -> Refusal:
+def unhandled(sent_kind: str, api_version: str, kind: str, why: str) -> StatusError:
     """The body is an object, but one that cannot be read as one of this kind."""
     version = api_version.rpartition("/")[2]
     return bad_request(f'{sent_kind} in version "{version}" cannot be handled as a {kind}: {why}')
 
 
-def wrong_version(sent: str, expected: str) -> Refusal:
+def wrong_version(sent: str, expected: str) -> StatusError:
     return bad_request(f"the API version in the data ({sent}) does not match the expected API version ({expected})")
 
 

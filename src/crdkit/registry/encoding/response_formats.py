@@ -8,9 +8,9 @@ from typing import Any, Final
 from crdkit.gocompat import json
 from crdkit.meta import errors
 from crdkit.meta.objectmeta_fields import OBJECT_META
-from crdkit.meta.offload import SMALL_JSON, aside
+from crdkit.meta.offload import SMALL_JSON, run_coroutine_in_thread
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, bad_request, failure, unknown
+from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import list_cache
@@ -44,7 +44,7 @@ class ListMeta:
 
 
 def include_object_policy(request: Request, kube: KubeVersion) -> str:
-    """How much of each object a table's rows are to hold. Raises a `Refusal` (400) for what is no such policy."""
+    """How much of each object a table's rows are to hold. Raises a `StatusError` (400) for what is no such policy."""
     policy = request.query.first("includeObject") or ""
     if request.response_format.kind == "Table" and policy not in ("", "None", "Metadata", "Object"):
         error = errors.invalid("includeObject", policy, "must be 'Metadata', 'Object', 'None', or empty")
@@ -96,7 +96,7 @@ async def render_list(
 async def _beside(resource: Resource, entries: Sequence[Entry], work: Coroutine[Any, Any, bytes]) -> bytes:
     """The text of a list whose objects are looked at one by one: beside other requests where there are many."""
     long = not resource.uses_webhook and sum(len(entry.value) for entry in entries) > SMALL_JSON
-    return await (aside(work) if long else work)
+    return await (run_coroutine_in_thread(work) if long else work)
 
 
 async def _table_text(
@@ -139,12 +139,12 @@ def list_text(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes |
     return text if len(text) > LONG else text.joined()
 
 
-def _no_list_as_object(resource: Resource) -> Refusal:
+def _no_list_as_object(resource: Resource) -> StatusError:
     go_type = f"{resource.go_package}.{resource.list_kind}" if resource.go_package else "unstructured.UnstructuredList"
     return _no_such_form(f"you requested PartialObjectMetadata, but the requested object is a list (*{go_type})")
 
 
-def _no_object_as_list(endpoint: Endpoint) -> Refusal:
+def _no_object_as_list(endpoint: Endpoint) -> StatusError:
     """An object without a type of its own looks like a list until its items are asked for."""
     if go_type := endpoint.go_type():
         return _no_such_form(
@@ -153,8 +153,8 @@ def _no_object_as_list(endpoint: Endpoint) -> Refusal:
     return unknown("content is not a list")
 
 
-def _no_such_form(message: str) -> Refusal:
-    return Refusal(failure(406, "NotAcceptable", message))
+def _no_such_form(message: str) -> StatusError:
+    return StatusError(failure(406, "NotAcceptable", message))
 
 
 def partial(obj: JsonObject, version: str) -> JsonObject:

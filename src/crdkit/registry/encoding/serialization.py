@@ -101,7 +101,7 @@ def text_before_owners(metadata: JsonObject) -> bytes:
 
 def text_of_content(obj: JsonObject, *, floats: bool = True) -> tuple[bytes, bool]:
     """What follows the metadata of a custom object, with the comma before it; and whether it is exact. ``floats`` tells of any in it."""
-    text, exact = json.encode_told(
+    text, exact = json.encode_checked(
         {name: value for name, value in obj.items() if name not in _HEAD}, sort=True, floats=floats
     )
     return (b"," + text[1:] if len(text) > 2 else b"}"), exact
@@ -147,7 +147,7 @@ class Style:
             rest.pop(name, None)
         if not rest:
             return Parts(before, after + b"}")
-        text, exact = json.encode_told(rest, sort=not self.typed)
+        text, exact = json.encode_checked(rest, sort=not self.typed)
         if not exact:
             text = json.unsigned_zeros(text)
         return Parts(before, b"%b,%b" % (after, text[1:]), exact)

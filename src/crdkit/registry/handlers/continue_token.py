@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.gostruct import StructTable
-from crdkit.meta.status import Refusal, bad_request
+from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.version import DEFAULT
 from crdkit.scheme.decode_errors import DecodeError
 
@@ -38,7 +38,7 @@ def encode(last_key: str, prefix: str, revision: int) -> str:
 
 
 def decode(token: str, prefix: str) -> Position:
-    """Read a token. It may come from anybody, so it cannot lead out of ``prefix``. Raises a `Refusal` (400)."""
+    """Read a token. It may come from anybody, so it cannot lead out of ``prefix``. Raises a `StatusError` (400)."""
     raw = _decode_base64(token)
     if raw and raw[0] >= 0x80:
         raise bad_request(f"{_INVALID}: invalid character '\\x{raw[0]:02x}' looking for beginning of value")
@@ -84,5 +84,5 @@ def _decode_base64(token: str) -> bytes:
         raise _bad_base64(len(data)) from error
 
 
-def _bad_base64(position: int) -> Refusal:
+def _bad_base64(position: int) -> StatusError:
     return bad_request(f"{_INVALID}: illegal base64 data at input byte {position}")

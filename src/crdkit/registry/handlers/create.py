@@ -7,11 +7,11 @@ from typing import Final
 from crdkit.access.actions import ResourceAction
 from crdkit.access.authorization import require
 from crdkit.gocompat import json, numeric
-from crdkit.meta.offload import aside, is_long, offload, offload_if
+from crdkit.meta.offload import is_large, run_coroutine_in_thread, run_in_thread, run_in_thread_if
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, already_exists, invalid
+from crdkit.meta.status import StatusError, already_exists, invalid
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.registry import metadata
 from crdkit.registry.admission import Admitted
 from crdkit.registry.checking import check_new
@@ -37,7 +37,7 @@ _KEPT_METADATA: Final = frozenset(
 async def create(store: Store, resource: Resource, request: Request) -> Response:
     options = write_options(request, store.kube)
     decode = resource.main.decode
-    obj = await offload(decode, request, options) if is_long(request.body) else decode(request, options)
+    obj = await run_in_thread(decode, request, options) if is_large(request.body) else decode(request, options)
     meta = metadata.metadata_of(obj)
     metadata.wipe_system_fields(meta)
     metadata.ensure_namespace(meta, request.namespace if resource.namespaced else "")
@@ -64,8 +64,8 @@ async def create_object(
     attempts = _NAME_ATTEMPTS if obj["metadata"].get("generateName") and not obj["metadata"].get("name") else 1
     for _ in range(1, attempts):
         try:
-            return await creation.attempt(copied(obj))
-        except Refusal as refusal:
+            return await creation.attempt(deep_copy(obj))
+        except StatusError as refusal:
             if refusal.status.get("reason") != "AlreadyExists":
                 raise
     return await creation.attempt(obj)
@@ -96,7 +96,7 @@ async def create_missing(
 
 
 def admit(store: Store, resource: Resource, request: Request, meta: JsonObject) -> list[Precondition]:
-    """Let an object with this metadata be created, and give what must still stand when it is. Raises a `Refusal`."""
+    """Let an object with this metadata be created, and give what must still stand when it is. Raises a `StatusError`."""
     name = meta.get("name") or request.name
     resource.check_open(name, request.verb)
     preconditions = resource.preconditions()
@@ -120,20 +120,20 @@ class _Creation:
     async def attempt(self, obj: JsonObject) -> Response:
         resource, request = self.resource, self.request
         generated = obj["metadata"].get("generateName") or ""
-        long = is_long(request.body)
+        long = is_large(request.body)
         owns_early = self.applied is None and not self._owns_late(obj)
         if owns_early:
-            await offload_if(long, self._own, obj)
+            await run_in_thread_if(long, self._own, obj)
         admitted = None
         if not self.store.admission.configurations.idle:
             admitted = Admitted.creation(self.store, resource, request, self.options, obj)
             obj = await admitted.mutate(obj)
-        await offload_if(long, self._prepare, obj, generated)
+        await run_in_thread_if(long, self._prepare, obj, generated)
         found = await check_new(resource, obj, request.warnings) or resource.main.check_references(request, obj, None)
         if found:
             raise invalid(resource.main.told_as(obj), obj["metadata"].get("name") or "", found, self.store.kube)
         if self.applied is None and not owns_early:
-            await offload_if(long, self._own, obj)
+            await run_in_thread_if(long, self._own, obj)
         request.warnings += resource.main.warnings(obj, None)
         if admitted is not None:
             await admitted.validate(obj)
@@ -164,7 +164,7 @@ class _Creation:
         )
         if dry_run:
             # Only the store would refuse or replace a revision that is given.
-            revision = Revision(numeric.of_digits(claimed)) if claimed and claimed.isdecimal() else ABSENT
+            revision = Revision(numeric.parse_decimal(claimed)) if claimed and claimed.isdecimal() else ABSENT
             if plain and not request.response_format.kind:
                 return Response(201, resource.serializations.join(parts, revision))
             return Response(
@@ -190,7 +190,7 @@ class _Creation:
     async def _dumped(self, obj: JsonObject, *, long: bool) -> Parts:
         """The object as it is stored, after its head."""
         dump = self.resource.dump(obj)
-        return await (aside(dump) if long and not self.resource.uses_webhook else dump)
+        return await (run_coroutine_in_thread(dump) if long and not self.resource.uses_webhook else dump)
 
     def _owns_late(self, obj: JsonObject) -> bool:
         """Whether it makes no difference that owners are told once the object is found valid: many are not."""
@@ -239,7 +239,7 @@ async def _store(
         raise _taken(resource, name, conflict.current, generated=generated) from conflict
 
 
-def _taken(resource: Resource, name: str, existing: Entry | None, *, generated: bool = False) -> Refusal:
+def _taken(resource: Resource, name: str, existing: Entry | None, *, generated: bool = False) -> StatusError:
     refusal = already_exists(resource.group_resource, name)
     if generated:
         refusal.status["message"] += ", the server was not able to generate a unique name for the object"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.gocompat import json
 from crdkit.meta import time
-from crdkit.meta.status import Refusal, not_found
+from crdkit.meta.status import StatusError, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.registry import metadata
 from crdkit.registry.admission import admit_deletion
@@ -56,7 +56,7 @@ async def delete_entry(
     """Delete what stands at a key. ``request`` asks for it; without one it is the server itself that does.
 
     Gives an object that is gone, or the entry of one that is now marked (in a dry run: the bytes it would have).
-    Raises a `Refusal`.
+    Raises a `StatusError`.
     """
     entry = store.cache.get(key)
     while True:
@@ -142,7 +142,7 @@ async def delete_collection(store: Store, resource: Resource, request: Request) 
     for entry in entries:
         try:
             await delete_entry(store, resource, entry.key, options, request=request)
-        except Refusal as refusal:
+        except StatusError as refusal:
             if refusal.status.get("reason") != "NotFound":
                 raise
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))

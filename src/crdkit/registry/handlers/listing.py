@@ -7,8 +7,8 @@ from typing import Final
 
 from crdkit.meta import names
 from crdkit.meta.features import Feature
-from crdkit.meta.offload import offload_if
-from crdkit.meta.status import Refusal, bad_request, unknown
+from crdkit.meta.offload import run_in_thread_if
+from crdkit.meta.status import StatusError, bad_request, unknown
 from crdkit.registry.encoding import list_cache, response_formats
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.encoding.response_formats import ListMeta
@@ -60,8 +60,8 @@ def _limit(options: ListOptions) -> int:
 
 
 async def parse_options(store: Store, resource: Resource, request: Request) -> ListOptions:
-    """The options of a list or watch, whose selector names only fields that this resource has. Raises a `Refusal`."""
-    options = await offload_if(has_long_selector(request.query), list_options, request, store.kube)
+    """The options of a list or watch, whose selector names only fields that this resource has. Raises a `StatusError`."""
+    options = await run_in_thread_if(has_long_selector(request.query), list_options, request, store.kube)
     for term in options.fields.terms:
         if not resource.supports_field(term.field):
             raise bad_request(resource.unsupported_field_message(term.field))
@@ -89,7 +89,7 @@ def key_prefix(resource: Resource, request: Request, options: ListOptions) -> st
 async def select(
     store: Store, resource: Resource, request: Request, options: ListOptions
 ) -> tuple[list[Entry], ListMeta]:
-    """The entries that a request is about, and what their list says of itself. Raises a `Refusal`."""
+    """The entries that a request is about, and what their list says of itself. Raises a `StatusError`."""
     prefix = key_prefix(resource, request, options)
     selection = Selection(resource, options)
     state = await _State.of(store, prefix, options)
@@ -125,7 +125,7 @@ class _State:
 
     @classmethod
     async def of(cls, store: Store, prefix: str, options: ListOptions) -> _State:
-        """The state that the options ask for. Raises a `Refusal`."""
+        """The state that the options ask for. Raises a `StatusError`."""
         cache, version = store.cache, options.resource_version
         if options.continue_token:
             return cls._continued(store, prefix, options)
@@ -166,7 +166,7 @@ class _State:
         except FutureRevision as error:
             raise unknown("etcdserver: mvcc: required revision is a future revision") from error
 
-    def _expired(self, after: str) -> Refusal:
+    def _expired(self, after: str) -> StatusError:
         if not self._paged:
             return resource_version.expired(_LIST_EXPIRED)
         refusal = resource_version.expired(_PAGE_EXPIRED)

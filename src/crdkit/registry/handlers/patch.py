@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import field
 
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, bad_request, conflict, unknown
+from crdkit.meta.status import StatusError, bad_request, conflict, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.registry import fieldvalidation, metadata
 from crdkit.registry.comparison import same_but_for_owners
 from crdkit.registry.encoding.applied_values import AsApplied
@@ -45,7 +45,7 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
 
 
 def _place(endpoint: Endpoint, request: Request, view: JsonObject) -> None:
-    """A patched view is one of the object that the path names. Raises a `Refusal` (400)."""
+    """A patched view is one of the object that the path names. Raises a `StatusError` (400)."""
     meta = view["metadata"]
     metadata.ensure_namespace(meta, request.namespace if endpoint.resource.namespaced else "")
     metadata.check_name(meta, request.name)
@@ -79,13 +79,13 @@ class _Application:
                 return await create_missing(
                     self.store, endpoint.resource, request, self.options, made, applied=self._as_applied
                 )
-            except Refusal as refusal:
+            except StatusError as refusal:
                 lost = refusal.status.get("reason") == ("AlreadyExists" if is_missing else "NotFound")
                 if not lost or endpoint.subresource or is_missing is (self.store.cache.get(key) is None):
                     raise
 
     async def _made(self, old: JsonObject | None) -> JsonObject:
-        """The view that applying makes, with its defaults. Raises a `Refusal`."""
+        """The view that applying makes, with its defaults. Raises a `StatusError`."""
         endpoint, request = self.endpoint, self.request
         owner = owner_of(request, self.options)
         config = self._configuration()
@@ -95,7 +95,7 @@ class _Application:
             if old is None:
                 self._fill(view)
             elif not same_but_for_owners(view, endpoint.starting(old)):
-                view = copied(
+                view = deep_copy(
                     view
                 )  # it shares with the stored one, which lacks the defaults of a version it was not stored in
                 self._fill(view)
@@ -116,7 +116,7 @@ class _Application:
         self._as_applied.note(applied, view)
 
     def _configuration(self) -> JsonObject:
-        """The body, read anew: each caller may change his. Raises a `Refusal` (400)."""
+        """The body, read anew: each caller may change his. Raises a `StatusError` (400)."""
         from crdkit.gocompat.yaml import YamlError  # noqa: PLC0415 (its library is not needed before somebody applies)
 
         try:

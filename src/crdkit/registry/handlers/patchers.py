@@ -9,12 +9,12 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.gocompat import fmt
 from crdkit.gocompat.json import JsonError
 from crdkit.meta import errors
-from crdkit.meta.status import GroupResource, Refusal, bad_request, failure, invalid, unknown
+from crdkit.meta.status import GroupResource, StatusError, bad_request, failure, invalid, unknown
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import duplicate_fields, json_patch, merge_patch, raw_json, strategic_merge
-from crdkit.patch.json_patch import NoPatch, PatchFailed
+from crdkit.patch.json_patch import InvalidPatch, PatchFailed
 from crdkit.patch.strategic_merge import BadPatch, MalformedPatch, MergeKeys
 from crdkit.registry import fieldvalidation
 from crdkit.registry.encoding.bodies import json_sort, patch_value
@@ -54,7 +54,7 @@ _OPERATION_FIELDS: Final = {"op": "string", "path": "string", "from": "string", 
 
 
 def kind_of(request: Request, resource: Resource) -> str:
-    """The kind of patch that a request has. Raises a `Refusal` (415) for one that the resource does not take."""
+    """The kind of patch that a request has. Raises a `StatusError` (415) for one that the resource does not take."""
     kind = request.content_type.partition(";")[0]
     if kind not in resource.patch_types:
         raise unsupported(resource.patch_types)
@@ -72,7 +72,7 @@ def patch_of(endpoint: Endpoint, request: Request, kind: str, options: WriteOpti
     def apply(view: JsonObject) -> JsonObject:
         reading = read(request, options)
         problems = reading.problems
-        patched = reading.run(copied(view))
+        patched = reading.run(deep_copy(view))
         if reading.repeated is not None and problems:
             problems += reading.repeated(patched)
         try:
@@ -88,15 +88,15 @@ def patch_of(endpoint: Endpoint, request: Request, kind: str, options: WriteOpti
     return apply
 
 
-def unsupported(types: Sequence[str]) -> Refusal:
+def unsupported(types: Sequence[str]) -> StatusError:
     message = "the body of the request was in an unknown format - accepted media types include: " + ", ".join(types)
-    return Refusal(failure(415, "UnsupportedMediaType", message))
+    return StatusError(failure(415, "UnsupportedMediaType", message))
 
 
 def _read_merge(request: Request, options: WriteOptions, *, typed: bool) -> _Reading:
     try:
         value, problems = _decode(request, options)
-    except Refusal as refusal:
+    except StatusError as refusal:
         raise (bad_request(_NO_MERGE) if options.field_validation == IGNORE else refusal) from refusal
     if value is None:
         raise bad_request(_NO_MERGE)
@@ -106,12 +106,12 @@ def _read_merge(request: Request, options: WriteOptions, *, typed: bool) -> _Rea
         raise bad_request(
             f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go value of type map[string]interface {{}}"
         )
-    shown = partial(raw_json.of_merge, request.body, value, typed=typed)
+    shown = partial(raw_json.render_merge_patched, request.body, value, typed=typed)
     return _Reading(partial(_merged, value), problems, shown)
 
 
 def _merged(patch: JsonObject, view: JsonObject) -> JsonObject:
-    return merge_patch.merged(view, patch)
+    return merge_patch.apply_patch(view, patch)
 
 
 def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersion, typed: bool) -> _Reading:
@@ -120,22 +120,24 @@ def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersi
     )
     if len(operations) > _OPERATIONS_LIMIT:
         told = f"The allowed maximum operations in a JSON patch is {_OPERATIONS_LIMIT}, got {len(operations)}"
-        raise Refusal(failure(413, "RequestEntityTooLarge", f"Request entity too large: {told}"))
+        raise StatusError(failure(413, "RequestEntityTooLarge", f"Request entity too large: {told}"))
 
     def run(view: JsonObject) -> JsonObject:
         given = [operation or {} for operation in operations]
         try:
-            raw_json.check_tests(request.body, given, copied(view))
-            return json_patch.patched(copied(view), given, kube)
+            raw_json.check_tests(request.body, given, deep_copy(view))
+            return json_patch.apply_patch(deep_copy(view), given, kube)
         except PatchFailed as error:
             message = "the server rejected our request due to an error in our request"
-            raise Refusal(failure(422, "Invalid", message, {})) from error
+            raise StatusError(failure(422, "Invalid", message, {})) from error
 
     def shown(view: JsonObject) -> str:
-        return raw_json.of_operations(request.body, operations, copied(view), run(view), typed=typed)
+        return raw_json.render_json_patched(request.body, operations, deep_copy(view), run(view), typed=typed)
 
     duplicates = [problem.removeprefix(_IN_PATCH) for problem in problems]
-    return _Reading(run, problems, shown, lambda patched: duplicate_fields.repeated(patched, operations, duplicates))
+    return _Reading(
+        run, problems, shown, lambda patched: duplicate_fields.find_duplicates(patched, operations, duplicates)
+    )
 
 
 def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) -> _Reading:
@@ -149,9 +151,9 @@ def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) ->
 
     def run(view: JsonObject) -> JsonObject:
         patch.clear()
-        patch.update(copied(value or {}))
+        patch.update(deep_copy(value or {}))
         try:
-            merged = strategic_merge.merged(view, patch, keys)
+            merged = strategic_merge.apply_patch(view, patch, keys)
         except MalformedPatch as error:
             raise bad_request(str(error)) from error
         except BadPatch as error:
@@ -164,7 +166,7 @@ def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) ->
 
     def shown(view: JsonObject) -> str:
         run(view)
-        return fmt.to_text(patch)
+        return fmt.format_value(patch)
 
     return _Reading(run, problems, shown)
 
@@ -179,8 +181,8 @@ def _decode(request: Request, options: WriteOptions) -> tuple[Json, list[str]]:
 def _plain_operations(request: Request) -> tuple[list[JsonObject], list[str]]:
     """The operations of a patch that nobody wants to know more of; refused in the words of the library that applies them."""
     try:
-        return json_patch.operations_of(patch_value(request, strict=False)[0]), []
-    except (JsonError, NoPatch) as error:
+        return json_patch.decode_patch(patch_value(request, strict=False)[0]), []
+    except (JsonError, InvalidPatch) as error:
         raise bad_request(str(error)) from error
 
 
@@ -205,7 +207,7 @@ def _check_operations(operations: Json) -> None:
                 raise _no_operations(part, f"struct field jsonPatchOp.{name}", "string")
 
 
-def _no_operations(value: Json, into: str, kind: str) -> Refusal:
+def _no_operations(value: Json, into: str, kind: str) -> StatusError:
     return bad_request(f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go {into} of type {kind}")
 
 
@@ -218,7 +220,7 @@ def _unknown_parts(operations: list[JsonObject]) -> list[str]:
     ]
 
 
-def _invalid_patch(shown: str, why: str, kube: KubeVersion) -> Refusal:
+def _invalid_patch(shown: str, why: str, kube: KubeVersion) -> StatusError:
     return invalid(GroupResource("", ""), "", [errors.invalid("patch", shown, why)], kube)
 
 

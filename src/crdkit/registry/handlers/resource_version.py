@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.begun import within_task
-from crdkit.meta.status import Refusal, failure
+from crdkit.meta.status import StatusError, failure
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.metadata import parse_revision
 from crdkit.storage.cache import Cache
@@ -30,7 +30,7 @@ def parse(text: str, kube: KubeVersion) -> Revision:
 
 
 async def reach(cache: Cache, revision: Revision) -> None:
-    """Wait until the cache shows a state at least as new. Raises a `Refusal` (504) where that does not happen soon."""
+    """Wait until the cache shows a state at least as new. Raises a `StatusError` (504) where that does not happen soon."""
     if cache.revision >= revision:
         return
     await within_task()
@@ -40,11 +40,11 @@ async def reach(cache: Cache, revision: Revision) -> None:
         raise too_large(revision, cache.revision) from error
 
 
-def too_large(revision: int, current: int) -> Refusal:
+def too_large(revision: int, current: int) -> StatusError:
     cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}
     message = f"Timeout: Too large resource version: {revision}, current: {current}"
-    return Refusal(failure(504, "Timeout", message, {"causes": [cause], "retryAfterSeconds": 1}))
+    return StatusError(failure(504, "Timeout", message, {"causes": [cause], "retryAfterSeconds": 1}))
 
 
-def expired(message: str) -> Refusal:
-    return Refusal(failure(410, "Expired", message))
+def expired(message: str) -> StatusError:
+    return StatusError(failure(410, "Expired", message))

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from typing import Any, Protocol, TypeVar
 
-from crdkit.managedfields.manager import keep_times
+from crdkit.managedfields.manager import ignore_timestamp_changes
 from crdkit.meta.features import Feature
-from crdkit.meta.offload import aside, is_long, offload, offload_if
+from crdkit.meta.offload import is_large, run_coroutine_in_thread, run_in_thread, run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import conflict, invalid, not_found
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.registry import metadata
 from crdkit.registry.admission import Admitted
 from crdkit.registry.checking import check_change
@@ -46,7 +46,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
     """Replace an object by that of the body."""
     options = write_options(request, store.kube)
     decode = endpoint.decode
-    view = await offload(decode, request, options) if is_long(request.body) else decode(request, options)
+    view = await run_in_thread(decode, request, options) if is_large(request.body) else decode(request, options)
     meta = metadata.metadata_of(view)
     metadata.ensure_namespace(meta, request.namespace if endpoint.resource.namespaced else "")
     metadata.check_name(meta, request.name)
@@ -58,7 +58,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
         return await create_missing(store, resource, request, options, view)
 
     async def change(old: JsonObject) -> JsonObject:
-        sent = copied(view) if endpoint.resource.unconditional_update or endpoint.is_part else view
+        sent = deep_copy(view) if endpoint.resource.unconditional_update or endpoint.is_part else view
         await endpoint.owners.update(sent, old, owner)
         return sent
 
@@ -126,7 +126,7 @@ class _Update:
     async def _attempt(self, entry: Entry) -> Response:
         endpoint, request = self.endpoint, self.request
         resource, preconditions = endpoint.resource, endpoint.resource.preconditions()
-        self._long = not resource.uses_webhook and (is_long(entry.value) or is_long(request.body))
+        self._long = not resource.uses_webhook and (is_large(entry.value) or is_large(request.body))
         old = resource.read_plain(entry) if self._sound and not self._long else await self._done(resource.read(entry))
         new = await self._changed(entry, old)
         parts, value = await self._written(new)
@@ -160,7 +160,7 @@ class _Update:
 
     async def _is_as_it_was(self, value: bytes, entry: Entry) -> bool:
         return value == entry.value or (
-            self.endpoint.resource.typed and await offload_if(self._long, is_reordered, value, entry.value)
+            self.endpoint.resource.typed and await run_in_thread_if(self._long, is_reordered, value, entry.value)
         )
 
     async def _answer(self, written: Entry, parts: Parts) -> Response:
@@ -173,14 +173,14 @@ class _Update:
 
     async def _done(self, work: Coroutine[Any, Any, T]) -> T:
         """What comes of a part of the work, which goes on beside other requests if it may take long."""
-        return await (aside(work) if self._long else work)
+        return await (run_coroutine_in_thread(work) if self._long else work)
 
     async def _changed(self, entry: Entry, old: JsonObject) -> JsonObject:
         """The new object, ready to be stored. Raises a `Refusal` for one that may not be."""
         endpoint, request = self.endpoint, self.request
         check_uid(endpoint.resource, request, self.uid, old["metadata"].get("uid", ""))
         change = self.change(old)
-        new = await (aside(change) if self._long else change)
+        new = await (run_coroutine_in_thread(change) if self._long else change)
         admitted = None
         if not self.store.admission.configurations.idle:
             admitted = Admitted.change(self.store, endpoint, request, self.options, old)
@@ -193,7 +193,7 @@ class _Update:
         if admitted is not None:
             await admitted.validate(new)
         if self.applied is None or not self.applied.is_change(new):
-            await offload_if(self._long, keep_times, new, old)
+            await run_in_thread_if(self._long, ignore_timestamp_changes, new, old)
         return new
 
     async def _prepared(self, entry: Entry, new: JsonObject, old: JsonObject) -> None:
@@ -207,7 +207,7 @@ class _Update:
         self._plain = entry.value.startswith(endpoint.resource.stored_head) and endpoint.is_plain(new)
         if self._plain and self.applied is not None:
             self._plain = endpoint.is_clean(new)
-        await offload_if(self._long, endpoint.prepare, new, old)
+        await run_in_thread_if(self._long, endpoint.prepare, new, old)
         if self.applied is not None and not endpoint.subresource and self.applied.changes_content(new):
             new["metadata"]["generation"] = old_meta.get("generation", 0) + 1
 
@@ -225,4 +225,4 @@ class _Update:
         found = await check_change(endpoint, new, old, request.warnings)
         if found := found or endpoint.check_references(request, new, old):
             raise invalid(endpoint.told_as(new), new["metadata"].get("name") or "", found, self.store.kube)
-        request.warnings += await offload_if(self._long, endpoint.warnings, new, old)
+        request.warnings += await run_in_thread_if(self._long, endpoint.warnings, new, old)

@@ -12,7 +12,7 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.meta.field_selectors import FieldSelector, Term
 from crdkit.meta.records import record
-from crdkit.meta.status import Refusal, bad_request, failure, unknown
+from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding import response_formats
 from crdkit.registry.encoding.watch_events import EventText, SharedLines
@@ -169,7 +169,7 @@ class _Watch:
         from_now = options.initial_events is True or (start == 0 and options.initial_events is None)
         try:
             await self._reach(start)
-        except Refusal as refusal:
+        except StatusError as refusal:
             yield response_formats.event_line("ERROR", json.encode(refusal.status))
             return
         try:
@@ -194,7 +194,7 @@ class _Watch:
             subscription.close()
 
     async def _reach(self, start: Revision) -> None:
-        """Wait for a revision to come: patiently for what happens after it, but not long for what was there. Raises a `Refusal`."""
+        """Wait for a revision to come: patiently for what happens after it, but not long for what was there. Raises a `StatusError`."""
         if self.options.initial_events:
             await resource_version.reach(self.store.cache, start)
         else:
@@ -250,7 +250,7 @@ class _Watch:
         for pause in itertools.chain(_PAUSES, itertools.repeat(_PAUSES[-1])):
             try:
                 return await make()
-            except Refusal as refusal:
+            except StatusError as refusal:
                 if self.resource.retired:
                     raise _Unshowable from refusal
                 await asyncio.sleep(pause)

@@ -57,7 +57,7 @@ def _text(value: Json) -> Json:
         return value
     if isinstance(value, dict | list):
         return fmt.to_json(value)
-    return fmt.to_text(value)
+    return fmt.format_value(value)
 
 
 def _integer(value: Json) -> Json:

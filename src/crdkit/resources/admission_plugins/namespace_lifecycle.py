@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.status import GroupResource, Refusal, forbidden, not_found
+from crdkit.meta.status import GroupResource, StatusError, forbidden, not_found
 from crdkit.registry.resource import Resource
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
@@ -26,7 +26,7 @@ class NamespaceLifecycle:
         """The state in which a namespace was found open, by its name."""
 
     def admit(self, resource: Resource, namespace: str, name: str) -> list[Precondition]:
-        """Let an object be created in a namespace, and give what must still stand when it is. Raises a `Refusal` (404, 403)."""
+        """Let an object be created in a namespace, and give what must still stand when it is. Raises a `StatusError` (404, 403)."""
         entry = self._cache.get(PREFIX + namespace)
         if entry is None:
             self._open.pop(namespace, None)
@@ -40,7 +40,7 @@ class NamespaceLifecycle:
             known = self._open[namespace] = Precondition(entry.key, entry.revision)
         return [known]
 
-    def _terminating(self, resource: Resource, namespace: str, name: str) -> Refusal:
+    def _terminating(self, resource: Resource, namespace: str, name: str) -> StatusError:
         why = f"namespace {namespace} is being terminated"
         refusal = forbidden(
             resource.group_resource,

@@ -13,8 +13,8 @@ from crdkit.conversion.strategies import Strategies
 from crdkit.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.crd.model import CRD
 from crdkit.gocompat import json
-from crdkit.meta.changes import same
 from crdkit.meta.status import internal_error
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.apiextensions.custom_resource_definition import read_stored
 from crdkit.resources.custom.resource import CustomResource
@@ -144,7 +144,7 @@ class _Serving:
 
     def serves(self, definition: CRD) -> bool:
         mine = self.definition
-        return mine.uid == definition.uid and same(mine.spec, definition.spec) and mine.names == definition.names
+        return mine.uid == definition.uid and deep_equal(mine.spec, definition.spec) and mine.names == definition.names
 
     def version(self, name: str) -> CustomResource | None:
         found = self._versions.get(name)

@@ -16,10 +16,10 @@ from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.offload import is_long, offload_if
+from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import fieldvalidation
 from crdkit.registry.delete_options import DeleteOptions
@@ -94,22 +94,22 @@ class CRDResource(Resource):
         return f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"'
 
     async def load(self, value: bytes) -> JsonObject:
-        return await offload_if(is_long(value), self._load, value)
+        return await run_in_thread_if(is_large(value), self._load, value)
 
     def _load(self, value: bytes) -> JsonObject:
         return decoding.normalize(read_stored(value, self.kube), kube=self.kube)
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
-        return await offload_if(is_long(entry.value), self.read_plain, entry, revision)
+        return await run_in_thread_if(is_large(entry.value), self.read_plain, entry, revision)
 
     def read_plain(self, entry: Entry, revision: int | None = None) -> JsonObject:
         """A definition in the form in which it is checked: with what is empty in it."""
-        definition: JsonObject = copied(read_stored(entry.value, self.kube))
+        definition: JsonObject = deep_copy(read_stored(entry.value, self.kube))
         definition["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
         return definition
 
     async def dump(self, obj: JsonObject) -> Parts:
-        return await offload_if(_has_many_nodes(obj), self._dump, obj)
+        return await run_in_thread_if(_has_many_nodes(obj), self._dump, obj)
 
     def _dump(self, obj: JsonObject) -> Parts:
         written = decoding.normalize(obj, kube=self.kube)

@@ -84,7 +84,7 @@ def builtin_type(kind: BuiltinKind, kube: KubeVersion) -> Type:
     from crdkit.builtin.schemas.tables import type_name  # noqa: PLC0415 (likewise)
     from crdkit.managedfields import type_converter  # noqa: PLC0415 (most servers merge no objects of built-in kinds)
 
-    return type_converter.of_builtin(type_name(kind), kube)
+    return type_converter.from_builtin(type_name(kind), kube)
 
 
 class BuiltinEndpoint(Endpoint):

@@ -14,7 +14,7 @@ from crdkit.meta import objectmeta
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.registry import fieldvalidation
 from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.encoding import bodies
@@ -119,7 +119,7 @@ class CustomEndpoint(Endpoint):
             return None
         from crdkit.managedfields import type_converter  # noqa: PLC0415 (not all servers merge objects)
 
-        return type_converter.of_structural(version.compiled.structural, self.resource.kube)
+        return type_converter.from_structural(version.compiled.structural, self.resource.kube)
 
     def fill(self, view: JsonObject) -> None:
         """An applied null stays, to be judged."""
@@ -136,7 +136,7 @@ class CustomEndpoint(Endpoint):
         compiled = self.resource.compiled
         if not compiled.has_embedded:
             return {}
-        content: JsonObject = copied({name: view[name] for name in settable})
+        content: JsonObject = deep_copy({name: view[name] for name in settable})
         compiled.apply_defaults(content)
         return {name: content[name] for name in settable}
 
@@ -179,7 +179,7 @@ class CustomEndpoint(Endpoint):
         return objectmeta.finalizer_warnings(sorted(set(finalizers)), before)
 
     def is_clean(self, made: JsonObject) -> bool:
-        return not self.resource.compiled.prune(copied(made))
+        return not self.resource.compiled.prune(deep_copy(made))
 
     def is_plain(self, made: JsonObject) -> bool:
         """What is of another type by its own account was not completed by this one's schema."""

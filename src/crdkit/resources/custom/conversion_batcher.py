@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any, Final, TypeVar
 
-from crdkit.meta.status import Refusal
+from crdkit.meta.status import StatusError
 from crdkit.registry.encoding.serialization import Parts, Serialization, SerializationCache
 from crdkit.storage.types import Entry
 
@@ -16,7 +16,7 @@ AT_ONCE: Final = 32
 
 T = TypeVar("T")
 Read = Callable[[Sequence[Entry]], Awaitable[list[Parts]]]
-"""Reads entries as they are answered in a version, in one go. Raises a `Refusal`."""
+"""Reads entries as they are answered in a version, in one go. Raises a `StatusError`."""
 
 
 class _Reading:
@@ -61,7 +61,7 @@ class SharedReading:
         self._running: dict[tuple[str, int], _Reading] = {}
 
     async def one(self, entry: Entry) -> Serialization:
-        """One entry. Raises a `Refusal`."""
+        """One entry. Raises a `StatusError`."""
         if (known := self._renderings.find(entry)) is not None:
             return known
         if (running := self._running.get((entry.key, entry.revision))) is not None:
@@ -69,18 +69,18 @@ class SharedReading:
         return (await _whatever_happens(self._run([entry], self._begin([entry]))))[entry.key]
 
     async def all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
-        """Many entries, by their keys. Raises a `Refusal`: the first in the order of the entries."""
+        """Many entries, by their keys. Raises a `StatusError`: the first in the order of the entries."""
         size = self._batch_size
         batches = deque([entries[at : at + size] for at in range(0, len(entries), size)])
         found: dict[str, Serialization] = {}
-        failures: dict[str, Refusal] = {}
+        failures: dict[str, StatusError] = {}
 
         async def work() -> None:
             while batches:
                 batch = batches.popleft()
                 try:
                     found.update(await self._batch(batch))
-                except Refusal as refusal:
+                except StatusError as refusal:
                     failures[batch[0].key] = refusal
                     batches.clear()
 
@@ -122,7 +122,7 @@ class SharedReading:
         """An entry of a reading that another began. What fails there may be the fault of its neighbours: then it is read by itself."""
         try:
             return (await running.found())[entry.key]
-        except Refusal:
+        except StatusError:
             if running.size == 1:
                 raise
         return await self.one(entry)

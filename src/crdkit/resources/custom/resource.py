@@ -15,9 +15,9 @@ from crdkit.managedfields import versions
 from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.offload import Impatient
+from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import ROOT
-from crdkit.meta.status import Refusal, failure, forbidden, unknown
+from crdkit.meta.status import StatusError, failure, forbidden, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.serialization import Parts, Serialization
 from crdkit.registry.endpoint import Endpoint
@@ -130,7 +130,7 @@ class CustomResource(Resource):
         return obj
 
     async def _converted(self, objects: Sequence[JsonObject], version: CRDVersion) -> list[JsonObject]:
-        """Objects of another version as they are in this one; those given are not used any more. Raises a `Refusal`."""
+        """Objects of another version as they are in this one; those given are not used any more. Raises a `StatusError`."""
         try:
             converted = await self._converter.convert(objects, version.api_version)
             for obj in converted:
@@ -140,7 +140,7 @@ class CustomResource(Resource):
         return converted
 
     def _stored_schema(self, obj: JsonObject) -> CompiledSchema:
-        """The schema of the version that an object was stored in. Raises a `Refusal` if the definition has it no more."""
+        """The schema of the version that an object was stored in. Raises a `StatusError` if the definition has it no more."""
         group, _, name = obj["apiVersion"].rpartition("/")
         version = self.definition.version(name) if group == self.group else None
         if version is None:
@@ -237,7 +237,7 @@ class CustomResource(Resource):
             found = path.find(obj) if path else []
         except LookupFailed:
             return ""
-        return fmt.to_text(found[0]) if found and found[0] is not None else ""
+        return fmt.format_value(found[0]) if found and found[0] is not None else ""
 
     # Writing
 
@@ -257,7 +257,7 @@ class CustomResource(Resource):
         if self.kube.has(Feature.TERMINATING_CRD_FORBIDS_CREATE):
             raise forbidden(self.group_resource, name, why)
         if verb == "create":
-            raise Refusal(failure(405, "MethodNotAllowed", why, {"group": self.group, "kind": self.plural}))
+            raise StatusError(failure(405, "MethodNotAllowed", why, {"group": self.group, "kind": self.plural}))
 
     def prepare_create(self, obj: JsonObject) -> None:
         if self.has_status:
@@ -308,7 +308,7 @@ class CustomResource(Resource):
         if judged and compiled.blocks_rules(judged):
             return [*found, errors.invalid(ROOT, None, _RULES_NOT_RUN)]
         if patience is not None and compiled.has_cold_rules:
-            raise Impatient
+            raise BudgetExceeded
         if (rules := compiled.rules) is None:
             return found
         outcome = rules.validate(new, old, inline_budget=patience)

@@ -13,13 +13,13 @@ from crdkit.conversion.converter import ConversionFailed
 from crdkit.crd.model import AGE_COLUMN, Scale
 from crdkit.crd.model import PrinterColumn as PrinterColumn
 from crdkit.gocompat import json
-from crdkit.managedfields.scale import ScaleFieldManager, ScaleOwners
+from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta_fields import OBJECT_META
-from crdkit.meta.status import Refusal, bad_request, internal_error, unknown
+from crdkit.meta.status import StatusError, bad_request, internal_error, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import fieldvalidation
@@ -131,7 +131,7 @@ class ScaleEndpoint(Endpoint):
         view = self.view(old)
         if not scale_fields.integer(old, self._paths.spec_path)[0]:
             view["spec"]["replicas"] = _UNSET
-        if owners := self._owners_between.of_scale(_owners_in(old)):
+        if owners := self._owners_between.to_subresource(_owners_in(old)):
             view["metadata"]["managedFields"] = _in_order(owners)
         return view
 
@@ -160,7 +160,7 @@ class ScaleEndpoint(Endpoint):
         new["metadata"] = dict(old["metadata"])
         if version := view["metadata"].get("resourceVersion"):
             new["metadata"]["resourceVersion"] = version
-        set_owners(new, self._owners_between.of_parent(_owners_in(old), _owners_in(view)))
+        set_owners(new, self._owners_between.to_parent(_owners_in(old), _owners_in(view)))
         return new
 
     def variant(self) -> Variant:
@@ -210,15 +210,15 @@ class ScaleEndpoint(Endpoint):
     def type_in(self, api_version: str) -> Type | None:
         from crdkit.managedfields import type_converter  # noqa: PLC0415 (Scales are hardly ever merged)
 
-        return type_converter.of_builtin(f"{AUTOSCALING}Scale", self.resource.kube)
+        return type_converter.from_builtin(f"{AUTOSCALING}Scale", self.resource.kube)
 
     @cached_property
     def owners(self) -> Owners:
         return OwnersOfParts(self, self.field_manager())
 
     @cached_property
-    def _owners_between(self) -> ScaleOwners:
-        return ScaleOwners(self.resource.served)
+    def _owners_between(self) -> ScaleHandler:
+        return ScaleHandler(self.resource.served)
 
     def field_manager(self) -> ScaleFieldManager:
         return ScaleFieldManager(self.resource.kube)
@@ -305,6 +305,6 @@ def _no_kind_text(kube: KubeVersion) -> str:
     return f'no kind is registered for the type v1.Scale in scheme "{place}"'
 
 
-def _no_kind(kube: KubeVersion) -> Refusal:
+def _no_kind(kube: KubeVersion) -> StatusError:
     """Whatever is wrong with the body of a Scale, this is told of it."""
     return bad_request(_no_kind_text(kube))

@@ -76,7 +76,7 @@ def put(obj: JsonObject, path: str, value: Json) -> JsonObject:
 
 def _wrong(names: Sequence[str], value: Json, wanted: str) -> AccessError:
     return AccessError(
-        f".{'.'.join(names)} accessor error: {fmt.to_text(value)} is of the type {_go_type(value)}, expected {wanted}"
+        f".{'.'.join(names)} accessor error: {fmt.format_value(value)} is of the type {_go_type(value)}, expected {wanted}"
     )
 
 

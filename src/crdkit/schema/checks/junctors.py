@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.gocompat.regexp import fault_of
+from crdkit.gocompat.regexp import compile_error
 from crdkit.meta.errors import FieldError, forbidden, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
@@ -35,7 +35,7 @@ def _check_junctors(
     yield from _check_branches(node.one_of, at / "oneOf", kube)
     if node.not_ is not None:
         yield from _check_branch(node.not_, at / "not", kube)
-    if node.pattern and (fault := fault_of(node.pattern)):
+    if node.pattern and (fault := compile_error(node.pattern)):
         yield invalid(at / "pattern", node.pattern, f"must be a valid regular expression, but isn't: {fault}")
 
 

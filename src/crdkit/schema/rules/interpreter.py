@@ -14,7 +14,7 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import OMITTED, FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.offload import Impatient
+from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
@@ -80,7 +80,7 @@ class Lineage:
 
 
 class Run:
-    """One walk over an object. With ``patience``, costs above it raise `Impatient`."""
+    """One walk over an object. With ``patience``, costs above it raise `BudgetExceeded`."""
 
     def __init__(self, kube: KubeVersion, budget: int, patience: int | None = None) -> None:
         self.outcome = RuleResults(budget)
@@ -150,7 +150,7 @@ class Run:
             result, cost = program.evaluate(bindings, limit)
         except CelError as error:
             if isinstance(error, CostLimitExceeded) and limit < PER_CALL_LIMIT:
-                raise Impatient from error
+                raise BudgetExceeded from error
             failure, cost = error, error.cost
         if cost > self.outcome.budget:
             raise _OutOfBudget(no_budget)

@@ -7,7 +7,7 @@ from hashlib import sha512
 from typing import Final, NamedTuple
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import SMALL_YAML, offload
+from crdkit.meta.offload import SMALL_YAML, run_in_thread
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
@@ -98,7 +98,7 @@ class DiscoveryHandler:
             raise method_not_allowed()
         kept = self._aggregated
         if (plain := kept.get((root, JSON))) is None:
-            plain = kept[root, JSON] = await offload(self._aggregate, root, self._catalogue)
+            plain = kept[root, JSON] = await run_in_thread(self._aggregate, root, self._catalogue)
         tag = f'"{sha512(plain).hexdigest().upper()}"'
         headers = (("ETag", tag), ("Vary", "Accept"))
         kind = media_type + AGGREGATED_SUFFIX
@@ -156,5 +156,5 @@ def plain_type(accept: str) -> str:
 
 async def _encoded(plain: bytes, media_type: str) -> bytes:
     if media_type == YAML:
-        return to_yaml(plain) if len(plain) < SMALL_YAML else await offload(to_yaml, plain)
+        return to_yaml(plain) if len(plain) < SMALL_YAML else await run_in_thread(to_yaml, plain)
     return to_protobuf(plain) if media_type == PROTOBUF else plain

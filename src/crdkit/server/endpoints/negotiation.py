@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from crdkit.meta.status import Refusal, failure
+from crdkit.meta.status import StatusError, failure
 from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, YAML
 
@@ -157,14 +157,14 @@ def negotiate(accept: str, endpoint: Endpoint) -> Media | None:
 
 
 def for_objects(accept: str, endpoint: Endpoint = Endpoint.OBJECTS) -> Media:
-    """How to write objects. Raises `Refusal` (406)."""
+    """How to write objects. Raises `StatusError` (406)."""
     if media := negotiate(accept, endpoint):
         return media
     raise not_acceptable(OBJECT_TYPES)
 
 
 def check_streamed(media: Media) -> Media:
-    """A watch's events cannot be YAML; whether they can be had at all is asked before. Raises `Refusal` (406)."""
+    """A watch's events cannot be YAML; whether they can be had at all is asked before. Raises `StatusError` (406)."""
     if media.type == YAML:
         raise not_acceptable(STREAM_TYPES)
     return media
@@ -175,13 +175,15 @@ def for_error(accept: str) -> Media:
     return negotiate(accept, Endpoint.ERROR) or Media(pretty=True)
 
 
-def not_acceptable(types: Sequence[str]) -> Refusal:
-    return Refusal(failure(406, "NotAcceptable", f"only the following media types are accepted: {', '.join(types)}"))
+def not_acceptable(types: Sequence[str]) -> StatusError:
+    return StatusError(
+        failure(406, "NotAcceptable", f"only the following media types are accepted: {', '.join(types)}")
+    )
 
 
-def not_produced(types: Sequence[str]) -> Refusal:
+def not_produced(types: Sequence[str]) -> StatusError:
     """The 406 of documents and built-in resources, whose types are compared before anything else."""
-    return Refusal(
+    return StatusError(
         failure(406, "NotAcceptable", f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}", {})
     )
 
@@ -192,9 +194,9 @@ def accepts_any(accept: str, types: Sequence[str]) -> bool:
 
 
 def check_consumed(content_type: str, types: Sequence[str]) -> None:
-    """Make sure that one of a built-in resource's types is sent, before anything else is looked at. Raises `Refusal` (415)."""
+    """Make sure that one of a built-in resource's types is sent, before anything else is looked at. Raises `StatusError` (415)."""
     if not any(one in types for one in _bare(content_type)):
-        raise Refusal(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
+        raise StatusError(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
 
 
 def _bare(header: str) -> list[str]:
@@ -202,14 +204,14 @@ def _bare(header: str) -> list[str]:
     return [part.partition(";")[0].strip(" \t") for part in header.split(",")]
 
 
-def unsupported_media_type(types: Sequence[str]) -> Refusal:
+def unsupported_media_type(types: Sequence[str]) -> StatusError:
     accepted = ", ".join(types)
     message = f"the body of the request was in an unknown format - accepted media types include: {accepted}"
-    return Refusal(failure(415, "UnsupportedMediaType", message))
+    return StatusError(failure(415, "UnsupportedMediaType", message))
 
 
 def check_body_type(content_type: str) -> str:
-    """The media type of an object in a body; JSON if it is not told. Raises `Refusal` (415)."""
+    """The media type of an object in a body; JSON if it is not told. Raises `StatusError` (415)."""
     if content_type in OBJECT_TYPES:
         return content_type
     media_type = parse_media_type(content_type) if content_type else JSON
@@ -219,7 +221,7 @@ def check_body_type(content_type: str) -> str:
 
 
 def check_patch_type(content_type: str, types: Sequence[str] = PATCH_TYPES) -> str:
-    """The kind of a patch. Raises `Refusal` (415)."""
+    """The kind of a patch. Raises `StatusError` (415)."""
     media_type = content_type.partition(";")[0]
     if media_type not in types:
         raise unsupported_media_type(types)

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, offload
+from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, run_in_thread
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 
@@ -22,11 +22,11 @@ _GZIP_WINDOW: Final = 16 + zlib.MAX_WBITS
 async def render(document: bytes, media_type: str, *, pretty: bool) -> bytes:
     """Write compact JSON in the way that was asked for. Compact answers end in a line break, indented ones do not."""
     if media_type == YAML:
-        return to_yaml(document) if len(document) < SMALL_YAML else await offload(to_yaml, document)
+        return to_yaml(document) if len(document) < SMALL_YAML else await run_in_thread(to_yaml, document)
     if media_type == PROTOBUF:
-        return to_protobuf(document) if len(document) < SMALL_JSON else await offload(to_protobuf, document)
+        return to_protobuf(document) if len(document) < SMALL_JSON else await run_in_thread(to_protobuf, document)
     if pretty:
-        return indent(document) if len(document) < SMALL_JSON else await offload(indent, document)
+        return indent(document) if len(document) < SMALL_JSON else await run_in_thread(indent, document)
     return document if document.endswith(b"\n") else document + b"\n"
 
 
@@ -74,7 +74,7 @@ def _line(depth: int) -> bytes:
 
 async def compress(body: bytes | ChunkedBody) -> bytes:
     """The body as gzip, quickly rather than tightly."""
-    return await offload(_gzip, (body,) if isinstance(body, bytes) else body)
+    return await run_in_thread(_gzip, (body,) if isinstance(body, bytes) else body)
 
 
 def _gzip(pieces: Iterable[bytes]) -> bytes:

@@ -10,7 +10,7 @@ from crdkit.gocompat.fmt import quote
 from crdkit.meta import field_selectors
 from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.records import record
-from crdkit.meta.status import PlainRefusal
+from crdkit.meta.status import PlainTextError
 from crdkit.registry.metadata import RESERVED_NAMES
 from crdkit.registry.request import NO_QUERY, Query
 
@@ -45,7 +45,7 @@ class RequestInfo:
 
 
 def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
-    """Take a decoded path apart. Raises `PlainRefusal` for ``…/watch`` and ``…/proxy`` without a resource."""
+    """Take a decoded path apart. Raises `PlainTextError` for ``…/watch`` and ``…/proxy`` without a resource."""
     info = _known(method, path) if len(path) <= LONGEST_KNOWN else _of_path(method, path)
     if query and info.verb == "list":
         return replace(info, verb="watch" if wants_watch(query) else "list", name=_selected_name(query))
@@ -119,6 +119,6 @@ def _selected_name(query: Query) -> str:
     return name if name and name not in {".", ".."} and "/" not in name and "%" not in name else ""
 
 
-def _undetermined(path: str) -> PlainRefusal:
+def _undetermined(path: str) -> PlainTextError:
     why = f"failed to create RequestInfo: unable to determine kind and namespace from url, {path}"
-    return PlainRefusal(500, f"Internal Server Error: {quote(path)}: {why}\n")
+    return PlainTextError(500, f"Internal Server Error: {quote(path)}: {why}\n")

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.status import GroupResource, PlainRefusal, Refusal, bad_request, failure, not_found
+from crdkit.meta.status import GroupResource, PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.registry.resource import Resource
 from crdkit.resources.custom.resource import CustomResource
 from crdkit.resources.registry import Registry
@@ -22,32 +22,32 @@ ON_SUBRESOURCES: Final = frozenset({"get", "update", "patch"})
 NEED_A_NAME: Final = frozenset({"get", "update", "patch"})
 
 
-def page_not_found() -> PlainRefusal:
-    return PlainRefusal(404, "404 page not found\n")
+def page_not_found() -> PlainTextError:
+    return PlainTextError(404, "404 page not found\n")
 
 
-def nothing_there() -> Refusal:
+def nothing_there() -> StatusError:
     """What built-in groups answer for a path that they do not have."""
-    return Refusal(failure(404, "NotFound", "the server could not find the requested resource", {}))
+    return StatusError(failure(404, "NotFound", "the server could not find the requested resource", {}))
 
 
-def method_not_allowed() -> Refusal:
+def method_not_allowed() -> StatusError:
     """What built-in groups answer for a method that a path of theirs does not take."""
-    return Refusal(
+    return StatusError(
         failure(405, "MethodNotAllowed", "the server does not allow this method on the requested resource", {})
     )
 
 
-def _not_supported(info: RequestInfo) -> Refusal:
+def _not_supported(info: RequestInfo) -> StatusError:
     about = GroupResource(info.group, info.resource)
     details = {"group": info.group, "kind": info.resource}
-    return Refusal(
+    return StatusError(
         failure(405, "MethodNotAllowed", f'{info.verb} is not supported on resources of kind "{about}"', details)
     )
 
 
 def need_name(info: RequestInfo) -> None:
-    """Raises `Refusal` (400) where one object is meant and the path does not tell which."""
+    """Raises `StatusError` (400) where one object is meant and the path does not tell which."""
     if info.verb in NEED_A_NAME and not info.name:
         raise bad_request("name must be provided")
 
@@ -67,14 +67,14 @@ class Router:
             return path in ("/apis", "/apis/") or (path[5:6] == "/" and group in self._builtin_groups)
         return path in ("/api", "/version") or path.startswith(("/api/", "/version/"))
 
-    def missing(self, path: str) -> Refusal | PlainRefusal:
+    def missing(self, path: str) -> StatusError | PlainTextError:
         """What to answer where nothing is."""
         return nothing_there() if self.owns(path) else page_not_found()
 
     def builtin(self, info: RequestInfo, method: str) -> BuiltinKind | None:
         """The built-in kind that a request on a built-in group reaches; None if the group is not built in.
 
-        Raises `Refusal`, also where the kind does not take the method.
+        Raises `StatusError`, also where the kind does not take the method.
         """
         if not self.owns(info.path):
             return None
@@ -93,7 +93,7 @@ class Router:
         return kind
 
     def defined(self, info: RequestInfo, warnings: list[str]) -> Resource:
-        """The defined resource that a request reaches. Raises `Refusal` or `PlainRefusal`.
+        """The defined resource that a request reaches. Raises `StatusError` or `PlainTextError`.
 
         A deprecated version warns even those who are refused.
         """

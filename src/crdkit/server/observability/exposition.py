@@ -9,8 +9,8 @@ from prometheus_client import CollectorRegistry, GCCollector, ProcessCollector, 
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily
 from prometheus_client.metrics_core import Metric
 
-from crdkit.meta.histogram import Durations, cumulative
-from crdkit.meta.offload import offload
+from crdkit.meta.histogram import Histogram, cumulative
+from crdkit.meta.offload import run_in_thread
 from crdkit.resources.registry import Registry
 from crdkit.server import conversions
 from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
@@ -43,10 +43,10 @@ class Exposition:
             *conversions.families(self._registry.crds.conversions.series()),
             _dropped(self._dropped()),
         ]
-        return HttpResponse(await offload(_text, series, families), content_type=CONTENT_TYPE)
+        return HttpResponse(await run_in_thread(_text, series, families), content_type=CONTENT_TYPE)
 
 
-def _text(series: Mapping[Key, Durations], families: list[Metric]) -> bytes:
+def _text(series: Mapping[Key, Histogram], families: list[Metric]) -> bytes:
     registry = CollectorRegistry()
     registry.register(_Collected([_requests(series), _durations(series), *families]))
     ProcessCollector(registry=registry)
@@ -69,20 +69,20 @@ def _labels(key: Key) -> tuple[str, ...]:
     return verb, key.dry_run, key.group, key.version, key.resource, key.subresource, key.scope, COMPONENT
 
 
-def _requests(series: Mapping[Key, Durations]) -> Metric:
+def _requests(series: Mapping[Key, Histogram]) -> Metric:
     family = CounterMetricFamily("apiserver_request", "Requests that were answered.", labels=(*LABELS, "code"))
     for key, counted in series.items():
         family.add_metric((*_labels(key), str(key.code)), counted.count)
     return family
 
 
-def _durations(series: Mapping[Key, Durations]) -> Metric:
+def _durations(series: Mapping[Key, Histogram]) -> Metric:
     family = HistogramMetricFamily(
         "apiserver_request_duration_seconds",
         "Seconds until a request was answered; watches are not among them.",
         labels=LABELS,
     )
-    together: dict[tuple[str, ...], list[Durations]] = {}
+    together: dict[tuple[str, ...], list[Histogram]] = {}
     for key, counted in series.items():
         if key.verb != "watch":
             together.setdefault(_labels(key), []).append(counted)
@@ -91,7 +91,7 @@ def _durations(series: Mapping[Key, Durations]) -> Metric:
     return family
 
 
-def _deprecated(registry: Registry, series: Mapping[Key, Durations]) -> Metric:
+def _deprecated(registry: Registry, series: Mapping[Key, Histogram]) -> Metric:
     family = GaugeMetricFamily(
         "apiserver_requested_deprecated_apis", "Deprecated versions that somebody asked for.", labels=DEPRECATED
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
-from crdkit.meta.histogram import Durations
+from crdkit.meta.histogram import Histogram
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.exchange import Exchange
 
@@ -58,7 +58,7 @@ class Metrics:
 
     def __init__(self, knows: Callable[[str, str, str], bool]) -> None:
         self._knows = knows
-        self._series: dict[tuple[object, ...], Durations] = {}
+        self._series: dict[tuple[object, ...], Histogram] = {}
         self._begun = 0
 
     def note(self, exchange: Exchange, code: int, seconds: float) -> None:
@@ -76,7 +76,7 @@ class Metrics:
         series = self._series.get(key)
         if series is None:
             series = self._begin(key)
-        series.note(seconds)
+        series.observe(seconds)
 
     def _elsewhere(self, info: RequestInfo | None, code: int) -> tuple[object, ...]:
         """The key of a request that reached no resource: clients can write anything there, so little of it is kept."""
@@ -87,13 +87,13 @@ class Metrics:
         verb = info.verb if info.is_resource or info.verb in METHODS else "other"
         return Key(verb, "", "", "", info.path if info.path in PATHS else "", "", "", code)
 
-    def _begin(self, key: tuple[object, ...]) -> Durations:
+    def _begin(self, key: tuple[object, ...]) -> Histogram:
         self._begun += 1
         if self._begun % SWEEP_EVERY == 0:
             self._sweep()
         if len(self._series) >= MOST_SERIES:
             del self._series[next(iter(self._series))]
-        series = self._series[key] = Durations(BOUNDS)
+        series = self._series[key] = Histogram(BOUNDS)
         return series
 
     def _sweep(self) -> None:
@@ -102,6 +102,6 @@ class Metrics:
             if resource and not self._knows(str(group), str(version), str(resource)):
                 del self._series[key]
 
-    def series(self) -> Mapping[Key, Durations]:
+    def series(self) -> Mapping[Key, Histogram]:
         """All that was counted, now."""
         return {Key(*key): series for key, series in self._series.items()}  # type: ignore[arg-type]  # made above, in that order

@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.gocompat import json
-from crdkit.meta.offload import offload
+from crdkit.meta.offload import run_in_thread
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
@@ -126,7 +126,7 @@ class OpenApi:
         generation = self._definitions.generation
         if self._generation == generation:
             return
-        parts = await offload(self._divide, self._definitions.all())
+        parts = await run_in_thread(self._divide, self._definitions.all())
         self._generation, self._parts = generation, parts
         tags = {part.tag for part in parts.values()} | {self._tags.of_all(parts)}
         self._built = {key: built for key, built in self._built.items() if key[1] in tags}
@@ -160,7 +160,7 @@ class OpenApi:
         if asked and asked != part.tag:
             return HttpResponse(b"", 301, media_type, headers=(VARY_ACCEPT, ("Location", _url(key, part.tag))))
         if (built := self._built.get((key, part.tag))) is None:
-            built = self._built[key, part.tag] = Built(await offload(part.build, self._kube))
+            built = self._built[key, part.tag] = Built(await run_in_thread(part.build, self._kube))
         answer = await self._tagged(incoming, built, part.tag, media_type)
         if asked:
             answer.cache_control = IMMUTABLE
@@ -173,7 +173,7 @@ class OpenApi:
             return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
         parts, tag = self._parts, self._tags.of_all(self._parts)
         if (built := self._built.get((media_type, tag))) is None:
-            built = self._built[media_type, tag] = Built(await offload(self._build_v2, parts, media_type))
+            built = self._built[media_type, tag] = Built(await run_in_thread(self._build_v2, parts, media_type))
         answer = await self._tagged(incoming, built, tag, media_type)
         answer.headers = (("Vary", "Accept-Encoding"), *answer.headers)
         return answer
