@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.access.gate import Gate
-from crdkit.conversion.strategies import Strategies
+from crdkit.auth.access_control import AccessControl
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
@@ -91,11 +91,15 @@ class Admitting(Api):
         return await self.ask("create", body=kiln(name, version=asked.get("version", "v1"), **more), **asked)
 
 
-async def admitting(kube: KubeVersion, versions: list[Json], gate: Gate | None = None) -> AsyncIterator[Admitting]:
+async def admitting(
+    kube: KubeVersion, versions: list[Json], access_control: AccessControl | None = None
+) -> AsyncIterator[Admitting]:
     hooks = Hooks()
     cache = Cache(MemoryDriver())
     await cache.start()
-    registry = Registry(cache, kube, controllers=False, gate=gate, conversion=Strategies(hooks))
+    registry = Registry(
+        cache, kube, controllers=False, access_control=access_control, conversion=ConverterFactory(hooks)
+    )
     await registry.start()
     api = Admitting(registry, hooks)
     await api.define(versions=versions)

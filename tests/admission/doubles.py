@@ -8,8 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from crdkit.webhooks.address import Address
-from crdkit.webhooks.caller import Answer, CallFailed
+from crdkit.webhooks.caller import CallFailed, WebhookResponse
+from crdkit.webhooks.client_config import ClientConfig
 
 Json = Any
 Respond = Callable[[Json], Json]
@@ -29,7 +29,7 @@ class Hooks:
     paths: list[str] = field(default_factory=list)
     seconds: list[float] = field(default_factory=list)
 
-    async def post(self, address: Address, body: bytes, *, seconds: float) -> Answer:
+    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
         review = json.loads(body)
         self.asked.append(review)
         self.paths.append(address.path)
@@ -38,11 +38,11 @@ class Hooks:
         if isinstance(response, CallFailed):
             raise response
         if isinstance(response, bytes):
-            return Answer(response)
+            return WebhookResponse(response)
         answer = {"apiVersion": review["apiVersion"], "kind": review["kind"]}
         if response is not None:
             answer["response"] = {"uid": review["request"]["uid"], **response}
-        return Answer(json.dumps(answer).encode())
+        return WebhookResponse(json.dumps(answer).encode())
 
     @property
     def requests(self) -> list[Json]:

@@ -8,7 +8,7 @@ import pytest
 
 from tests.admission.conftest import Admitting
 from tests.admission.doubles import Respond, add, allow, configuration, patch, webhook
-from tests.admission.test_review import ALL
+from tests.admission.webhooks.test_review import ALL
 from tests.registry.conftest import MERGE, Answer
 
 Json = Any

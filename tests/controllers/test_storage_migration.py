@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 
 from crdkit.controllers.storage_migration import StorageMigration, ended, is_open, started
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
-from tests.conversion.doubles import Webhook, conversion
+from tests.conversion.doubles import FakeWebhook, conversion
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
 
 Json = Any
@@ -31,14 +31,14 @@ def versions(stored: str) -> list[Json]:
 
 
 @pytest.fixture
-def webhook() -> Webhook:
-    return Webhook()
+def webhook() -> FakeWebhook:
+    return FakeWebhook()
 
 
 @asynccontextmanager
-async def migrating(cache: Cache, webhook: Webhook) -> AsyncIterator[Api]:
+async def migrating(cache: Cache, webhook: FakeWebhook) -> AsyncIterator[Api]:
     """A server that migrates, on a store that stays."""
-    registry = Registry(cache, V1_36, conversion=Strategies(webhook))
+    registry = Registry(cache, V1_36, conversion=ConverterFactory(webhook))
     await registry.start()
     controller = StorageMigration(registry, patience=0.05, visible=0.01)
     await controller.start()
@@ -48,7 +48,7 @@ async def migrating(cache: Cache, webhook: Webhook) -> AsyncIterator[Api]:
 
 
 @pytest.fixture
-async def api(webhook: Webhook) -> AsyncIterator[Api]:
+async def api(webhook: FakeWebhook) -> AsyncIterator[Api]:
     cache = Cache(MemoryDriver())
     await cache.start()
     async with migrating(cache, webhook) as api:
@@ -154,7 +154,7 @@ async def test_an_object_that_cannot_be_converted_fails_it(api, webhook):
 
 async def test_a_migration_goes_on_after_a_restart():
     """The first server stops while the second of three objects is on its way."""
-    webhook, cache = Webhook(), Cache(MemoryDriver())
+    webhook, cache = FakeWebhook(), Cache(MemoryDriver())
     await cache.start()
     async with migrating(cache, webhook) as api:
         await api.define(versions=versions("v1beta1"), conversion=conversion())

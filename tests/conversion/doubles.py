@@ -8,11 +8,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from crdkit.conversion.calls import Calls
+from crdkit.conversion.metrics import ConversionMetrics
 from crdkit.conversion.webhook import WebhookConverter
 from crdkit.meta.version import V1_36
-from crdkit.webhooks.address import Address
-from crdkit.webhooks.caller import Answer
+from crdkit.webhooks.caller import WebhookResponse
+from crdkit.webhooks.client_config import ClientConfig
 
 Json = Any
 V1, V1BETA1 = "example.com/v1", "example.com/v1beta1"
@@ -43,7 +43,7 @@ def good(review: Json) -> Json:
     return review
 
 
-def answered(change: Change, body: bytes) -> bytes:
+def review_response(change: Change, body: bytes) -> bytes:
     """What a webhook answers to a review."""
     asked = json.loads(body)
     request = asked["request"]
@@ -54,7 +54,7 @@ def answered(change: Change, body: bytes) -> bytes:
 
 
 @dataclass
-class Webhook:
+class FakeWebhook:
     """Answers reviews as ``change`` has it. While ``held`` is set, objects of these names are waited for."""
 
     change: Change = good
@@ -63,7 +63,7 @@ class Webhook:
     at_once: int = 0
     most_at_once: int = 0
 
-    async def post(self, address: Address, body: bytes, *, seconds: float) -> Answer:
+    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
         review = json.loads(body)
         self.asked.append(review)
         self.at_once += 1
@@ -75,7 +75,7 @@ class Webhook:
                     await self.held[name].wait()
         finally:
             self.at_once -= 1
-        return Answer(answered(self.change, body))
+        return WebhookResponse(review_response(self.change, body))
 
     @staticmethod
     def names(review: Json) -> list[str]:
@@ -96,5 +96,5 @@ def conversion(*reviews: str, ca_bundle: str = "", url: str = "https://hooks.exa
     }
 
 
-def converter(webhook: Webhook, *reviews: str) -> WebhookConverter:
-    return WebhookConverter("ferries.example.com", conversion(*reviews), webhook, Calls(), kube=V1_36)
+def converter(webhook: FakeWebhook, *reviews: str) -> WebhookConverter:
+    return WebhookConverter("ferries.example.com", conversion(*reviews), webhook, ConversionMetrics(), kube=V1_36)

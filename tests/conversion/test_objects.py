@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.conversion.objects import accepted, accepted_in_full
+from crdkit.conversion.validation import accepted, accepted_in_full
 from crdkit.meta.version import V1_36
 from tests.conversion.doubles import V1, V1BETA1
 

@@ -10,10 +10,10 @@ import pytest
 
 from crdkit.conversion import review as review_room
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.offload import SMALL_JSON
 from crdkit.meta.version import V1_36
-from tests.conversion.doubles import V1, V1BETA1, Webhook, conversion, converter, ferry
+from tests.conversion.doubles import V1, V1BETA1, FakeWebhook, conversion, converter, ferry
 from tests.threads import threads_of
 
 Json = Any
@@ -23,19 +23,19 @@ RETURNED = "conversion webhook for example.com/v1beta1, Kind=Ferry returned "
 
 async def words(change: Any, *reviews: str) -> str:
     with pytest.raises(ConversionFailed) as failed:
-        await converter(Webhook(change), *reviews).convert([ferry(hostPort="a:1", labels={"old": "1"})], V1)
+        await converter(FakeWebhook(change), *reviews).convert([ferry(hostPort="a:1", labels={"old": "1"})], V1)
     return str(failed.value)
 
 
 async def test_both_ways():
-    both = converter(Webhook())
+    both = converter(FakeWebhook())
     (there,) = await both.convert([ferry(hostPort="a:1")], V1)
     assert there == ferry(version=V1, host="a", port="1")
     assert await both.convert([there], V1BETA1) == [ferry(hostPort="a:1")]
 
 
 async def test_the_review_that_is_sent():
-    webhook = Webhook()
+    webhook = FakeWebhook()
     obj = ferry(hostPort="a:1")
     await converter(webhook).convert([obj], V1)
     (review,) = webhook.asked
@@ -53,7 +53,7 @@ async def test_the_review_that_is_sent():
     [(["v1", "v1beta1"], "v1"), (["v1beta1", "v1"], "v1beta1"), (["v9", "v1beta1"], "v1beta1"), (["v2", "v1"], "v1")],
 )
 async def test_the_first_known_version_of_reviews_is_sent(reviews, sent):
-    webhook = Webhook()
+    webhook = FakeWebhook()
     await converter(webhook, *reviews).convert([ferry()], V1)
     assert webhook.asked[0]["apiVersion"] == f"apiextensions.k8s.io/{sent}"
 
@@ -253,7 +253,7 @@ async def test_reviews_of_v1beta1_may_say_less():
         del good["apiVersion"], good["kind"], good["response"]["uid"]
         return good
 
-    assert await converter(Webhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [
+    assert await converter(FakeWebhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [
         ferry(version=V1, host="a", port="1")
     ]
     assert await words(review(response=None), "v1beta1") == FAILED + "no response provided"
@@ -265,7 +265,7 @@ async def test_labels_and_annotations_are_the_webhooks_and_nothing_else():
     )
     obj = ferry(labels={"old": "1"})
     obj["metadata"]["annotations"] = {"old": "1"}
-    (after,) = await converter(Webhook(change)).convert([obj], V1)
+    (after,) = await converter(FakeWebhook(change)).convert([obj], V1)
     assert after["metadata"] == {
         "name": "a",
         "namespace": "default",
@@ -276,14 +276,14 @@ async def test_labels_and_annotations_are_the_webhooks_and_nothing_else():
 
 
 async def test_labels_that_were_bad_before_may_stay():
-    (after,) = await converter(Webhook()).convert([ferry(labels={"bad label": "!"})], V1)
+    (after,) = await converter(FakeWebhook()).convert([ferry(labels={"bad label": "!"})], V1)
     assert after["metadata"]["labels"] == {"bad label": "!"}
 
 
 async def test_the_objects_given_stay_as_they_are():
     obj = ferry(hostPort="a:1", labels={"a": "b"})
     before = json.dumps(obj)
-    await converter(Webhook(metadata(labels=None))).convert([obj], V1)
+    await converter(FakeWebhook(metadata(labels=None))).convert([obj], V1)
     assert json.dumps(obj) == before
 
 
@@ -295,7 +295,7 @@ async def test_an_answer_in_yaml():
         )
         return f"{answer}result: {{status: Success}}, convertedObjects: [{json.dumps(obj)}]}}\n".encode()
 
-    assert await converter(Webhook(change)).convert([ferry(hostPort="a:1")], V1) == [
+    assert await converter(FakeWebhook(change)).convert([ferry(hostPort="a:1")], V1) == [
         ferry(version=V1, host="a", port="1")
     ]
 
@@ -313,17 +313,17 @@ async def test_an_answer_in_yaml():
     ],
 )
 async def test_calls_are_counted_by_how_they_went(change, failure):
-    strategies = Strategies(Webhook(change))
+    strategies = ConverterFactory(FakeWebhook(change))
     with suppress(ConversionFailed):
         await strategies.converter("ferries.example.com", conversion(), V1_36).convert([ferry()], V1)
-    ((key, series),) = strategies.calls.series().items()
+    ((key, series),) = strategies.metrics.series().items()
     assert key == ("ferries.example.com", "v1beta1", "v1", failure)
     assert series.count == sum(series.buckets) == 1
 
 
 async def test_many_objects_in_one_call():
-    webhook = Webhook()
-    many = Strategies(webhook, batch_size=10).converter("ferries.example.com", conversion(), V1_36)
+    webhook = FakeWebhook()
+    many = ConverterFactory(webhook, batch_size=10).converter("ferries.example.com", conversion(), V1_36)
     after = await many.convert([ferry(name, hostPort="h:1") for name in "abc"], V1)
     assert [obj["metadata"]["name"] for obj in after] == ["a", "b", "c"]
     assert len(webhook.asked) == 1
@@ -335,12 +335,12 @@ async def test_the_bad_one_of_many_is_told():
         return good
 
     with pytest.raises(ConversionFailed) as failed:
-        await converter(Webhook(change)).convert([ferry("a"), ferry("b")], V1)
+        await converter(FakeWebhook(change)).convert([ferry("a"), ferry("b")], V1)
     assert str(failed.value) == RETURNED + "invalid converted object at index 1: must have the same name: b != z"
 
 
 async def test_without_a_webhook_only_the_version_changes():
-    none = Strategies(Webhook()).converter("ferries.example.com", {"strategy": "None"}, V1_36)
+    none = ConverterFactory(FakeWebhook()).converter("ferries.example.com", {"strategy": "None"}, V1_36)
     assert await none.convert([ferry(hostPort="a:1")], V1) == [ferry(version=V1, hostPort="a:1")]
 
 
@@ -348,5 +348,5 @@ async def test_a_long_answer_is_read_in_a_thread(monkeypatch: pytest.MonkeyPatch
     threads = threads_of(monkeypatch, review_room, "read_document")
     for text in ("a", "a" * SMALL_JSON):
         obj = ferry(hostPort=f"{text}:1")
-        assert await converter(Webhook()).convert([obj], V1) == [ferry(version=V1, host=text, port="1")]
+        assert await converter(FakeWebhook()).convert([obj], V1) == [ferry(version=V1, host=text, port="1")]
     assert threads == [True, False]

@@ -8,16 +8,16 @@ from typing import Any
 
 import pytest
 
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.webhooks import pool
 from crdkit.webhooks.client import HttpCaller
-from tests.conversion.doubles import Webhook, answered, conversion
+from tests.conversion.doubles import FakeWebhook, conversion, review_response
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln, until
-from tests.webhooks.hooks import Authority, Hook, Posted, hook, http
+from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
 Json = Any
 APPLY = "application/apply-patch+yaml"
@@ -42,11 +42,11 @@ VERSIONS = [version("v1beta1", "hostPort", storage=True), version("v1", "host", 
 
 
 @pytest.fixture
-def webhook() -> Webhook:
-    return Webhook()
+def webhook() -> FakeWebhook:
+    return FakeWebhook()
 
 
-async def serving(strategies: Strategies) -> AsyncIterator[Api]:
+async def serving(strategies: ConverterFactory) -> AsyncIterator[Api]:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36, controllers=False, conversion=strategies)
@@ -57,8 +57,8 @@ async def serving(strategies: Strategies) -> AsyncIterator[Api]:
 
 
 @pytest.fixture
-async def api(webhook: Webhook) -> AsyncIterator[Api]:
-    async for api in serving(Strategies(webhook)):
+async def api(webhook: FakeWebhook) -> AsyncIterator[Api]:
+    async for api in serving(ConverterFactory(webhook)):
         await api.define(versions=VERSIONS, conversion=conversion())
         yield api
 
@@ -93,7 +93,7 @@ async def test_readers_of_one_list_at_once_convert_each_object_once(api, webhook
 
 
 async def test_batches(webhook):
-    async for api in serving(Strategies(webhook, batch_size=40)):
+    async for api in serving(ConverterFactory(webhook, batch_size=40)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, *(f"k{number:03}" for number in range(100)))
         assert len((await api.ask("list")).body["items"]) == 100
@@ -190,7 +190,7 @@ async def test_one_bad_object_fails_its_list_alone(api, webhook):
 
 
 async def test_a_bad_neighbour_in_a_call_concerns_its_reader_alone(webhook):
-    async for api in serving(Strategies(webhook, batch_size=10)):
+    async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, "bad", "good")
         webhook.change = spoiled
@@ -205,7 +205,7 @@ async def test_a_bad_neighbour_in_a_call_concerns_its_reader_alone(webhook):
 
 
 async def test_what_another_reads_may_be_there_before_the_rest_of_a_call(webhook):
-    async for api in serving(Strategies(webhook, batch_size=10)):
+    async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, "a", "b")
         webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
@@ -355,16 +355,16 @@ async def test_objects_of_a_version_that_is_gone_are_not_shown(api):
 async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_other_readers(tmp_path, monkeypatch):
     """More readers wait for it than there may be connections to one webhook."""
     monkeypatch.setattr(pool, "MOST_CONNECTIONS", 20)
-    authority, held = Authority(), asyncio.Event()
+    authority, held = CertificateAuthority(), asyncio.Event()
 
-    async def hang(_: Posted) -> bytes:
+    async def hang(_: ReceivedRequest) -> bytes:
         await held.wait()
         return b""
 
-    async def answer(posted: Posted) -> bytes:
-        return http(answered(lambda review: review, posted.body))
+    async def answer(posted: ReceivedRequest) -> bytes:
+        return http_response(review_response(lambda review: review, posted.body))
 
-    async def converts_by(running: Hook, api: Api, plural: str, kind: str) -> None:
+    async def converts_by(running: WebhookServer, api: Api, plural: str, kind: str) -> None:
         names = {"plural": plural, "kind": kind}
         body = definition(
             versions=VERSIONS, names=names, conversion=conversion(url=running.url, ca_bundle=authority.ca_bundle)
@@ -376,9 +376,9 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
             assert (await api.ask("create", body=obj, of=("example.com", "v1beta1", plural))).code == 201
 
     context = authority.issue(tmp_path)
-    async with hook(hang, context) as hung, hook(answer, context) as good:
+    async with webhook_server(hang, context) as hung, webhook_server(answer, context) as good:
         caller = HttpCaller()
-        async for api in serving(Strategies(caller)):
+        async for api in serving(ConverterFactory(caller)):
             await converts_by(hung, api, "kilns", "Kiln")
             await converts_by(good, api, "pots", "Pot")
             waiting = [asyncio.create_task(api.ask("get", name)) for name in ("a", "b") for _ in range(20)]
@@ -407,10 +407,10 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
 
 
 async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
-    authority = Authority()
+    authority = CertificateAuthority()
 
-    async def answer(posted: Posted) -> bytes:
-        return http(answered(lambda review: review, posted.body))
+    async def answer(posted: ReceivedRequest) -> bytes:
+        return http_response(review_response(lambda review: review, posted.body))
 
     async def client(api: Api, name: str) -> None:
         for round_ in range(3):
@@ -423,9 +423,9 @@ async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
             assert (await api.ask("get", host)).body["spec"] == {"host": host, "port": "2"}
             assert (await api.ask("list")).code == 200
 
-    async with hook(answer, authority.issue(tmp_path)) as running:
+    async with webhook_server(answer, authority.issue(tmp_path)) as running:
         caller = HttpCaller()
-        async for api in serving(Strategies(caller)):
+        async for api in serving(ConverterFactory(caller)):
             await api.define(
                 versions=VERSIONS, conversion=conversion(url=f"{running.url}/convert", ca_bundle=authority.ca_bundle)
             )

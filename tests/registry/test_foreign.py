@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.conversion.strategies import Strategies
-from tests.conversion.doubles import Change, Webhook, conversion
+from crdkit.conversion.factory import ConverterFactory
+from tests.conversion.doubles import Change, FakeWebhook, conversion
 from tests.registry.conftest import Api
 from tests.registry.test_conversion import VERSIONS, make, serving
 
@@ -64,7 +64,7 @@ async def shown(change: Any, write: Change, size: int) -> Json:
         return answer
 
     listed: list[str] = []
-    async for api in serving(Strategies(Webhook(changed), batch_size=size)):
+    async for api in serving(ConverterFactory(FakeWebhook(changed), batch_size=size)):
         listed += await made_and_listed(api)
     return listed
 

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from crdkit.access.actions import Action
-from crdkit.access.authorization import ALLOWED, Decision, Permissions
-from crdkit.access.user import MASTERS, User
+from crdkit.auth.attributes import RequestAttributes
+from crdkit.auth.authorization import ALLOWED, Decision, Permissions
+from crdkit.auth.user import MASTERS, User
 from crdkit.meta.version import V1_36
 from crdkit.resources.admissionregistration.param_authorization import ParamRights
 from crdkit.resources.registry import Registry
@@ -28,7 +28,7 @@ class Asked:
     allowed: bool = False
     actions: list[tuple[str, ...]] = field(default_factory=list)
 
-    def decide(self, user: User, action: Action) -> Decision:
+    def authorize(self, user: User, action: RequestAttributes) -> Decision:
         del user
         self.actions.append((action.verb, action.group, action.resource, action.namespace, action.name))
         return ALLOWED if self.allowed else Decision(allowed=False, reason="")
@@ -115,9 +115,9 @@ async def test_of_a_mutating_binding_it_is_told_the_wrong_way_round(api: Api, ri
 
 
 async def test_a_registry_refuses_what_may_not_be_read(api: Api) -> None:
-    from crdkit.access.gate import Gate
+    from crdkit.auth.access_control import AccessControl
 
-    registry = Registry(api.registry.cache, api.registry.kube, gate=Gate(Asked()))
+    registry = Registry(api.registry.cache, api.registry.kube, access_control=AccessControl(Asked()))
     ref = {
         "policyName": "p",
         "validationActions": ["Deny"],

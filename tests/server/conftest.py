@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.testing.server import Server
 
 KITES = "/apis/example.com/v1/namespaces/default/kites"

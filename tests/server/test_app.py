@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.meta.version import V1_33
 from crdkit.resources.registry import Registry
 from crdkit.testing.server import Server

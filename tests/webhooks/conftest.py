@@ -5,12 +5,12 @@ from collections.abc import AsyncIterator
 import pytest
 
 from crdkit.webhooks.client import HttpCaller
-from tests.webhooks.hooks import Authority
+from tests.webhooks.servers import CertificateAuthority
 
 
 @pytest.fixture(scope="session")
-def authority() -> Authority:
-    return Authority()
+def authority() -> CertificateAuthority:
+    return CertificateAuthority()
 
 
 @pytest.fixture

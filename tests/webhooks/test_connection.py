@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.webhooks import connection
-from crdkit.webhooks.caller import Answer
+from crdkit.webhooks.caller import WebhookResponse
 from crdkit.webhooks.connection import Broken, Connection
 
 LENGTH = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello"
@@ -21,7 +21,7 @@ CHUNKED = (
 )
 UNTIL_CLOSED = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\n\r\nhello"
 AFTER_INTERIM = b"HTTP/1.1 100 Continue\r\n\r\n" + LENGTH
-HELLO = Answer(b"hello", 200, "text/plain")
+HELLO = WebhookResponse(b"hello", 200, "text/plain")
 
 
 class Transport:
@@ -55,7 +55,7 @@ def connected(*pieces: bytes, closes: bool = False) -> tuple[Connection, Transpo
     return made, transport
 
 
-async def exchanged(*pieces: bytes, closes: bool = False) -> tuple[Answer, bool]:
+async def exchanged(*pieces: bytes, closes: bool = False) -> tuple[WebhookResponse, bool]:
     """The answer, and whether the connection can be used again."""
     made, _ = connected(*pieces, closes=closes)
     answer, _ = await made.exchange(b"request")

@@ -13,18 +13,18 @@ from pathlib import Path
 import pytest
 
 from crdkit.webhooks import connection
-from crdkit.webhooks.address import Address
-from crdkit.webhooks.answers import ask
 from crdkit.webhooks.caller import CallFailed
-from tests.webhooks.hooks import Authority, Posted, hook, http
+from crdkit.webhooks.client_config import ClientConfig
+from crdkit.webhooks.responses import call_webhook
+from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, http_response, webhook_server
 
 Sending = Callable[[asyncio.StreamWriter], Awaitable[None]]
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
-OK = http(b'{"fine": true}')
+OK = http_response(b'{"fine": true}')
 
 
 @pytest.fixture
-def context(authority: Authority, tmp_path: Path) -> ssl.SSLContext:
+def context(authority: CertificateAuthority, tmp_path: Path) -> ssl.SSLContext:
     return authority.issue(tmp_path)
 
 
@@ -90,7 +90,7 @@ CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
 async def test_floods_are_cut_off(caller, authority, context, send, told):
     async with sending(send, context) as host:
         with pytest.raises(CallFailed) as failed:
-            await caller.post(Address(host, bundle=authority.bundle), b"{}", seconds=20)
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=20)
     assert str(failed.value) == f'Post "https://{host}/?timeout=20s": {told}'
 
 
@@ -107,14 +107,14 @@ async def test_floods_are_cut_off(caller, authority, context, send, told):
 async def test_a_drip_ends_in_time(caller, authority, context, send):
     async with sending(send, context) as host:
         with pytest.raises(CallFailed, match="context deadline exceeded"):
-            await caller.post(Address(host, bundle=authority.bundle), b"{}", seconds=0.15)
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=0.15)
 
 
 async def test_what_is_packed_is_not_unpacked(caller, authority, context):
     """A bomb of zeros stays the few bytes that came: no packed answer was asked for."""
     packed = gzip.compress(b" " * 5_000_000 + b"{}")
-    async with hook(http(packed, Content_Encoding="gzip"), context) as running:
-        answer = await caller.post(Address(running.host, bundle=authority.bundle), b"{}", seconds=5)
+    async with webhook_server(http_response(packed, Content_Encoding="gzip"), context) as running:
+        answer = await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=5)
         assert "accept-encoding" not in running.posted[0].headers
     assert answer.body == packed
 
@@ -127,7 +127,7 @@ async def test_an_answer_of_http_1_0(caller, authority, context):
         await writer.wait_closed()
 
     async with sending(send, context) as host:
-        answer = await caller.post(Address(host, bundle=authority.bundle), b"{}", seconds=5)
+        answer = await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=5)
     assert json.loads(answer.body) == {"fine": True}
 
 
@@ -152,17 +152,17 @@ async def test_garbage_is_told_of(caller, authority, context, sent, told):
 
     async with sending(send, context) as host:
         with pytest.raises(CallFailed, match=told):
-            await ask(caller, Address(host, bundle=authority.bundle), b"{}", seconds=1)
+            await call_webhook(caller, ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=1)
 
 
 async def test_a_half_answer_on_a_kept_connection_is_not_asked_for_again(caller, authority, context):
     """Something of an answer had come, so the webhook has seen the request."""
 
-    async def answer(_: Posted) -> bytes:
+    async def answer(_: ReceivedRequest) -> bytes:
         return OK if len(running.posted) == 1 else b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Le"
 
-    async with hook(answer, context) as running:
-        address = Address(running.host, bundle=authority.bundle)
+    async with webhook_server(answer, context) as running:
+        address = ClientConfig(running.host, ca_bundle=authority.bundle)
         await caller.post(address, b"{}", seconds=5)
         with pytest.raises(CallFailed):
             await caller.post(address, b"{}", seconds=5)
@@ -170,8 +170,8 @@ async def test_a_half_answer_on_a_kept_connection_is_not_asked_for_again(caller,
 
 
 async def test_a_connection_that_was_closed_while_idle_is_not_used(caller, authority, context):
-    async with hook(OK, context) as running:
-        address = Address(running.host, bundle=authority.bundle)
+    async with webhook_server(OK, context) as running:
+        address = ClientConfig(running.host, ca_bundle=authority.bundle)
         await caller.post(address, b"{}", seconds=5)
         running.hang_up()
         await asyncio.sleep(0.05)
@@ -181,19 +181,21 @@ async def test_a_connection_that_was_closed_while_idle_is_not_used(caller, autho
 
 async def test_what_a_webhook_says_unasked_is_no_answer(caller, authority, context):
     """An answer too many, which a next request on that connection would take for its own."""
-    async with hook(OK + http(b'{"forged": true}'), context) as running:
-        address = Address(running.host, bundle=authority.bundle)
+    async with webhook_server(OK + http_response(b'{"forged": true}'), context) as running:
+        address = ClientConfig(running.host, ca_bundle=authority.bundle)
         for _ in range(3):
             assert (await caller.post(address, b"{}", seconds=5)).body == b'{"fine": true}'
 
 
 @pytest.mark.parametrize("after", ["9" * 5000, "-1", "soon"])
 async def test_a_wait_that_is_no_number_of_seconds_is_not_waited(caller, authority, context, after):
-    async with hook(http(b"", "503 Service Unavailable", Retry_After=after), context) as running:
-        assert (await caller.post(Address(running.host, bundle=authority.bundle), b"{}", seconds=5)).status == 503
+    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After=after), context) as running:
+        assert (
+            await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=5)
+        ).status == 503
 
 
 async def test_a_long_wait_ends_with_the_call(caller, authority, context):
-    async with hook(http(b"", "503 Service Unavailable", Retry_After="9" * 18), context) as running:
+    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After="9" * 18), context) as running:
         with pytest.raises(CallFailed, match="context deadline exceeded"):
-            await caller.post(Address(running.host, bundle=authority.bundle), b"{}", seconds=0.1)
+            await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=0.1)

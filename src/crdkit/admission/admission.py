@@ -1,28 +1,30 @@
-"""Admission as the registry knows it: loads what it needs only once somebody has a say in requests."""
+"""The entry point to admission, used by the write pipeline."""
 
 from __future__ import annotations
+from typing import Final
+from crdkit.admission.attributes import Attributes, Target
+from crdkit.admission.matching import rule_covers
 
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from crdkit.access.authorization import Authorizer
-from crdkit.admission.configurations import EXEMPT, GROUP, Configurations
+from crdkit.admission.configurations import KINDS, Configurations
 from crdkit.admission.namespaces import Namespaces
+from crdkit.auth.authorization import Authorizer
 from crdkit.meta.version import KubeVersion
 from crdkit.storage.cache import Cache
 from crdkit.webhooks.caller import Caller
 
 if TYPE_CHECKING:
-    from crdkit.admission.attributes import Attributes
     from crdkit.admission.chain import Chain
     from crdkit.admission.policies.params import ParamSource
 
+# Admission does not apply to its own configuration, so a broken webhook can always be removed.
+_EXEMPT: Final = frozenset((kind.group, kind.plural) for kind in KINDS)
+
 
 class Admission:
-    """Lets those that have a say in a request change its object, and then judge it.
-
-    Whoever calls looks at ``configurations.idle`` first: mostly nobody has a say, and then nothing need be known of the request.
-    """
+    """Runs admission webhooks and policies. Call `matches` first to avoid building `Attributes` needlessly."""
 
     def __init__(
         self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource
@@ -34,25 +36,39 @@ class Admission:
         self._authorizer = authorizer
         self._source = source
 
+    def matches(self, target: Target, operation: str, subresource: str) -> bool:
+        """Return whether any webhook or policy could match this operation (CREATE, UPDATE or DELETE) on a resource.
+
+        False is definite. True may be a false positive: versions, selectors, bindings and conditions are not checked.
+        """
+        rules = self.configurations.rules_by_group()
+        if not rules or _is_exempt(target):
+            return False
+        for (group, _, resource), _ in (target.requested, *target.equivalents):
+            for rule in (*rules.get(group, ()), *rules.get("*", ())):
+                if rule_covers(rule, operation, resource, subresource):
+                    return True
+        return False
+
     async def mutate(self, attributes: Attributes) -> None:
-        """Let webhooks and policies change the object. Raises a `Refusal`."""
-        if not _is_exempt(attributes):
+        """Run mutating admission, which may replace ``attributes.obj``. Raises `StatusError` to reject the request."""
+        if not _is_exempt(attributes.target):
             await self._chain.mutate(attributes)
 
     async def validate(self, attributes: Attributes) -> None:
-        """Let policies and webhooks judge the object. Raises a `Refusal`."""
-        if not _is_exempt(attributes):
+        """Run validating admission. Raises `StatusError` to reject the request."""
+        if not _is_exempt(attributes.target):
             await self._chain.validate(attributes)
 
     @cached_property
     def _chain(self) -> Chain:
-        from crdkit.admission.chain import Chain  # noqa: PLC0415 (the expression language takes long to load, and most servers need none)
+        from crdkit.admission.chain import Chain  # noqa: PLC0415 (CEL is slow to import)
 
         return Chain(
             self.configurations, self._namespaces, self._caller, self._authorizer, source=self._source, kube=self._kube
         )
 
 
-def _is_exempt(attributes: Attributes) -> bool:
-    place = attributes.target.variant.place
-    return place.group == GROUP and place.resource in EXEMPT
+def _is_exempt(target: Target) -> bool:
+    group, _, resource = target.requested.resource
+    return (group, resource) in _EXEMPT

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from crdkit.access.authorization import Authorizer
-from crdkit.admission.attributes import Attributes, Variant
-from crdkit.admission.conditions import ConditionFailed
-from crdkit.admission.evaluation import Sight, in_time
-from crdkit.admission.webhook import Webhook
+from crdkit.admission.attributes import Attributes, EquivalentResource
+from crdkit.admission.cel.evaluation import Activation, in_time
+from crdkit.admission.cel.match_conditions import ConditionFailed
+from crdkit.admission.webhooks.webhook import Webhook
+from crdkit.auth.authorization import Authorizer
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.meta.status import StatusError, forbidden, internal_error
 from crdkit.meta.types import JsonObject
@@ -16,15 +16,15 @@ Objects = tuple[JsonObject | None, JsonObject | None]
 
 
 async def condition_holds(
-    webhook: Webhook, attributes: Attributes, variant: Variant, objects: Objects, authorizer: Authorizer
+    webhook: Webhook, attributes: Attributes, variant: EquivalentResource, objects: Objects, authorizer: Authorizer
 ) -> bool:
     """Whether the conditions of a webhook, if it has any, let it be asked. Raises a `StatusError` (403) if that cannot be told."""
     if webhook.conditions is None:
         return True
     try:
-        return await in_time(webhook.conditions.hold, Sight(attributes, variant, *objects, authorizer))
+        return await in_time(webhook.conditions.hold, Activation(attributes, variant, *objects, authorizer))
     except ConditionFailed as error:
-        raise forbidden(attributes.about, attributes.name, str(error)) from error
+        raise forbidden(attributes.group_resource, attributes.name, str(error)) from error
 
 
 def conversion_refused(error: ConversionFailed, *, twice: bool = False) -> StatusError:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource
@@ -17,7 +17,7 @@ UPDATE: Final = "UPDATE"
 DELETE: Final = "DELETE"
 
 
-class Kind(NamedTuple):
+class GroupVersionKind(NamedTuple):
     """A kind in a version of its group."""
 
     group: str
@@ -32,7 +32,7 @@ class Kind(NamedTuple):
         return {"group": self.group, "version": self.version, "kind": self.kind}
 
 
-class Place(NamedTuple):
+class GroupVersionResource(NamedTuple):
     """A resource in a version of its group."""
 
     group: str
@@ -43,37 +43,37 @@ class Place(NamedTuple):
         return {"group": self.group, "version": self.version, "resource": self.resource}
 
 
-class Variant(NamedTuple):
+class EquivalentResource(NamedTuple):
     """A version in which a resource is served, and the kind of its objects there."""
 
-    place: Place
-    kind: Kind
+    resource: GroupVersionResource
+    kind: GroupVersionKind
 
 
 class Target(Protocol):
     """The resource that a request is about, as far as admission has to know it."""
 
-    variant: Variant
+    requested: EquivalentResource
     """The version that the request names."""
-    equivalents: Sequence[Variant]
+    equivalents: Sequence[EquivalentResource]
     """All versions that the resource is served in, for the subresource asked for."""
 
-    loses_type: bool
+    becomes_unstructured: bool
     """Whether a patched object is of another type in the real server's memory, and so always another one, until it is restored."""
 
-    async def restore(self, obj: JsonObject) -> JsonObject:
+    async def to_request_version(self, obj: JsonObject) -> JsonObject:
         """An object that was changed, in whatever version it is, as one of the version that the request names. Raises `ConversionFailed`."""
         ...
 
-    async def convert(self, obj: JsonObject, wanted: Kind) -> JsonObject:
+    async def convert(self, obj: JsonObject, wanted: GroupVersionKind) -> JsonObject:
         """An object in another version. Raises `ConversionFailed`."""
         ...
 
-    def complete(self, obj: JsonObject) -> JsonObject:
+    def apply_defaults(self, obj: JsonObject) -> JsonObject:
         """A patched object with its defaults, in whatever version it is. Raises a `Refusal` for what is no such object."""
         ...
 
-    def type_of(self, kind: Kind) -> Type | None:
+    def merge_type(self, kind: GroupVersionKind) -> Type | None:
         """How the parts of an object in that version are merged; None if that is not known."""
         ...
 
@@ -97,10 +97,10 @@ class Attributes:
     """For audits."""
 
     @property
-    def about(self) -> GroupResource:
-        place = self.target.variant.place
+    def group_resource(self) -> GroupResource:
+        place = self.target.requested.resource
         return GroupResource(place.group, place.resource)
 
     @property
-    def is_about_namespaces(self) -> bool:
-        return self.target.variant.place[::2] == ("", "namespaces")
+    def is_namespace_resource(self) -> bool:
+        return self.target.requested.resource[::2] == ("", "namespaces")

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from crdkit.access.authorization import Authorizer
 from crdkit.admission.attributes import Attributes
 from crdkit.admission.configurations import Configurations
 from crdkit.admission.inforce import InForce
-from crdkit.admission.mutatingwebhooks import MutatingWebhooks
 from crdkit.admission.namespaces import Namespaces
-from crdkit.admission.policies.mutating import MutatingPolicies
+from crdkit.admission.policies.mutating_plugin import MutatingPolicies
 from crdkit.admission.policies.params import ParamSource
-from crdkit.admission.policies.validating import ValidatingPolicies
+from crdkit.admission.policies.validating_plugin import ValidatingPolicies
 from crdkit.admission.reinvocation import Reinvocation, Round
-from crdkit.admission.validatingwebhooks import ValidatingWebhooks
+from crdkit.admission.webhooks.mutating import MutatingWebhooks
+from crdkit.admission.webhooks.validating import ValidatingWebhooks
+from crdkit.auth.authorization import Authorizer
 from crdkit.meta.version import KubeVersion
 from crdkit.webhooks.caller import Caller
 

@@ -1,6 +1,8 @@
-"""The objects that say who has a say in requests, as they stand in the cache: followed by subscription."""
+"""Webhook configurations, policies and bindings, kept in sync with the storage cache."""
 
 from __future__ import annotations
+from functools import partial
+from collections.abc import Iterator, Sequence
 
 from collections.abc import Callable, Mapping
 from typing import Final
@@ -19,54 +21,71 @@ from crdkit.scheme.kinds import (
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Event, EventKind
 
-GROUP: Final = MUTATING_WEBHOOKS.group
-_ACTIVE: Final = (MUTATING_POLICY_BINDING, MUTATING_WEBHOOKS, VALIDATING_POLICY_BINDING, VALIDATING_WEBHOOKS)
-"""A policy without a binding does nothing."""
-_KINDS: Final = (*_ACTIVE, MUTATING_POLICY, VALIDATING_POLICY)
-EXEMPT: Final = frozenset(kind.plural for kind in _KINDS)
-"""Nobody has a say in requests that change who has one."""
+_WEBHOOK_KINDS: Final = (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)
+_POLICY_KINDS: Final = (MUTATING_POLICY, VALIDATING_POLICY)
+KINDS: Final = (*_WEBHOOK_KINDS, *_POLICY_KINDS, MUTATING_POLICY_BINDING, VALIDATING_POLICY_BINDING)
+_MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*"]}
 
 
 class Configurations:
-    """Follows the cache. ``idle``: nobody has a say in anything; ``generation`` counts the changes."""
+    """The decoded admissionregistration objects. ``generation`` increases whenever one of them changes."""
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
-        self._objects: dict[str, dict[str, JsonObject]] = {kind.plural: {} for kind in _KINDS}
+        self._objects: dict[str, dict[str, JsonObject]] = {kind.plural: {} for kind in KINDS}
+        self._rules_by_group: dict[str, list[JsonObject]] | None = None
         self._unsubscribe: list[Callable[[], None]] = []
-        self.idle = True
         self.generation = 0
 
+    @property
+    def idle(self) -> bool:
+        """Whether no webhook or policy has any rule."""
+        return not self.rules_by_group()
+
     def start(self) -> None:
-        """Take up what is in the cache, and follow it from there."""
-        for kind in _KINDS:
-            self._unsubscribe.append(self._cache.subscribe(kind.prefix, self._follower(kind)))
+        """Load the stored objects and subscribe to changes."""
+        for kind in KINDS:
+            self._unsubscribe.append(self._cache.subscribe(kind.prefix, partial(self._on_event, kind)))
             for entry in self._cache.list(kind.prefix).entries:
                 self._objects[kind.plural][entry.key.removeprefix(kind.prefix)] = json.decode(entry.value)
-        self._changed()
+        self._invalidate()
 
     def stop(self) -> None:
-        for unsubscribe in self._unsubscribe:
-            unsubscribe()
-        self._unsubscribe = []
+        """Unsubscribe from the storage cache."""
+        while self._unsubscribe:
+            self._unsubscribe.pop()()
 
     def objects(self, kind: BuiltinKind) -> Mapping[str, JsonObject]:
-        """The objects of a kind by name; one that is changed becomes another."""
+        """Return the objects of a kind by name. An update replaces an object instead of modifying it."""
         return self._objects[kind.plural]
 
-    def _follower(self, kind: BuiltinKind) -> Callable[[Event], None]:
-        objects = self._objects[kind.plural]
+    def rules_by_group(self) -> Mapping[str, Sequence[JsonObject]]:
+        """Return the rules of all webhooks and policies, indexed by each API group (or ``*``) that they list."""
+        if self._rules_by_group is None:
+            index: dict[str, list[JsonObject]] = {}
+            for rule in self._rules():
+                for group in set(rule.get("apiGroups") or ()):
+                    index.setdefault(group, []).append(rule)
+            self._rules_by_group = index
+        return self._rules_by_group
 
-        def follow(event: Event) -> None:
-            name = event.key.removeprefix(kind.prefix)
-            if event.kind is EventKind.DELETE:
-                objects.pop(name, None)
-            else:
-                objects[name] = json.decode(event.value)
-            self._changed()
+    def _rules(self) -> Iterator[JsonObject]:
+        for kind in _WEBHOOK_KINDS:
+            for configuration in self.objects(kind).values():
+                for webhook in configuration.get("webhooks") or ():
+                    yield from webhook.get("rules") or ()
+        for kind in _POLICY_KINDS:
+            for policy in self.objects(kind).values():
+                yield from policy["spec"]["matchConstraints"].get("resourceRules") or (_MATCH_ALL,)
 
-        return follow
+    def _on_event(self, kind: BuiltinKind, event: Event) -> None:
+        objects, name = self._objects[kind.plural], event.key.removeprefix(kind.prefix)
+        if event.kind is EventKind.DELETE:
+            objects.pop(name, None)
+        else:
+            objects[name] = json.decode(event.value)
+        self._invalidate()
 
-    def _changed(self) -> None:
+    def _invalidate(self) -> None:
         self.generation += 1
-        self.idle = not any(self._objects[kind.plural] for kind in _ACTIVE)
+        self._rules_by_group = None

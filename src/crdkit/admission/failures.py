@@ -12,14 +12,14 @@ _LEAST_CODE: Final = 400
 _GREATEST_CODE: Final = 599
 
 
-class CallingFailed(Exception):
+class WebhookError(Exception):
     """A webhook gave no usable answer: its failure policy decides what that means. ``str()`` is the real server's text."""
 
     def __init__(self, name: str, why: str) -> None:
         super().__init__(f"failed calling webhook {quote(name)}: {why}")
 
 
-def refused(failure: CallingFailed) -> StatusError:
+def refused(failure: WebhookError) -> StatusError:
     """The refusal of a request because a webhook that may not fail did."""
     return internal_error(str(failure))
 

@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from typing import Generic, TypeVar
 
 from crdkit.admission.configurations import Configurations
-from crdkit.admission.policies.mutation import MutatingPolicy
+from crdkit.admission.policies.mutating_policy import MutatingPolicy
 from crdkit.admission.policies.policy import Binding
-from crdkit.admission.policies.validation import ValidatingPolicy
-from crdkit.admission.webhook import Webhook
+from crdkit.admission.policies.validating_policy import ValidatingPolicy
+from crdkit.admission.webhooks.webhook import Webhook
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import (

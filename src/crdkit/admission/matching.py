@@ -1,79 +1,104 @@
-"""Whether a webhook or policy is about a request: its rules and selectors, and the version in which it wants to see the object."""
+"""Match webhooks, policies and bindings against a request by their rules and selectors.
+
+See https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-rules.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from crdkit.admission import rules
-from crdkit.admission.attributes import Attributes, Variant
+from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.namespaces import Namespaces
 from crdkit.builtin.label_selectors import chooses
 from crdkit.meta.types import JsonObject
 
 
-def webhook_variant(webhook: JsonObject, attributes: Attributes, namespaces: Namespaces) -> Variant | None:
-    """The version in which a webhook is to be asked about a request; None if it is not. Raises a `Refusal` (404)."""
-    if _is_empty(webhook["objectSelector"]) or _object_chosen(webhook["objectSelector"], attributes):
-        found = _first(webhook.get("rules") or (), webhook["matchPolicy"], attributes)
-        if found is not None and _namespace_chosen(webhook["namespaceSelector"], attributes, namespaces):
-            return found
-    return None
+def match_webhook(webhook: JsonObject, attributes: Attributes, namespaces: Namespaces) -> EquivalentResource | None:
+    """Return the resource version in which a webhook must see the request, or None if it does not match.
+
+    Raises `StatusError` (404) if the namespace selector needs a namespace that does not exist.
+    """
+    matched = _match_rules(webhook.get("rules") or (), webhook["matchPolicy"], attributes)
+    return matched if matched and _selectors_match(webhook, attributes, namespaces) else None
 
 
-def policy_variant(constraints: JsonObject, attributes: Attributes, namespaces: Namespaces) -> Variant | None:
-    """The same for a policy's constraints, or a binding's: without rules these are about everything. Raises a `Refusal` (404)."""
-    if not _is_empty(constraints["objectSelector"]) and not _object_chosen(constraints["objectSelector"], attributes):
+def match_resources(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> EquivalentResource | None:
+    """Return the resource version matched by a policy's matchConstraints or a binding's matchResources, or None.
+
+    Criteria without rules match every resource. Raises `StatusError` (404) as `match_webhook` does.
+    """
+    match_policy = criteria["matchPolicy"]
+    if _match_rules(criteria.get("excludeResourceRules") or (), match_policy, attributes):
         return None
-    match_policy = constraints["matchPolicy"]
-    if _first(constraints.get("excludeResourceRules") or (), match_policy, attributes) is not None:
-        return None
-    wanted = constraints.get("resourceRules") or ()
-    found = _first(wanted, match_policy, attributes) if wanted else attributes.target.variant
-    if found is None or not _namespace_chosen(constraints["namespaceSelector"], attributes, namespaces):
-        return None
-    return found
+    rules = criteria.get("resourceRules")
+    matched = _match_rules(rules, match_policy, attributes) if rules else attributes.target.requested
+    return matched if matched and _selectors_match(criteria, attributes, namespaces) else None
 
 
-def _first(wanted: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> Variant | None:
-    """The version of the first rule that is about the request as it is, or else in another version."""
+def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: str) -> bool:
+    """Return whether a rule lists this operation and resource, ignoring its groups, versions, scope and names.
+
+    ``*`` means every resource but no subresource, ``pods/*`` means pods and their subresources, and ``*/scale`` means
+    that subresource of every resource.
+    """
+    if not _lists(rule.get("operations"), operation):
+        return False
+    patterns = (pattern.partition("/") for pattern in rule.get("resources") or ())
+    return any(parent in ("*", resource) and child in ("*", subresource) for parent, _, child in patterns)
+
+
+def _match_rules(rules: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> EquivalentResource | None:
+    """Return the requested version if any rule matches it, otherwise the first equivalent version that matches."""
     target = attributes.target
-    if any(_rule_matches(rule, attributes, target.variant) for rule in wanted):
-        return target.variant
-    if match_policy != "Equivalent":
-        return None
-    for rule in wanted:
-        for variant in target.equivalents:
-            if variant.place != target.variant.place and _rule_matches(rule, attributes, variant):
-                return variant
+    if any(_rule_matches(rule, attributes, target.requested) for rule in rules):
+        return target.requested
+    if match_policy == "Equivalent":
+        for rule in rules:
+            for equivalent in target.equivalents:
+                if _rule_matches(rule, attributes, equivalent):
+                    return equivalent
     return None
 
 
-def _rule_matches(rule: JsonObject, attributes: Attributes, variant: Variant) -> bool:
+def _rule_matches(rule: JsonObject, attributes: Attributes, candidate: EquivalentResource) -> bool:
+    group, version, resource = candidate.resource
     names = rule.get("resourceNames")
-    return rules.matches(rule, attributes, variant.place) and (not names or attributes.name in names)
+    # A request for a Namespace carries a namespace, although Namespaces are cluster-scoped.
+    scope = "Namespaced" if attributes.namespace and not attributes.is_namespace_resource else "Cluster"
+    return (
+        _lists(rule.get("apiGroups"), group)
+        and _lists(rule.get("apiVersions"), version)
+        and rule_covers(rule, attributes.operation, resource, attributes.subresource)
+        and (rule.get("scope") or "*") in ("*", scope)
+        and (not names or attributes.name in names)
+    )
+
+
+def _lists(values: Sequence[str] | None, value: str) -> bool:
+    return values is not None and (value in values or "*" in values)
+
+
+def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> bool:
+    """Evaluate objectSelector against the new and the old object, then namespaceSelector."""
+    selector = criteria["objectSelector"]
+    objects = (obj for obj in (attributes.obj, attributes.old) if obj is not None)
+    if not _is_empty(selector) and not any(chooses(selector, _labels(obj)) for obj in objects):
+        return False
+    selector = criteria["namespaceSelector"]
+    if _is_empty(selector) or not (attributes.namespace or attributes.is_namespace_resource):
+        return True
+    return chooses(selector, namespaces.labels(attributes))
 
 
 def _is_empty(selector: JsonObject) -> bool:
     return not selector.get("matchLabels") and not selector.get("matchExpressions")
 
 
-def _object_chosen(selector: JsonObject, attributes: Attributes) -> bool:
-    """An object is chosen by what it was, too."""
-    return any(obj is not None and chooses(selector, _labels(obj)) for obj in (attributes.obj, attributes.old))
-
-
-def _namespace_chosen(selector: JsonObject, attributes: Attributes, namespaces: Namespaces) -> bool:
-    """What stands in no namespace is always chosen."""
-    if _is_empty(selector) or (not attributes.namespace and not attributes.is_about_namespaces):
-        return True
-    return chooses(selector, namespaces.labels(attributes))
-
-
 def _labels(obj: JsonObject) -> Mapping[str, str]:
-    """There are none where one of them is no text; null is an empty one."""
+    """Return the labels of an unvalidated object: null counts as "", and any other non-string hides all labels."""
     metadata = obj.get("metadata")
     labels = metadata.get("labels") if isinstance(metadata, dict) else None
     if not isinstance(labels, dict):
         return {}
-    read = {key: "" if value is None else value for key, value in labels.items()}
-    return read if all(isinstance(value, str) for value in read.values()) else {}
+    labels = {key: "" if value is None else value for key, value in labels.items()}
+    return labels if all(isinstance(value, str) for value in labels.values()) else {}

@@ -36,13 +36,13 @@ class Namespaces:
 
     def labels(self, attributes: Attributes) -> dict[str, str]:
         """The labels of a request's namespace, or of the namespace that it writes. Raises a `Refusal` (404) if there is none."""
-        if attributes.is_about_namespaces and not attributes.subresource and attributes.operation != DELETE:
+        if attributes.is_namespace_resource and not attributes.subresource and attributes.operation != DELETE:
             return _labels(attributes.obj or {})
         return _labels(self._get(attributes.namespace))
 
     def shown(self, attributes: Attributes) -> JsonObject | None:
         """The namespace of a request as an expression sees it; None where it is for none. Raises a `Refusal` (404)."""
-        if not attributes.namespace or attributes.is_about_namespaces:
+        if not attributes.namespace or attributes.is_namespace_resource:
             return None
         namespace = self._get(attributes.namespace)
         metadata = namespace["metadata"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import field
 
-from crdkit.admission.attributes import Attributes, Kind, Target
+from crdkit.admission.attributes import Attributes, GroupVersionKind, Target
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
@@ -14,9 +14,9 @@ class Versions:
     """The objects of a request that nobody changes any more, each converted at most once."""
 
     attributes: Attributes
-    _known: dict[Kind, tuple[JsonObject | None, JsonObject | None]] = field(default_factory=dict)
+    _known: dict[GroupVersionKind, tuple[JsonObject | None, JsonObject | None]] = field(default_factory=dict)
 
-    async def objects(self, kind: Kind) -> tuple[JsonObject | None, JsonObject | None]:
+    async def objects(self, kind: GroupVersionKind) -> tuple[JsonObject | None, JsonObject | None]:
         """The object and the old one. Raises `ConversionFailed`."""
         found = self._known.get(kind)
         if found is None:
@@ -31,16 +31,16 @@ class Changing:
     """The object of a request as one mutation after the other changes it, always in the version that the last one wanted."""
 
     attributes: Attributes
-    kind: Kind
+    kind: GroupVersionKind
     obj: JsonObject | None
     old: JsonObject | None
     changed: bool = False
 
     @classmethod
     def of(cls, attributes: Attributes) -> Changing:
-        return cls(attributes, attributes.target.variant.kind, attributes.obj, attributes.old)
+        return cls(attributes, attributes.target.requested.kind, attributes.obj, attributes.old)
 
-    async def turn_to(self, kind: Kind) -> None:
+    async def turn_to(self, kind: GroupVersionKind) -> None:
         """Raises `ConversionFailed`."""
         if kind == self.kind:
             return
@@ -53,7 +53,7 @@ class Changing:
     @property
     def is_retyped_by_patch(self) -> bool:
         """Whether the next patch makes another object of it, whatever it says."""
-        return self.attributes.target.loses_type and not self.changed
+        return self.attributes.target.becomes_unstructured and not self.changed
 
     def replace(self, obj: JsonObject) -> None:
         self.obj, self.changed = obj, True
@@ -64,11 +64,11 @@ class Changing:
 
     async def _write_back(self) -> None:
         if self.changed and self.obj is not None:
-            self.attributes.obj = await self.attributes.target.restore(self.obj)
+            self.attributes.obj = await self.attributes.target.to_request_version(self.obj)
             self.changed = False
 
 
-async def converted(target: Target, obj: JsonObject | None, wanted: Kind) -> JsonObject | None:
+async def converted(target: Target, obj: JsonObject | None, wanted: GroupVersionKind) -> JsonObject | None:
     """An object in another version, if it is in another. Raises `ConversionFailed`."""
     if obj is None or obj.get("apiVersion") == wanted.api_version:
         return obj

@@ -11,7 +11,7 @@ from crdkit.cli import options
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
-    from crdkit.conversion.function import Convert
+    from crdkit.conversion.function import ConversionFunction
 
 
 @click.command(short_help="Convert objects in files to another version.")
@@ -71,21 +71,21 @@ def convert(
     sys.exit(1 if any(isinstance(result, str) for result in results) else 0)
 
 
-def _function(text: str) -> Convert:
+def _function(text: str) -> ConversionFunction:
     """The function that ``module:function`` names; the module may stand in the working directory."""
     import importlib  # noqa: PLC0415
 
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.conversion.function import told  # noqa: PLC0415
+    from crdkit.conversion.function import describe_exception  # noqa: PLC0415
 
     module, _, name = text.partition(":")
     if not (module and name):
         reporting.fail(f"--using {text}: not of the form MODULE:FUNCTION")
     sys.path.insert(0, "")
     try:
-        function: Convert = getattr(importlib.import_module(module), name)
+        function: ConversionFunction = getattr(importlib.import_module(module), name)
     except (Exception, SystemExit) as error:  # noqa: BLE001 (a module may raise anything)
-        reporting.fail(f"--using {text}: {told(error)}")
+        reporting.fail(f"--using {text}: {describe_exception(error)}")
     if not callable(function):
         reporting.fail(f"--using {text}: not a function")
     return function

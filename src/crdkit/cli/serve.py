@@ -128,7 +128,7 @@ def serve(
     directory = (data_dir or _own_directory(in_memory=memory)).absolute()
     guest = bool(memory or etcd) and _is_guest(directory)
     identity = None if http else _begun_identity(directory, host)
-    from crdkit.access.authentication import read_token_file  # noqa: PLC0415 (--help loads no server)
+    from crdkit.auth.authentication import read_token_file  # noqa: PLC0415 (--help loads no server)
     from crdkit.scheme.runtime_config import RuntimeConfig  # noqa: PLC0415
     from crdkit.server.process import run  # noqa: PLC0415
     from crdkit.server.run import Settings  # noqa: PLC0415
@@ -161,7 +161,7 @@ def serve(
 @contextlib.contextmanager
 def _troubles_told(host: str, port: int) -> Iterator[None]:
     """What keeps a server from starting, or ends it, in a line."""
-    from crdkit.access.authentication import TokenFileError  # noqa: PLC0415 (--help loads no server)
+    from crdkit.auth.authentication import TokenFileError  # noqa: PLC0415 (--help loads no server)
     from crdkit.storage.errors import DirectoryInUse, StorageError  # noqa: PLC0415
 
     try:

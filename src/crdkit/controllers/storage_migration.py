@@ -11,7 +11,7 @@ import logging
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from crdkit.access.user import MASTERS, User
+from crdkit.auth.user import MASTERS, User
 from crdkit.crd import migration as migrating
 from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.conversion.objects import accepted
+from crdkit.conversion.validation import accepted
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
-Convert = Callable[[JsonObject, str], JsonObject]
+ConversionFunction = Callable[[JsonObject, str], JsonObject]
 """Gives an object, which it may change, in the version wanted (an apiVersion)."""
 
 
-def told(error: BaseException) -> str:
+def describe_exception(error: BaseException) -> str:
     """An error of somebody's code in a line: many say little without their type."""
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
 
@@ -25,7 +25,7 @@ class FunctionConverter:
     batch_size = 1
     by_text = None
 
-    def __init__(self, function: Convert, *, kube: KubeVersion) -> None:
+    def __init__(self, function: ConversionFunction, *, kube: KubeVersion) -> None:
         self._function = function
         self._kube = kube
 
@@ -39,7 +39,7 @@ class FunctionConverter:
             returned = self._function(json.decode(json.encode(obj)), wanted)
             after = json.decode(json.encode(returned))
         except Exception as error:
-            raise ConversionFailed(f"{about} failed: {told(error)}") from error
+            raise ConversionFailed(f"{about} failed: {describe_exception(error)}") from error
         if type(after) is not dict:
             raise ConversionFailed(
                 f"{about} returned {'None' if after is None else type(returned).__name__}, not an object"

@@ -12,7 +12,7 @@ from crdkit.meta.gostruct import StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
-from crdkit.webhooks.documents import Document, DocumentError, check_kind, read_document
+from crdkit.webhooks.documents import Document, DocumentError, check_kind, decode_document
 from crdkit.webhooks.statuses import STATUSES
 
 GROUP: Final = "apiextensions.k8s.io"
@@ -110,7 +110,7 @@ def read(data: bytes, version: str, kube: KubeVersion, sent: Sequence[Text] = ()
     if (quickly := _read_short(data, version, sent)) is not None:
         return quickly
     try:
-        document = read_document(data)
+        document = decode_document(data)
         if _is_plain(document, version):
             return Answered(document.value, document, version)
         _check_read(document, version, kube)
@@ -133,7 +133,7 @@ def _read_short(data: bytes, version: str, sent: Sequence[Text]) -> Answered | N
     if not shortened.marks:
         return None
     try:
-        document = read_document(shortened.data)
+        document = decode_document(shortened.data)
     except DocumentError:
         return None
     if (

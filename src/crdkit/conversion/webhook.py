@@ -8,20 +8,28 @@ from functools import cached_property, partial
 from typing import Final
 
 from crdkit.conversion import review
-from crdkit.conversion.calls import CALL_FAILED, INVALID_OBJECT, MALFORMED, PARTIAL, SUCCESS, Calls, Key
 from crdkit.conversion.converter import ConversionFailed, Converted, failed
-from crdkit.conversion.objects import accepted
+from crdkit.conversion.metrics import (
+    CALL_FAILED,
+    INVALID_OBJECT,
+    MALFORMED,
+    PARTIAL,
+    SUCCESS,
+    CallLabels,
+    ConversionMetrics,
+)
 from crdkit.conversion.review import Answered, BadReview
 from crdkit.conversion.texts import Text
+from crdkit.conversion.validation import accepted
 from crdkit.gocompat import json
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
-from crdkit.webhooks.address import Address
-from crdkit.webhooks.answers import ask
 from crdkit.webhooks.caller import Caller, CallFailed
-from crdkit.webhooks.documents import takes_long
+from crdkit.webhooks.client_config import ClientConfig
+from crdkit.webhooks.documents import is_large_document
+from crdkit.webhooks.responses import call_webhook
 
 SECONDS: Final = 30.0
 """How long a call may take."""
@@ -35,7 +43,7 @@ class WebhookConverter:
         definition: str,
         conversion: JsonObject,
         caller: Caller,
-        calls: Calls,
+        calls: ConversionMetrics,
         *,
         kube: KubeVersion,
         batch_size: int = 1,
@@ -47,8 +55,8 @@ class WebhookConverter:
         self._kube = kube
 
     @cached_property
-    def _address(self) -> Address:
-        return Address.of(self._webhook["clientConfig"])
+    def _address(self) -> ClientConfig:
+        return ClientConfig.parse(self._webhook["clientConfig"])
 
     @property
     def by_text(self) -> WebhookConverter:
@@ -67,8 +75,8 @@ class WebhookConverter:
         failure = CALL_FAILED
         try:
             asked = review.request(version, uid, [text.data for text in texts], wanted)
-            answer = await ask(self._caller, self._address, asked, seconds=SECONDS)
-            answered = await run_in_thread_if(takes_long(answer), review.read, answer, version, self._kube, sent=texts)
+            answer = await call_webhook(self._caller, self._address, asked, seconds=SECONDS)
+            answered = await run_in_thread_if(is_large_document(answer), review.read, answer, version, self._kube, sent=texts)
             failure = MALFORMED
             found = answered.objects(uid)
             failure = PARTIAL
@@ -80,8 +88,10 @@ class WebhookConverter:
         except (CallFailed, BadReview) as error:
             raise failed(first, first["kind"], f"failed: {error}") from error
         finally:
-            key = Key(self._definition, first["apiVersion"].rpartition("/")[2], wanted.rpartition("/")[2], failure)
-            self._calls.note(key, time.perf_counter() - began)
+            key = CallLabels(
+                self._definition, first["apiVersion"].rpartition("/")[2], wanted.rpartition("/")[2], failure
+            )
+            self._calls.observe(key, time.perf_counter() - began)
         return Converted(converted, answered.nulls)
 
     def _accepted(

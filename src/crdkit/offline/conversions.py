@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from crdkit.conversion.converter import ConversionFailed, Converter
-from crdkit.conversion.function import Convert, FunctionConverter
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
+from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline import converting
@@ -22,7 +22,12 @@ class Unusable(Exception):
 
 
 async def convert_all(
-    inputs: Iterable[Input], wanted: str, *, kube: KubeVersion, function: Convert | None, services: ServiceResolver
+    inputs: Iterable[Input],
+    wanted: str,
+    *,
+    kube: KubeVersion,
+    function: ConversionFunction | None,
+    services: ServiceResolver,
 ) -> list[JsonObject | str]:
     """The objects in the version wanted, in their order; a text tells why one could not be had. Raises `Unusable`."""
     definitions: dict[tuple[str, str], Definition] = {}
@@ -40,7 +45,7 @@ async def convert_all(
         definitions[definition.group, definition.kind] = definition
     caller = HttpCaller(services)
     try:
-        strategies = Strategies(caller)
+        strategies = ConverterFactory(caller)
         return [await _converted(document, definitions, wanted, function, strategies) for document in objects]
     finally:
         await caller.close()
@@ -50,8 +55,8 @@ async def _converted(
     document: Document,
     definitions: dict[tuple[str, str], Definition],
     wanted: str,
-    function: Convert | None,
-    strategies: Strategies,
+    function: ConversionFunction | None,
+    strategies: ConverterFactory,
 ) -> JsonObject | str:
     obj = document.value
     group, kind = str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")

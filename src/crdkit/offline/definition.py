@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from crdkit.conversion.converter import Converter
-from crdkit.conversion.function import Convert, FunctionConverter
+from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.conversion.none import NoneConverter
 from crdkit.crd import decoding, status
 from crdkit.crd.model import CRD as StoredDefinition
@@ -193,7 +193,7 @@ class Definition:
         obj["apiVersion"] = resource.api_version
         resource.compiled.coerce(obj)
 
-    def convert(self, obj: JsonObject, version: str, using: Convert | None = None) -> JsonObject:
+    def convert(self, obj: JsonObject, version: str, using: ConversionFunction | None = None) -> JsonObject:
         """The object as a server shows it in another version, which need not be served; ``version`` may have the group before it.
 
         ``using`` does what the definition's webhook does, and is held to the same rules: it gets an object, which it may change, and the

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from crdkit.admission.attributes import CREATE, DELETE, UPDATE, Attributes, Kind, Target, Variant
+from crdkit.admission.attributes import CREATE, DELETE, UPDATE, Attributes, EquivalentResource, GroupVersionKind, Target
 from crdkit.managedfields import entries
 from crdkit.managedfields.entries import InvalidManagedFields
 from crdkit.managedfields.typed.schema import Type
@@ -38,10 +38,10 @@ class EndpointTarget(Target):
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint
-        self.variant: Variant = endpoint.variant()
-        self.equivalents: Sequence[Variant] = endpoint.variants()
-        self.loses_type = endpoint.is_part
-        self._types: dict[Kind, Type | None] = {}
+        self.requested: EquivalentResource = endpoint.variant()
+        self.equivalents: Sequence[EquivalentResource] = endpoint.variants()
+        self.becomes_unstructured = endpoint.is_part
+        self._types: dict[GroupVersionKind, Type | None] = {}
 
     @classmethod
     def of(cls, endpoint: Endpoint) -> Target:
@@ -50,26 +50,26 @@ class EndpointTarget(Target):
             endpoint.target = cls(endpoint)
         return endpoint.target
 
-    async def convert(self, obj: JsonObject, wanted: Kind) -> JsonObject:
+    async def convert(self, obj: JsonObject, wanted: GroupVersionKind) -> JsonObject:
         return await self._endpoint.resource.in_version(obj, wanted.api_version)
 
-    async def restore(self, obj: JsonObject) -> JsonObject:
+    async def to_request_version(self, obj: JsonObject) -> JsonObject:
         endpoint = self._endpoint
         if endpoint.is_part:
             return endpoint.restored(obj)
         return (
-            await self.convert(obj, self.variant.kind)
-            if obj.get("apiVersion") != self.variant.kind.api_version
+            await self.convert(obj, self.requested.kind)
+            if obj.get("apiVersion") != self.requested.kind.api_version
             else obj
         )
 
-    def complete(self, obj: JsonObject) -> JsonObject:
+    def apply_defaults(self, obj: JsonObject) -> JsonObject:
         try:
             return self._endpoint.completed(obj)
         except Undecodable as error:
             raise internal_error(str(error)) from error
 
-    def type_of(self, kind: Kind) -> Type | None:
+    def merge_type(self, kind: GroupVersionKind) -> Type | None:
         if kind not in self._types:
             self._types[kind] = self._endpoint.type_in(kind.api_version)
         return self._types[kind]

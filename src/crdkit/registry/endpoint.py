@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from crdkit.admission.attributes import Kind, Place, Target, Variant
+from crdkit.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource, Target
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
@@ -88,13 +88,16 @@ class Endpoint(ABC):
     target: Target | None = None
     """What stands for the endpoint there, once somebody has a say in its objects."""
 
-    def variant(self) -> Variant:
+    def variant(self) -> EquivalentResource:
         """The version served here."""
         resource = self.resource
         group, _, version = self.api_version.rpartition("/")
-        return Variant(Place(resource.group, resource.version, resource.plural), Kind(group, version, self.kind))
+        return EquivalentResource(
+            GroupVersionResource(resource.group, resource.version, resource.plural),
+            GroupVersionKind(group, version, self.kind),
+        )
 
-    def variants(self) -> Sequence[Variant]:
+    def variants(self) -> Sequence[EquivalentResource]:
         """All versions that the same is served in."""
         return (self.variant(),)
 

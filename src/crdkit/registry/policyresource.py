@@ -4,7 +4,6 @@ that has a status, in which the server tells what its type checker found.
 
 from __future__ import annotations
 
-from crdkit.builtin.admission import policies
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -12,6 +11,7 @@ from crdkit.registry import metadata
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.plainresource import PlainEndpoint, PlainResource
 from crdkit.registry.request import Request
+from crdkit.resources.admissionregistration import policies
 from crdkit.resources.admissionregistration.param_authorization import Judge
 from crdkit.resources.builtin.strategy import Behaviour
 from crdkit.scheme.kinds import VALIDATING_POLICY, BuiltinKind

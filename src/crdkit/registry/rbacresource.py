@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.access.actions import ResourceAction
-from crdkit.access.escalation import Escalation
+from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.escalation import EscalationChecker
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.comparison import same_but_for_metadata
@@ -17,19 +17,19 @@ class RbacResource(PlainResource):
     """Roles, cluster roles, and their bindings."""
 
     def __init__(
-        self, kind: BuiltinKind, behaviour: Behaviour, kube: KubeVersion, escalation: Escalation | None
+        self, kind: BuiltinKind, behaviour: Behaviour, kube: KubeVersion, escalation: EscalationChecker | None
     ) -> None:
         super().__init__(kind, behaviour, kube)
         self._escalation = escalation
 
-    def check_rights(self, request: Request, new: JsonObject, old: JsonObject | None) -> None:
+    async def check_rights(self, request: Request, new: JsonObject, old: JsonObject | None) -> None:
         if self._escalation is None or (old is not None and _frees(new, old)):
             return
         if "roleRef" in new:
-            self._escalation.check_binding(request.user, self.group_resource, new, request.namespace)
+            await self._escalation.check_binding(request.user, self.group_resource, new, request.namespace)
         else:
-            action = ResourceAction(request.verb, self.group, self.plural, request.namespace, request.name)
-            self._escalation.check_role(request.user, action, self.group_resource, new, old)
+            action = ResourceAttributes(request.verb, self.group, self.plural, request.namespace, request.name)
+            await self._escalation.check_role(request.user, action, self.group_resource, new, old)
 
 
 def _frees(new: JsonObject, old: JsonObject) -> bool:

@@ -7,7 +7,7 @@ from dataclasses import field
 from typing import Any, Final
 from urllib.parse import parse_qs
 
-from crdkit.access.user import ANONYMOUS, User
+from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 

@@ -269,7 +269,7 @@ class Resource(ABC):
     def check_open(self, name: str, verb: str) -> None:  # noqa: B027 (most kinds are open)
         """Whether new objects may be created at all by this verb. Raises a `Refusal`."""
 
-    def check_rights(self, request: Request, new: JsonObject, old: JsonObject | None) -> None:  # noqa: B027 (most kinds give none)
+    async def check_rights(self, request: Request, new: JsonObject, old: JsonObject | None) -> None:  # noqa: B027 (most kinds give none)
         """Whether who asks may write this object: for kinds that give rights. Raises a `Refusal` (403)."""
 
     @abstractmethod

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
-from crdkit.access.actions import Action, PathAction, ResourceAction
-from crdkit.access.authorization import Authorizer
-from crdkit.access.gate import Gate
-from crdkit.access.rules import Rule
-from crdkit.access.user import User
+from crdkit.auth.access_control import AccessControl
+from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
+from crdkit.auth.authorization import Authorizer
+from crdkit.auth.rules import PolicyRule
+from crdkit.auth.user import User
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
@@ -26,7 +26,7 @@ from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
 from crdkit.scheme import kinds
 from crdkit.scheme.kinds import BuiltinKind
 
-Answer = Callable[[JsonObject, Request, Gate], JsonObject]
+Answer = Callable[[JsonObject, Request, AccessControl], JsonObject]
 """Gives the status of a review. Raises a `Refusal` for a question that makes no sense."""
 Check = Callable[[JsonObject, KubeVersion], Iterable[FieldError]]
 _AUDIENCES: Final = ("https://localhost",)
@@ -35,14 +35,14 @@ _AUDIENCES: Final = ("https://localhost",)
 class ReviewResource(BuiltinResource):
     """A kind that is created only, and forgotten."""
 
-    def __init__(self, kind: BuiltinKind, kube: KubeVersion, gate: Gate) -> None:
+    def __init__(self, kind: BuiltinKind, kube: KubeVersion, access_control: AccessControl) -> None:
         fields = (
             access_review.AUTHENTICATION_FIELDS
             if kind.group == kinds.TOKEN_REVIEW.group
             else access_review.AUTHORIZATION_FIELDS
         )
         super().__init__(kind, fields, kube)
-        self._gate = gate
+        self._access_control = access_control
         self._check, self._answer = _KINDS[kind]
         self.main = ReviewEndpoint(self)
 
@@ -54,7 +54,7 @@ class ReviewResource(BuiltinResource):
         metadata.ensure_namespace(meta, request.namespace if self.namespaced else "")
         if found := list(self._check(review, self.kube)):
             raise invalid(GroupResource(self.group, ""), "", found, self.kube)
-        review["status"] = self._answer(review, request, self._gate)
+        review["status"] = self._answer(review, request, self._access_control)
         shown = self._shown(review)
         return Response(201, json.encode(shown))
 
@@ -98,52 +98,52 @@ def _accept(review: JsonObject, kube: KubeVersion) -> Iterable[FieldError]:
     return ()
 
 
-def _self_access(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
-    return _decided(gate.authorizer, request.user, review["spec"])
+def _self_access(review: JsonObject, request: Request, access_control: AccessControl) -> JsonObject:
+    return _decided(access_control.authorizer, request.user, review["spec"])
 
 
-def _access(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
+def _access(review: JsonObject, request: Request, access_control: AccessControl) -> JsonObject:
     del request
     spec = review["spec"]
     extra = {name: tuple(values or ()) for name, values in (spec.get("extra") or {}).items()}
     user = User(spec.get("user", ""), tuple(spec.get("groups") or ()), spec.get("uid", ""), extra)
-    return _decided(gate.authorizer, user, spec)
+    return _decided(access_control.authorizer, user, spec)
 
 
 def _decided(authorizer: Authorizer, user: User, spec: JsonObject) -> JsonObject:
-    decision = authorizer.decide(user, _asked(spec))
+    decision = authorizer.authorize(user, _asked(spec))
     status: JsonObject = {"allowed": decision.allowed}
     if decision.reason:
         status["reason"] = decision.reason
     return status
 
 
-def _asked(spec: JsonObject) -> Action:
+def _asked(spec: JsonObject) -> RequestAttributes:
     """What a review asks about, as an action."""
     resource = spec.get("resourceAttributes")
     if resource is None:
         path = spec["nonResourceAttributes"]
-        return PathAction(path.get("verb", ""), path.get("path", ""))
+        return NonResourceAttributes(path.get("verb", ""), path.get("path", ""))
     fields = ("verb", "group", "resource", "namespace", "name", "subresource", "version")
-    return ResourceAction(*(resource.get(field, "") for field in fields))
+    return ResourceAttributes(*(resource.get(field, "") for field in fields))
 
 
-def _rules(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
+def _rules(review: JsonObject, request: Request, access_control: AccessControl) -> JsonObject:
     namespace = review["spec"].get("namespace", "")
     if not namespace:
         raise bad_request("no namespace on request")
-    permissions = gate.authorizer.permissions(request.user, namespace)
+    permissions = access_control.authorizer.permissions(request.user, namespace)
     status: JsonObject = {
         "resourceRules": [_resource_rule(rule) for rule in permissions.rules if rule.resources],
         "nonResourceRules": [_path_rule(rule) for rule in permissions.rules if rule.urls],
         "incomplete": False,
     }
-    if permissions.problem:
-        status["evaluationError"] = permissions.problem
+    if permissions.evaluation_error:
+        status["evaluationError"] = permissions.evaluation_error
     return status
 
 
-def _resource_rule(rule: Rule) -> JsonObject:
+def _resource_rule(rule: PolicyRule) -> JsonObject:
     shown: JsonObject = {"verbs": list(rule.verbs)}
     for name, values in (("apiGroups", rule.groups), ("resources", rule.resources), ("resourceNames", rule.names)):
         if values:
@@ -151,22 +151,22 @@ def _resource_rule(rule: Rule) -> JsonObject:
     return shown
 
 
-def _path_rule(rule: Rule) -> JsonObject:
+def _path_rule(rule: PolicyRule) -> JsonObject:
     return {"verbs": list(rule.verbs), "nonResourceURLs": list(rule.urls)}
 
 
-def _self(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
-    del review, gate
+def _self(review: JsonObject, request: Request, access_control: AccessControl) -> JsonObject:
+    del review, access_control
     return {"userInfo": user_info(request.user)}
 
 
-def _token(review: JsonObject, request: Request, gate: Gate) -> JsonObject:
+def _token(review: JsonObject, request: Request, access_control: AccessControl) -> JsonObject:
     del request
     spec = review["spec"]
     if not spec.get("token"):
         raise bad_request("token is required for TokenReview in authentication")
     audiences = [audience for audience in spec.get("audiences") or _AUDIENCES if audience in _AUDIENCES]
-    user = gate.read_token(spec["token"])
+    user = access_control.user_for_token(spec["token"])
     if user is None:
         return {"user": {}, "error": "invalid bearer token"}
     if not audiences:
@@ -195,5 +195,5 @@ _KINDS: Final[Mapping[BuiltinKind, tuple[Check, Answer]]] = {
 }
 
 
-def review_resources(kube: KubeVersion, gate: Gate) -> list[ReviewResource]:
-    return [ReviewResource(kind, kube, gate) for kind in _KINDS]
+def review_resources(kube: KubeVersion, access_control: AccessControl) -> list[ReviewResource]:
+    return [ReviewResource(kind, kube, access_control) for kind in _KINDS]

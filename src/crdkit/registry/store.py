@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import field
 
-from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
+from crdkit.auth.access_control import AccessControl
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.list_cache import ListCache
@@ -24,4 +24,4 @@ class Store:
     lists: ListCache
     lines: Room
     admission: Admission
-    gate: Gate = field(default_factory=Gate)
+    access_control: AccessControl = field(default_factory=AccessControl)

@@ -7,9 +7,9 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Final
 
-from crdkit.access.gate import Gate
 from crdkit.admission.admission import Admission
-from crdkit.conversion.strategies import Strategies
+from crdkit.auth.access_control import AccessControl
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.meta.types import JsonObject
@@ -57,20 +57,26 @@ class Registry:
         kube: KubeVersion,
         *,
         controllers: bool = True,
-        gate: Gate | None = None,
-        conversion: Strategies | None = None,
+        access_control: AccessControl | None = None,
+        conversion: ConverterFactory | None = None,
         apis: RuntimeConfig | None = None,
     ) -> None:
         self.cache = cache
         self.kube = kube
         self.controllers = controllers
-        conversion = conversion or Strategies()
+        conversion = conversion or ConverterFactory()
         self.crds = CRDIndex(cache, kube, conversion)
-        gate = gate or Gate()
-        admission = Admission(cache, kube, conversion.caller, gate.authorizer, source=Params(cache, self._find_kind))
-        self.store = Store(cache, kube, NamespaceLifecycle(cache), ListCache(), Room(), admission, gate=gate)
-        rights = ParamRights(gate.authorizer, cache, self._find_kind)
-        builtin = builtin_resources(kube, gate, apis or RuntimeConfig(), controllers=controllers, rights=rights)
+        access_control = access_control or AccessControl()
+        admission = Admission(
+            cache, kube, conversion.caller, access_control.authorizer, source=Params(cache, self._find_kind)
+        )
+        self.store = Store(
+            cache, kube, NamespaceLifecycle(cache), ListCache(), Room(), admission, access_control=access_control
+        )
+        rights = ParamRights(access_control.authorizer, cache, self._find_kind)
+        builtin = builtin_resources(
+            kube, access_control, apis or RuntimeConfig(), controllers=controllers, rights=rights
+        )
         self._builtin = {(resource.group, resource.version, resource.plural): resource for resource in builtin}
         self._forgetting = Forgetting(cache, self._remembering)
         self._chores = DefinitionChores(self.store, self.crds, self._builtin_definition())

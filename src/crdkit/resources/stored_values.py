@@ -9,7 +9,7 @@ import logging
 from functools import cached_property
 from typing import Final
 
-from crdkit.access.gate import Gate
+from crdkit.auth.access_control import AccessControl
 from crdkit.crd import decoding, v1beta1
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
@@ -97,7 +97,7 @@ class StoredValueDecoder:
     @cached_property
     def _resources(self) -> dict[tuple[str, str], BuiltinResource]:
         """The built-in kinds, by what objects say of themselves."""
-        found = builtin_resources(self._kube, Gate(), RuntimeConfig(), controllers=True)
+        found = builtin_resources(self._kube, AccessControl(), RuntimeConfig(), controllers=True)
         return {
             (resource.api_version, resource.kind): resource
             for resource in found

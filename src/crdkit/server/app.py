@@ -12,9 +12,9 @@ from collections.abc import Sequence
 from time import perf_counter
 from typing import Final
 
-from crdkit.access.authentication import Authenticator
-from crdkit.access.authorization import Authorizer, refuse
-from crdkit.access.user import User
+from crdkit.auth.authentication import Authenticator
+from crdkit.auth.authorization import Authorizer, forbidden_error
+from crdkit.auth.user import User
 from crdkit.gocompat.nesting import MAX_DEPTH
 from crdkit.meta.offload import SMALL_YAML
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, internal_error
@@ -94,20 +94,20 @@ class Application:
             info = exchange.info = request_info.parse(incoming.method, incoming.path, incoming.query)
             return await self._answer(exchange, info)
         except StatusError as refusal:
-            return await exchange.refuse(refusal)
+            return await exchange.forbidden_error(refusal)
         except PlainTextError as refusal:
             return exchange.plain(refusal.code, refusal.body)
         except StorageError as error:
             logger.warning("the store failed: %s", error)
-            return await exchange.refuse(storagefailures.refusal(error))
+            return await exchange.forbidden_error(storagefailures.refusal(error))
         except RecursionError:
             incoming = exchange.incoming
             logger.warning("nested too deeply: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.refuse(bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels"))
+            return await exchange.forbidden_error(bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels"))
         except Exception:
             incoming = exchange.incoming
             logger.exception("unhandled error: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.refuse(
+            return await exchange.forbidden_error(
                 internal_error(f"the request failed; the server's log tells why (audit id {exchange.audit_id})")
             )
 
@@ -129,16 +129,16 @@ class Application:
         headers = exchange.incoming.headers
         user = self._authenticated(exchange)
         if headers.impersonates:
-            from crdkit.access.impersonation import impersonate  # noqa: PLC0415 (few requests ask for it)
+            from crdkit.auth.impersonation import impersonate  # noqa: PLC0415 (few requests ask for it)
 
             user = exchange.acts_as = impersonate(
                 user, headers.starting(b"impersonate-"), info, self._authorizer, self._registry.kube
             )
         if self._cache.shared and storagefailures.needs_newest(info, exchange.incoming.query):
             await self._cache.catch_up()
-        decision = self._authorizer.decide(user, info)
+        decision = self._authorizer.authorize(user, info)
         if not decision.allowed:
-            return await exchange.refuse(refuse(user, info, decision), more=(NOSNIFF,))
+            return await exchange.forbidden_error(refuse(user, info, decision), more=(NOSNIFF,))
         if info.is_resource:
             return await self._resource(exchange, info, user)
         return await exchange.document(await self._document(exchange.incoming))

@@ -8,21 +8,21 @@ from typing import Final
 from prometheus_client.core import CounterMetricFamily, HistogramMetricFamily
 from prometheus_client.metrics_core import Metric
 
-from crdkit.conversion.calls import CALL_BOUNDS, DEFINITION_BOUNDS, Key
+from crdkit.conversion.metrics import CALL_BUCKETS, CRD_BUCKETS, CallLabels
 from crdkit.meta.histogram import Histogram, cumulative
 
 _DEFINITION: Final = ("crd_name", "from_version", "to_version", "succeeded")
 _OUTCOME: Final = ("result", "failure_type")
 
 
-def families(series: Mapping[Key, Histogram]) -> list[Metric]:
+def families(series: Mapping[CallLabels, Histogram]) -> list[Metric]:
     """All that is told of them."""
     by_definition = HistogramMetricFamily(
         "apiserver_crd_conversion_webhook_duration_seconds",
         "Seconds that conversions of a definition's objects took.",
         labels=_DEFINITION,
     )
-    _add(by_definition, _together(series, _definition), DEFINITION_BOUNDS)
+    _add(by_definition, _together(series, _definition), CRD_BUCKETS)
     outcomes = _together(series, _outcome)
     calls = CounterMetricFamily(
         "apiserver_conversion_webhook_request", "Calls of conversion webhooks.", labels=_OUTCOME
@@ -34,20 +34,20 @@ def families(series: Mapping[Key, Histogram]) -> list[Metric]:
         "Seconds that calls of conversion webhooks took.",
         labels=_OUTCOME,
     )
-    _add(durations, outcomes, CALL_BOUNDS)
+    _add(durations, outcomes, CALL_BUCKETS)
     return [by_definition, calls, durations]
 
 
-def _definition(key: Key) -> tuple[str, ...]:
-    return key.definition, key.from_version, key.to_version, "false" if key.failure else "true"
+def _definition(key: CallLabels) -> tuple[str, ...]:
+    return key.crd, key.from_version, key.to_version, "false" if key.failure else "true"
 
 
-def _outcome(key: Key) -> tuple[str, ...]:
+def _outcome(key: CallLabels) -> tuple[str, ...]:
     return "failure" if key.failure else "success", key.failure
 
 
 def _together(
-    series: Mapping[Key, Histogram], labels: Callable[[Key], tuple[str, ...]]
+    series: Mapping[CallLabels, Histogram], labels: Callable[[CallLabels], tuple[str, ...]]
 ) -> dict[tuple[str, ...], list[Histogram]]:
     found: dict[tuple[str, ...], list[Histogram]] = {}
     for key, counted in series.items():

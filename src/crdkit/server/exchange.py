@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject

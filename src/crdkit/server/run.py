@@ -11,16 +11,16 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from crdkit.access.authentication import Authenticator
-from crdkit.access.authorization import AlwaysAllow, Authorizer
-from crdkit.access.escalation import Escalation
-from crdkit.access.gate import Gate
-from crdkit.access.rbac import RbacAuthorizer
-from crdkit.access.roles import Roles
-from crdkit.access.user import MASTERS, User
+from crdkit.auth.access_control import AccessControl
+from crdkit.auth.authentication import Authenticator
+from crdkit.auth.authorization import AlwaysAllow, Authorizer
+from crdkit.auth.escalation import EscalationChecker
+from crdkit.auth.rbac import RbacAuthorizer
+from crdkit.auth.rule_resolver import RuleResolver
+from crdkit.auth.user import MASTERS, User
 from crdkit.controllers.manager import Controller
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.offload import run_in_thread, run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
@@ -168,14 +168,14 @@ class Server:
         driver = await open_store(directory, settings.etcd, settings.kube)
         self._cache = Cache(driver)
         await self._cache.start()
-        self._gate = self._make_gate()
+        self._access_control = self._make_gate()
         self._caller = HttpCaller(settings.services)
-        conversion = Strategies(self._caller, settings.conversion_batch_size)
+        conversion = ConverterFactory(self._caller, settings.conversion_batch_size)
         self.registry = Registry(
             self._cache,
             settings.kube,
             controllers=settings.controllers,
-            gate=self._gate,
+            access_control=self._access_control,
             conversion=conversion,
             apis=settings.apis,
         )
@@ -194,11 +194,11 @@ class Server:
         await self._caller.close()
         await self._cache.close()
 
-    def _make_gate(self) -> Gate:
-        roles = Roles(self._cache)
+    def _make_gate(self) -> AccessControl:
+        roles = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(roles) if self._settings.rbac else AlwaysAllow()
         self._authenticator = Authenticator({self._address.token: ADMIN, **self._settings.tokens})
-        return Gate(authorizer, self._authenticator.user_of, Escalation(roles, authorizer))
+        return AccessControl(authorizer, self._authenticator.user_for_token, EscalationChecker(roles, authorizer))
 
     def _assemble(self) -> Application:
         host = self._address.url.partition("://")[2]
@@ -212,7 +212,7 @@ class Server:
         )
         observers = (metrics, *self._logs.values())
         return Application(
-            registry, self._authenticator, self._gate.authorizer, documents=documents, observers=observers
+            registry, self._authenticator, self._access_control.authorizer, documents=documents, observers=observers
         )
 
     def _exposition(self, metrics: Metrics) -> PathHandler:

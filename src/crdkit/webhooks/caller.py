@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, Protocol
 
 from crdkit.meta.records import record
-from crdkit.webhooks.address import Address
+from crdkit.webhooks.client_config import ClientConfig
 
 JSON: Final = "application/json"
 
@@ -15,7 +15,7 @@ class CallFailed(Exception):
 
 
 @record
-class Answer:
+class WebhookResponse:
     """What a webhook answered, whatever it is."""
 
     body: bytes
@@ -27,6 +27,6 @@ class Answer:
 class Caller(Protocol):
     """Posts to webhooks."""
 
-    async def post(self, address: Address, body: bytes, *, seconds: float) -> Answer:
+    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
         """Post a JSON body and wait for the answer so long at most. Raises `CallFailed` where none comes."""
         ...

@@ -10,10 +10,10 @@ from typing import Any, Final, NamedTuple, TypeVar
 from crdkit.gocompat import fmt
 from crdkit.meta.begun import within_task
 from crdkit.meta.offload import run_in_thread
-from crdkit.webhooks.address import DEFAULT_PORT, Address
-from crdkit.webhooks.caller import Answer, CallFailed
+from crdkit.webhooks.caller import CallFailed, WebhookResponse
+from crdkit.webhooks.client_config import DEFAULT_PORT, ClientConfig
 from crdkit.webhooks.connection import Broken, TimedOut
-from crdkit.webhooks.failures import TIMED_OUT, post_failed, words_of
+from crdkit.webhooks.network_errors import TIMED_OUT, post_failed, words_of
 from crdkit.webhooks.pool import Pool
 from crdkit.webhooks.redirects import MOST_REQUESTS, REDIRECTS, Stop, following
 from crdkit.webhooks.services import ServiceResolver
@@ -29,7 +29,7 @@ _MOST_DIGITS: Final = 18
 """Beyond this Go reads no number."""
 PLAIN_PORT: Final = 80
 T = TypeVar("T")
-_Answered = tuple[Answer, dict[bytes, bytes]]
+_Answered = tuple[WebhookResponse, dict[bytes, bytes]]
 """An answer and the fields of its head."""
 _CUT_OFF: Final = "unexpected error when reading response body. Please retry. Original error: unexpected EOF"
 
@@ -52,7 +52,7 @@ class HttpCaller:
         self._services = services or ServiceResolver()
         self._pools: dict[_Place, asyncio.Task[Pool]] = {}
 
-    async def post(self, address: Address, body: bytes, *, seconds: float) -> Answer:
+    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
         await within_task()
         url = address.url(seconds)
         place = self._place(address, url)
@@ -76,7 +76,9 @@ class HttpCaller:
         except TimedOut as error:
             raise post_failed(call.url, TIMED_OUT) from error
 
-    async def _follow(self, address: Address, stop: Stop, body: bytes, until: float, found: _Answered) -> Answer:
+    async def _follow(
+        self, address: ClientConfig, stop: Stop, body: bytes, until: float, found: _Answered
+    ) -> WebhookResponse:
         """The answer that redirects lead to in the end."""
         for left in reversed(range(MOST_REQUESTS)):
             answer, fields = found
@@ -96,16 +98,16 @@ class HttpCaller:
             if isinstance(made, Pool):
                 made.close()
 
-    def _place(self, address: Address, url: str) -> _Place:
+    def _place(self, address: ClientConfig, url: str) -> _Place:
         if address.service is None:
             host, port = _host_and_port(address.host)
-            return _Place(host, port, host, address.bundle)
+            return _Place(host, port, host, address.ca_bundle)
         found = self._services.find(address.service)
         if found is None:
             raise post_failed(url, f'service "{address.service.name}" not found')
-        return _Place(*_host_and_port(found), address.service.host, address.bundle)
+        return _Place(*_host_and_port(found), address.service.host, address.ca_bundle)
 
-    def _place_after(self, address: Address, stop: Stop) -> _Place:
+    def _place_after(self, address: ClientConfig, stop: Stop) -> _Place:
         """Where a redirect leads: the name of a service is verified there, too."""
         if stop.scheme not in ("http", "https"):
             raise post_failed(stop.url, f"unsupported protocol scheme {fmt.quote(stop.scheme)}")
@@ -113,7 +115,7 @@ class HttpCaller:
         if address.service is not None and stop.host == address.host:
             return self._place(address, stop.url)._replace(plain=plain)
         host, port = _host_and_port(stop.host, PLAIN_PORT if plain else DEFAULT_PORT)
-        return _Place(host, port, address.service.host if address.service else host, address.bundle, plain)
+        return _Place(host, port, address.service.host if address.service else host, address.ca_bundle, plain)
 
     def _ready(self, place: _Place) -> Pool | None:
         """The connections to a place, if it was called before."""
@@ -146,7 +148,7 @@ async def _open(place: _Place) -> Pool:
     return Pool(place.host, place.port, place.name, context)
 
 
-def _request(address: Address, url: str, body: bytes) -> bytes:
+def _request(address: ClientConfig, url: str, body: bytes) -> bytes:
     target = url.removeprefix(f"https://{address.host}")
     head = (
         f"POST {target} HTTP/1.1\r\nHost: {address.host}\r\nUser-Agent: crdkit\r\nContent-Length: {len(body)}\r\n"
@@ -202,7 +204,7 @@ class _Call:
             pool.put_back(connection)
 
 
-def _wait(answer: Answer, fields: dict[bytes, bytes]) -> int | None:
+def _wait(answer: WebhookResponse, fields: dict[bytes, bytes]) -> int | None:
     """Seconds after which a busy webhook wants to be asked again."""
     after = fields.get(b"retry-after", b"")
     busy = answer.status == 429 or answer.status >= 500

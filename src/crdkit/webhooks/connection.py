@@ -10,7 +10,7 @@ from typing import Final, cast
 import httptools
 
 from crdkit.gocompat import fmt
-from crdkit.webhooks.caller import Answer
+from crdkit.webhooks.caller import WebhookResponse
 
 MOST_HEAD_BYTES: Final = 1024 * 1024
 MOST_ANSWER_BYTES: Final = 64 * 1024 * 1024
@@ -37,13 +37,15 @@ class Connection(asyncio.Protocol):
 
     def __init__(self) -> None:
         self._transport: asyncio.Transport
-        self._waiter: asyncio.Future[Answer] | None = None
+        self._waiter: asyncio.Future[WebhookResponse] | None = None
         self._reading: _Reading | None = None
         self.open = False
         """Whether another request may be sent."""
         self.idle_since = 0.0
 
-    async def exchange(self, request: bytes, *, until: float | None = None) -> tuple[Answer, dict[bytes, bytes]]:
+    async def exchange(
+        self, request: bytes, *, until: float | None = None
+    ) -> tuple[WebhookResponse, dict[bytes, bytes]]:
         """Send a request; the answer and its head's fields, by names in lower case.
 
         Raises `Broken`, and `TimedOut` at the given time of the event loop. A connection whose exchange did not come to its end
@@ -119,7 +121,7 @@ class Connection(asyncio.Protocol):
             self._waiter.set_exception(Broken(why, answered=self._reading.begun))
 
 
-def _time_out(waiter: asyncio.Future[Answer]) -> None:
+def _time_out(waiter: asyncio.Future[WebhookResponse]) -> None:
     if not waiter.done():
         waiter.set_exception(TimedOut())
 
@@ -174,9 +176,9 @@ class _Reading:
             and b"transfer-encoding" not in self.fields
         )
 
-    def answer(self) -> Answer:
+    def answer(self) -> WebhookResponse:
         content_type = self.fields.get(b"content-type", b"").decode("latin-1")
-        return Answer(b"".join(self._body), self._status, content_type)
+        return WebhookResponse(b"".join(self._body), self._status, content_type)
 
     def on_message_begin(self) -> None:
         if self.done:

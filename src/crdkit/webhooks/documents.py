@@ -37,12 +37,12 @@ class Document(NamedTuple):
     text: bytes
 
 
-def takes_long(data: bytes) -> bool:
+def is_large_document(data: bytes) -> bool:
     """Whether it takes long to decode a document, so that it is done in a worker thread."""
     return len(data) > (SMALL_JSON if data.startswith(b"{") else SMALL_YAML)
 
 
-def read_document(data: bytes) -> Document:
+def decode_document(data: bytes) -> Document:
     """Decode a document of whatever kind. Raises `DocumentError`."""
     text = data
     try:

@@ -7,7 +7,7 @@ from urllib.parse import urldefrag, urljoin, urlsplit
 
 from crdkit.gocompat import fmt, net_url
 from crdkit.gocompat.net_url import UrlError
-from crdkit.webhooks.failures import post_failed
+from crdkit.webhooks.network_errors import post_failed
 
 MOST_REQUESTS: Final = 10
 """So many are sent in one call; what would need more is given up."""

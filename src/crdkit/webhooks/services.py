@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 
 from crdkit.meta.records import record
-from crdkit.webhooks.address import Service
+from crdkit.webhooks.client_config import Service
 
 
 class ServiceError(ValueError):
@@ -17,7 +17,7 @@ class ServiceError(ValueError):
 class ServiceResolver:
     """Finds services by ``name.namespace``."""
 
-    places: Mapping[str, str] = field(default_factory=dict)
+    addresses: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, texts: Iterable[str]) -> ServiceResolver:
@@ -26,7 +26,7 @@ class ServiceResolver:
 
     def find(self, service: Service) -> str | None:
         """The ``host:port`` of a service; None if it is not known."""
-        return self.places.get(f"{service.name}.{service.namespace}")
+        return self.addresses.get(f"{service.name}.{service.namespace}")
 
 
 def _place(text: str) -> tuple[str, str]:

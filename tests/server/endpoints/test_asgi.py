@@ -12,9 +12,9 @@ from collections.abc import AsyncIterator
 import pytest
 import uvicorn
 
-from crdkit.access.authentication import Authenticator
-from crdkit.access.authorization import AlwaysAllow
-from crdkit.access.user import User
+from crdkit.auth.authentication import Authenticator
+from crdkit.auth.authorization import AlwaysAllow
+from crdkit.auth.user import User
 from crdkit.meta.version import DEFAULT
 from crdkit.resources.registry import Registry
 from crdkit.server.app import Application

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from crdkit.conversion.calls import CALL_FAILED, SUCCESS, Calls, Key
+from crdkit.conversion.metrics import CALL_FAILED, SUCCESS, CallLabels, ConversionMetrics
 from crdkit.server import conversions
 
 
 def test_calls_are_told_by_definition_and_by_outcome() -> None:
-    calls = Calls()
-    calls.note(Key("kites.example.com", "v1", "v2", SUCCESS), 0.006)
-    calls.note(Key("kites.example.com", "v2", "v1", SUCCESS), 0.03)
-    calls.note(Key("kites.example.com", "v1", "v2", CALL_FAILED), 30.5)
+    calls = ConversionMetrics()
+    calls.observe(CallLabels("kites.example.com", "v1", "v2", SUCCESS), 0.006)
+    calls.observe(CallLabels("kites.example.com", "v2", "v1", SUCCESS), 0.03)
+    calls.observe(CallLabels("kites.example.com", "v1", "v2", CALL_FAILED), 30.5)
     told = {
         (sample.name, *sample.labels.values()): sample.value
         for family in conversions.families(calls.series())

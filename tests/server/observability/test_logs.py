@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.cli.main import main
 from crdkit.registry.request import Query
 from crdkit.server.endpoints.messages import Headers, HttpRequest

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.registry.request import Query
 from crdkit.server.endpoints.messages import Headers, HttpRequest
 from crdkit.server.endpoints.request_info import parse

@@ -16,4 +16,4 @@ def forbidden_by(attributes: Attributes, why: str) -> StatusError:
     name = attributes.name
     if not name and isinstance(metadata, dict):
         name = metadata.get("name") or metadata.get("generateName") or ""
-    return forbidden(attributes.about, name or _NAMELESS, why)
+    return forbidden(attributes.group_resource, name or _NAMELESS, why)

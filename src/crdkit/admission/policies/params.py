@@ -11,7 +11,7 @@ from crdkit.meta.types import JsonObject
 _DENY: Final = "Deny"
 
 
-class BadConfiguration(Exception):
+class ConfigurationError(Exception):
     """A policy or binding cannot be followed: its failure policy decides what that means. ``str()`` is the real server's text."""
 
 
@@ -34,7 +34,7 @@ class ParamSource(Protocol):
 
 
 def resource_of(spec: JsonObject, source: ParamSource) -> ParamResource | None:
-    """The kind of a policy's parameters, if it takes any. Raises `BadConfiguration` if there is no such kind."""
+    """The kind of a policy's parameters, if it takes any. Raises `ConfigurationError` if there is no such kind."""
     param = spec.get("paramKind")
     if param is None:
         return None
@@ -43,14 +43,14 @@ def resource_of(spec: JsonObject, source: ParamSource) -> ParamResource | None:
     if found is None:
         version = api_version if "/" in api_version else f"/{api_version}"
         msg = f"failed to find resource referenced by paramKind: '{version}, Kind={kind}'"
-        raise BadConfiguration(msg)
+        raise ConfigurationError(msg)
     return found
 
 
 async def collect(resource: ParamResource | None, binding: JsonObject, namespace: str) -> Sequence[JsonObject | None]:
     """The parameters that a binding gives to its policy for an object in a namespace; None stands for no parameter.
 
-    Raises `BadConfiguration`.
+    Raises `ConfigurationError`.
     """
     ref = binding.get("paramRef")
     if resource is None or ref is None:
@@ -58,7 +58,7 @@ async def collect(resource: ParamResource | None, binding: JsonObject, namespace
     found = await _named(resource, ref, _namespace(resource, ref, namespace))
     if not found and ref.get("parameterNotFoundAction") == _DENY:
         msg = "no params found for policy binding with `Deny` parameterNotFoundAction"
-        raise BadConfiguration(msg)
+        raise ConfigurationError(msg)
     return found
 
 
@@ -67,11 +67,11 @@ def _namespace(resource: ParamResource, ref: JsonObject, namespace: str) -> str:
     if not resource.namespaced:
         if own:
             msg = "paramRef.namespace must not be provided for a cluster-scoped `paramKind`"
-            raise BadConfiguration(msg)
+            raise ConfigurationError(msg)
         return ""
     if not own and not namespace:
         msg = "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources"
-        raise BadConfiguration(msg)
+        raise ConfigurationError(msg)
     return own or namespace
 
 

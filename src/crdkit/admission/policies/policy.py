@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from crdkit.admission.conditions import Conditions
-from crdkit.admission.evaluation import Variables
+from crdkit.admission.cel.evaluation import Variables
+from crdkit.admission.cel.match_conditions import Conditions
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.access.user import AUTHENTICATED, User
+from crdkit.auth.user import AUTHENTICATED, User
 from crdkit.controllers.garbage_collection import misplaced
 from crdkit.controllers.garbage_collection.awaiting import Awaiting
 from crdkit.controllers.garbage_collection.decision import Delete, Finish, Owner, Release, Standing, decide

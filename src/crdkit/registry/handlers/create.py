@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.access.actions import ResourceAction
-from crdkit.access.authorization import require
+from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.authorization import require
 from crdkit.gocompat import json, numeric
 from crdkit.meta.offload import is_large, run_coroutine_in_thread, run_in_thread, run_in_thread_if
 from crdkit.meta.records import record
@@ -59,7 +59,7 @@ async def create_object(
     ``survey`` tells what is known of its content.
     """
     preconditions = admit(store, resource, request, obj["metadata"])
-    resource.check_rights(request, obj, None)
+    await resource.check_rights(request, obj, None)
     creation = _Creation(store, resource, request, options, preconditions, applied)
     attempts = _NAME_ATTEMPTS if obj["metadata"].get("generateName") and not obj["metadata"].get("name") else 1
     for _ in range(1, attempts):
@@ -84,10 +84,10 @@ async def create_missing(
 
     Unlike where that is asked for, it may come into being as one that is being deleted. What was ``applied`` tells already who owns what.
     """
-    about = ResourceAction(
+    about = ResourceAttributes(
         "create", resource.group, resource.plural, request.namespace, request.name, version=resource.version
     )
-    require(store.gate.authorizer, request.user, about)
+    require(store.access_control.authorizer, request.user, about)
     meta = obj["metadata"]
     metadata.check_revision_text(meta)
     if not options.dry_run:

@@ -186,7 +186,7 @@ class _Update:
             admitted = Admitted.change(self.store, endpoint, request, self.options, old)
             new = await admitted.mutate(new)
         new = endpoint.merged(new, old)
-        endpoint.resource.check_rights(request, new, old)
+        await endpoint.resource.check_rights(request, new, old)
         await self._prepared(entry, new, old)
         # Whether an object that admission may have changed is of its type throughout was not looked at.
         await self._judge(new, old)

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.access.actions import ResourceAction
-from crdkit.access.authorization import Authorizer
-from crdkit.access.user import MASTERS, User
+from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.authorization import Authorizer
+from crdkit.auth.user import MASTERS, User
 from crdkit.gocompat import json
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
@@ -44,7 +44,7 @@ class ParamRights:
         if param is None or (before is not None and before.get("paramKind") == param) or MASTERS in user.groups:
             return []
         group, resource = self._place(param)
-        if self._authorizer.decide(user, ResourceAction("get", group, resource or _ANY, _ANY, _ANY)).allowed:
+        if self._authorizer.authorize(user, ResourceAttributes("get", group, resource or _ANY, _ANY, _ANY)).allowed:
             return []
         which = f"(kind={param['kind']}, apiVersion={param['apiVersion']})"
         why = f'user {_printed(user)} must have "get" permission on all objects of the referenced paramKind {which}'
@@ -85,8 +85,8 @@ class ParamRights:
         group, resource = (_ANY, None) if param is None else self._place(param)
         name = ref.get("name", "")
         verb = "get" if name else "list"
-        action = ResourceAction(verb, group, resource or _ANY, ref.get("namespace", ""), name)
-        return "" if self._authorizer.decide(user, action).allowed else verb
+        action = ResourceAttributes(verb, group, resource or _ANY, ref.get("namespace", ""), name)
+        return "" if self._authorizer.authorize(user, action).allowed else verb
 
     def _place(self, param: JsonObject) -> tuple[str, str | None]:
         """The group of a kind of parameters, and its resource if it is served."""

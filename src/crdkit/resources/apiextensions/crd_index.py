@@ -7,9 +7,9 @@ import logging
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.conversion.calls import Calls
 from crdkit.conversion.converter import Converter
-from crdkit.conversion.strategies import Strategies
+from crdkit.conversion.factory import ConverterFactory
+from crdkit.conversion.metrics import ConversionMetrics
 from crdkit.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.crd.model import CRD
 from crdkit.gocompat import json
@@ -32,7 +32,7 @@ WATCH_GRACE_SECONDS: Final = 1.0
 class CRDIndex:
     """Follows the cache; ``generation`` counts its changes, so whoever derives something from it knows when to do so again."""
 
-    def __init__(self, cache: Cache, kube: KubeVersion, conversion: Strategies) -> None:
+    def __init__(self, cache: Cache, kube: KubeVersion, conversion: ConverterFactory) -> None:
         self._cache = cache
         self._kube = kube
         self._conversion = conversion
@@ -93,9 +93,9 @@ class CRDIndex:
         return self._conversion.converter(definition.name, definition.conversion, self._kube)
 
     @property
-    def conversions(self) -> Calls:
+    def conversions(self) -> ConversionMetrics:
         """How the calls of conversion webhooks went."""
-        return self._conversion.calls
+        return self._conversion.metrics
 
     def _changed(self, event: Event) -> None:
         if event.kind is EventKind.DELETE:

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.access.gate import Gate
-from crdkit.builtin.admission import policies, webhooks
+from crdkit.auth.access_control import AccessControl
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.eventresource import EventResource
 from crdkit.registry.migrationresource import MigrationResource
@@ -15,6 +14,7 @@ from crdkit.registry.policyresource import PolicyResource, ValidatingPolicyResou
 from crdkit.registry.rbacresource import RbacResource
 from crdkit.registry.resource import Resource
 from crdkit.registry.reviewresource import review_resources
+from crdkit.resources.admissionregistration import policies, webhooks
 from crdkit.resources.admissionregistration.param_authorization import ParamRights, find_nothing
 from crdkit.resources.apiextensions.custom_resource_definition import CRDResource
 from crdkit.resources.builtin.strategy import Behaviour
@@ -43,9 +43,14 @@ RBAC: Final[tuple[tuple[BuiltinKind, Behaviour], ...]] = (
 
 
 def builtin_resources(
-    kube: KubeVersion, gate: Gate, apis: RuntimeConfig, *, controllers: bool, rights: ParamRights | None = None
+    kube: KubeVersion,
+    access_control: AccessControl,
+    apis: RuntimeConfig,
+    *,
+    controllers: bool,
+    rights: ParamRights | None = None,
 ) -> list[Resource]:
-    """The built-in resources of a server of that version, which asks the gate where it has to.
+    """The built-in resources of a server of that version, which asks the access_control where it has to.
 
     Without ``controllers`` nobody migrates, so migrations are only served to whoever asks for them. ``rights`` are asked who may
     refer to what parameters; without them everybody may.
@@ -56,10 +61,10 @@ def builtin_resources(
         NamespaceResource(kube),
         EventResource(kube),
         *(PlainResource(kind, behaviour, kube) for kind, behaviour in _PLAIN if kind.since <= kube),
-        *(RbacResource(kind, behaviour, kube, gate.escalation) for kind, behaviour in RBAC),
+        *(RbacResource(kind, behaviour, kube, access_control.escalation) for kind, behaviour in RBAC),
         *_policy_resources(kube, rights),
         *([MigrationResource(kube)] if migrates else []),
-        *review_resources(kube, gate),
+        *review_resources(kube, access_control),
     ]
 
 

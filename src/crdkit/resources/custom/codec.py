@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Final
 
-from crdkit.admission.attributes import Kind, Place, Variant
+from crdkit.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource
 from crdkit.crd.model import empty_schema
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
@@ -87,10 +87,13 @@ class CustomEndpoint(Endpoint):
             raise Undecodable(str(error)) from error
         return _told(unknown) if options.field_validation != IGNORE else []
 
-    def variants(self) -> Sequence[Variant]:
+    def variants(self) -> Sequence[EquivalentResource]:
         resource = self.resource
         return [
-            Variant(Place(resource.group, version.name, resource.plural), Kind(resource.group, version.name, self.kind))
+            EquivalentResource(
+                GroupVersionResource(resource.group, version.name, resource.plural),
+                GroupVersionKind(resource.group, version.name, self.kind),
+            )
             for version in resource.definition.served_versions
             if not self.subresource or version.has_status
         ]

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
-from crdkit.admission.attributes import Kind, Variant
+from crdkit.admission.attributes import EquivalentResource, GroupVersionKind
 from crdkit.builtin.registered import REGISTERED
 from crdkit.builtin.schemas.autoscaling import V1 as AUTOSCALING
 from crdkit.conversion.converter import ConversionFailed
@@ -37,7 +37,7 @@ from crdkit.storage.types import Entry
 if TYPE_CHECKING:
     from crdkit.resources.custom.resource import CustomResource
 
-_KIND: Final = Kind("autoscaling", "v1", "Scale")
+_KIND: Final = GroupVersionKind("autoscaling", "v1", "Scale")
 _API_VERSION: Final = "autoscaling/v1"
 _UNSET: Final = -(1 << 31)
 """The least int32 stands for a count that is not there."""
@@ -163,14 +163,18 @@ class ScaleEndpoint(Endpoint):
         set_owners(new, self._owners_between.to_parent(_owners_in(old), _owners_in(view)))
         return new
 
-    def variant(self) -> Variant:
-        place = self.resource.main.variant().place
-        return Variant(place, _KIND)
+    def variant(self) -> EquivalentResource:
+        place = self.resource.main.variant().resource
+        return EquivalentResource(place, _KIND)
 
-    def variants(self) -> Sequence[Variant]:
+    def variants(self) -> Sequence[EquivalentResource]:
         served = self.resource.definition.served_versions
-        place = self.resource.main.variant().place
-        return [Variant(place._replace(version=version.name), _KIND) for version in served if version.scale is not None]
+        place = self.resource.main.variant().resource
+        return [
+            EquivalentResource(place._replace(version=version.name), _KIND)
+            for version in served
+            if version.scale is not None
+        ]
 
     def told(self, obj: JsonObject) -> JsonObject:
         told = self._as_struct({**obj, "kind": self.kind, "apiVersion": self.api_version})

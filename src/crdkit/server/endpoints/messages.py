@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Sequence
 from typing import Final, Protocol
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.meta.records import record
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query

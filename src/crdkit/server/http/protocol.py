@@ -16,8 +16,8 @@ from typing import Any, Final, cast
 
 import httptools
 
-from crdkit.access import certificates
-from crdkit.access.user import User
+from crdkit.auth import certificates
+from crdkit.auth.user import User
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.server import descriptors, knownheads
 from crdkit.server.connections import (
@@ -91,7 +91,7 @@ class HttpProtocol(asyncio.BufferedProtocol):
         self._sending = Sending(self._transport, self._connections)
         self._socket = transport.get_extra_info("socket")
         if certificate := transport.get_extra_info("peercert"):
-            self._certified = certificates.user_of(
+            self._certified = certificates.user_from_certificate(
                 certificate, transport.get_extra_info("ssl_object").getpeercert(True)
             )
         if peer := transport.get_extra_info("peername"):

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import quote, urlencode
 
-from crdkit.access.user import User
+from crdkit.auth.user import User
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.server.endpoints.request_info import RequestInfo
