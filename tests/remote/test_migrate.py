@@ -1,9 +1,9 @@
-"""Writing objects anew on a server that runs, by the command."""
+"""`crdkit migrate` against a running server, and the kubeconfigs it accepts."""
 
 from __future__ import annotations
 
-import base64
 import json
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -11,17 +11,18 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner
+from lightkube import ConfigError
 
 from crdkit.cli.main import main
 from crdkit.remote import client
-from crdkit.remote.kubeconfig import NoAccess, access, default_paths
+from crdkit.remote.kubeconfig import default_paths, load_context
 from crdkit.testing.server import Server
 
 Json = Any
 NAME = "kilns.example.com"
 
 
-def definition(stored: str, **spec: Json) -> Json:
+def crd(stored: str, **spec: Json) -> Json:
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -48,8 +49,8 @@ def server() -> Iterator[Server]:
 
 @pytest.fixture
 def api(server: Server) -> Iterator[client.Client]:
-    with closing(client.Client(access([server.kubeconfig]))) as asked:
-        yield asked
+    with closing(client.Client(load_context([server.kubeconfig]))) as api:
+        yield api
 
 
 def run(server: Server, *arguments: str) -> tuple[int, str, str]:
@@ -57,42 +58,42 @@ def run(server: Server, *arguments: str) -> tuple[int, str, str]:
     return result.exit_code, result.stdout, result.stderr
 
 
-def kilns(api: client.Client, count: int) -> None:
+def create_kilns(api: client.Client, count: int) -> None:
     for number in range(count):
         body = {"apiVersion": "example.com/v1beta1", "kind": "Kiln", "metadata": {"name": f"k{number}"}}
         api.call("POST", "/apis/example.com/v1beta1/namespaces/default/kilns", body)
 
 
-def test_objects_are_written_anew_and_the_old_version_can_go(server, api, monkeypatch):
-    monkeypatch.setattr(client, "_PAGE", 2)
-    server.apply(definition("v1beta1"))
-    kilns(api, 5)
-    server.apply(definition("v1"))
+def test_rewrites_objects_and_trims_stored_versions(server, api, monkeypatch):
+    monkeypatch.setattr(client, "PAGE_SIZE", 2)
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 5)
+    server.apply(crd("v1"))
     assert run(server, "--dry-run") == (1, f"{NAME}: 5 objects, stored as v1beta1, v1, to be stored as v1\n", "")
-    assert run(server) == (0, f"{NAME}: 5 objects written; stored as v1 alone\n", "")
+    assert run(server) == (0, f"{NAME}: 5 objects written; now stored only as v1\n", "")
     assert run(server) == (0, "nothing to migrate\n", "")
     assert run(server, "--dry-run", NAME) == (0, f"{NAME}: 5 objects, stored as v1, to be stored as v1\n", "")
-    assert run(server, NAME) == (0, f"{NAME}: 5 objects written; stored as v1 alone\n", "")
-    found = api.call("GET", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}")
-    assert found["status"]["storedVersions"] == ["v1"]
+    assert run(server, NAME) == (0, f"{NAME}: 5 objects written; now stored only as v1\n", "")
+    stored = api.call("GET", f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}")
+    assert stored["status"]["storedVersions"] == ["v1"]
 
 
-def test_what_cannot_be_written_is_told_and_nothing_is_promised(server, api):
-    server.apply(definition("v1beta1"))
-    kilns(api, 1)
+def test_failed_write_keeps_stored_versions(server, api):
+    server.apply(crd("v1beta1"))
+    create_kilns(api, 1)
     conversion = {
         "strategy": "Webhook",
         "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://127.0.0.1:1/c"}},
     }
-    server.apply(definition("v1", conversion=conversion))
+    server.apply(crd("v1", conversion=conversion))
     code, out, err = run(server, NAME)
     assert (code, out) == (1, f"{NAME}: 0 objects written\n")
     assert err.startswith(f"{NAME}: default/k0: conversion webhook for example.com/v1beta1, Kind=Kiln failed: Post ")
     assert run(server, "--dry-run") == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n", "")
 
 
-def test_nothing_is_lost_that_only_the_storage_version_knows(server, api):
-    """Writes in another version, be it the preferred one, would prune it."""
+def test_keeps_fields_only_in_the_storage_version(server, api):
+    """Writing through any other version, even the preferred one, would prune the field."""
 
     def version(name: str, field: str, *, storage: bool) -> Json:
         spec = {"type": "object", "properties": {field: {"type": "string"}}}
@@ -101,27 +102,27 @@ def test_nothing_is_lost_that_only_the_storage_version_knows(server, api):
 
     def stored_as(name: str) -> Json:
         fields = {"v1beta1": "old", "v1": "old", "v2": "new"}
-        return definition("", versions=[version(one, field, storage=one == name) for one, field in fields.items()])
+        return crd("", versions=[version(entry, field, storage=entry == name) for entry, field in fields.items()])
 
     server.apply(stored_as("v1beta1"))
     body = {"apiVersion": "example.com/v1", "kind": "Kiln", "metadata": {"name": "a"}, "spec": {"old": "kept"}}
     api.call("POST", "/apis/example.com/v1/namespaces/default/kilns", body)
     server.apply(stored_as("v1"))
-    assert run(server) == (0, f"{NAME}: 1 object written; stored as v1 alone\n", "")
+    assert run(server) == (0, f"{NAME}: 1 object written; now stored only as v1\n", "")
     assert api.call("GET", "/apis/example.com/v1/namespaces/default/kilns/a")["spec"] == {"old": "kept"}
 
 
-def test_a_definition_that_serves_nothing_is_told_of(server):
-    server.apply(definition("v1beta1"))
-    unserved = definition("v1")
-    for one in unserved["spec"]["versions"]:
-        one["served"] = False
+def test_reports_a_crd_without_served_versions(server):
+    server.apply(crd("v1beta1"))
+    unserved = crd("v1")
+    for entry in unserved["spec"]["versions"]:
+        entry["served"] = False
     server.apply(unserved)
     assert run(server) == (1, f"{NAME}: 0 objects written\n", f"{NAME}: no version is served\n")
 
 
 @pytest.mark.parametrize(
-    ("arguments", "told"),
+    ("arguments", "message"),
     [
         (
             ("nothing.example.com",),
@@ -131,27 +132,25 @@ def test_a_definition_that_serves_nothing_is_told_of(server):
         (("--kubeconfig", "/none"), "crdkit: cannot read /none: No such file or directory\n"),
     ],
 )
-def test_what_keeps_it_from_its_work(server, arguments, told):
-    assert run(server, *arguments) == (2, "", told)
+def test_usage_errors(server, arguments, message):
+    assert run(server, *arguments) == (2, "", message)
 
 
-def test_a_server_that_is_not_there(tmp_path):
+def test_unreachable_server(tmp_path):
     path = kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
     result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
     assert result.exit_code == 2
-    assert result.stderr == "crdkit: the server https://127.0.0.1:1 cannot be reached: connection refused\n"
+    assert result.stderr.startswith("crdkit: cannot reach https://127.0.0.1:1: ")
 
 
-def test_a_server_that_is_another(tmp_path, server):
+def test_untrusted_server(tmp_path, server):
     path = kubeconfig(tmp_path, {"server": server.url})
     result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
     assert result.exit_code == 2
-    assert result.stderr.startswith(
-        f"crdkit: the server {server.url} cannot be reached: its certificate is not trusted: "
-    )
+    assert "certificate verify failed" in result.stderr
     path = kubeconfig(tmp_path, {"server": server.url.replace("https:", "http:")})
     result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
-    assert result.stderr.startswith(f"crdkit: the server http{server.url[5:]} cannot be reached: ")
+    assert result.stderr.startswith(f"crdkit: cannot reach http{server.url[5:]}: ")
 
 
 def kubeconfig(directory: Path, cluster: Json, user: Json = None) -> Path:
@@ -166,43 +165,76 @@ def kubeconfig(directory: Path, cluster: Json, user: Json = None) -> Path:
     return path
 
 
-@pytest.mark.parametrize(
-    ("user", "headers"),
-    [
-        ({}, {}),
-        ({"token": "t"}, {"Authorization": "Bearer t"}),
-        ({"tokenFile": "token"}, {"Authorization": "Bearer from a file"}),
-        ({"username": "a", "password": "b"}, {"Authorization": f"Basic {base64.b64encode(b'a:b').decode()}"}),
-    ],
-)
-def test_who_asks(tmp_path, user, headers):
-    (tmp_path / "token").write_text("from a file\n")
-    assert access([kubeconfig(tmp_path, {"server": "http://a"}, user)]).headers == headers
+@pytest.fixture
+def cluster(server: Server) -> Json:
+    ca_bundle = load_context([server.kubeconfig]).cluster.certificate_auth_data
+    return {"server": server.url, "certificate-authority-data": ca_bundle}
+
+
+def exec_user(directory: Path, script: str, version: str = "v1", **settings: Json) -> Json:
+    plugin = directory / "plugin"
+    plugin.write_text(f"#!{sys.executable}\nimport json, os, sys\n{script}")
+    plugin.chmod(0o700)
+    return {"exec": {"apiVersion": f"client.authentication.k8s.io/{version}", "command": "./plugin", **settings}}
+
+
+def test_token_file_is_relative_to_the_kubeconfig(tmp_path, server, cluster):
+    (tmp_path / "token").write_text(f"{server.token}\n")
+    path = kubeconfig(tmp_path, cluster, {"tokenFile": "token"})
+    assert run(server, "--kubeconfig", str(path)) == (0, "nothing to migrate\n", "")
+
+
+@pytest.mark.parametrize("version", ["v1", "v1beta1"])
+def test_exec_credential_plugin(tmp_path, server, cluster, version):
+    script = """
+info = os.environ["KUBERNETES_EXEC_INFO"]
+open(sys.argv[1], "a").write(info)
+print(json.dumps(json.loads(info) | {"status": {"token": os.environ["TOKEN"]}}))
+"""
+    log, env = tmp_path / "log", [{"name": "TOKEN", "value": server.token}]
+    user = exec_user(tmp_path, script, version, args=[str(log)], env=env, provideClusterInfo=True)
+    server.apply(crd("v1"))
+    code, _, stderr = run(server, "--kubeconfig", str(kubeconfig(tmp_path, cluster, user)), NAME)
+    assert (code, stderr) == (0, "")
+    assert json.loads(log.read_text()) == {  # one run serves all requests
+        "kind": "ExecCredential",
+        "apiVersion": f"client.authentication.k8s.io/{version}",
+        "spec": {"interactive": False, "cluster": cluster},
+    }
 
 
 @pytest.mark.parametrize(
-    ("cluster", "user", "told"),
+    ("script", "settings", "message"),
     [
-        ({}, {}, "the server of context 'x' has no URL"),
-        ({"server": "https://a"}, {"exec": {}}, None),
-        (
-            {"server": "https://a"},
-            {"exec": {"command": "aws"}},
-            "the certificates or the token of context 'x' cannot be used: users whose credentials another program provides are not supported",
-        ),
+        ("sys.exit('please log in')", {}, "please log in"),
+        ("print('hello')", {}, "the plugin did not return a bearer token"),
+        ("print('{}')", {}, "the plugin did not return a bearer token"),
+        ("", {"command": "no-such-plugin"}, "no-such-plugin"),
     ],
 )
-def test_kubeconfigs_that_lead_nowhere(tmp_path, cluster, user, told):
-    path = kubeconfig(tmp_path, cluster, user)
-    if told is None:
-        assert access([path]).url == "https://a"
-        return
-    with pytest.raises(NoAccess) as refused:
-        access([path])
-    assert str(refused.value) == told
+def test_failing_exec_credential_plugin(tmp_path, script, settings, message):
+    path = kubeconfig(tmp_path, {"server": "http://127.0.0.1:1"}, exec_user(tmp_path, script, **settings))
+    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
+    assert result.exit_code == 2
+    assert message in result.stderr
 
 
-def test_the_kubeconfig_is_that_of_kubectl(monkeypatch, tmp_path):
+@pytest.mark.parametrize(
+    ("cluster", "user", "message"),
+    [
+        ({}, {}, "the cluster of context 'x' has no server URL"),
+        ("a", {}, "is malformed"),
+        ({"server": "https://a"}, {"token": 1}, "is malformed"),
+        ({"server": "https://a"}, {"as": "bob"}, "user 'u' has unsupported settings: as"),
+        ({"server": "https://a", "certificate-authority": "missing"}, {}, "cannot use context 'x'"),
+    ],
+)
+def test_unusable_kubeconfig(tmp_path, cluster, user, message):
+    with pytest.raises(ConfigError, match=message):
+        client.Client(load_context([kubeconfig(tmp_path, cluster, user)]))
+
+
+def test_default_paths(monkeypatch, tmp_path):
     first, second = tmp_path / "a", tmp_path / "b"
     monkeypatch.setenv("KUBECONFIG", f"{first}::{second}")
     assert default_paths() == [first]
@@ -215,15 +247,15 @@ def test_the_kubeconfig_is_that_of_kubectl(monkeypatch, tmp_path):
     assert default_paths() == [tmp_path / ".kube" / "config"]
 
 
-def test_kubeconfigs_together_lead_where_the_first_says_that_says_something(tmp_path):
-    def part(directory: str, config: Json) -> Path:
+def test_first_kubeconfig_wins_when_merging(tmp_path):
+    def write_config(directory: str, config: Json) -> Path:
         path = tmp_path / directory / "config"
         path.parent.mkdir()
         path.write_text(json.dumps(config))
         return path
 
     paths = [
-        part(
+        write_config(
             "a",
             {
                 "contexts": None,
@@ -231,8 +263,10 @@ def test_kubeconfigs_together_lead_where_the_first_says_that_says_something(tmp_
                 "current-context": "",
             },
         ),
-        part("b", {"contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}], "current-context": "x"}),
-        part(
+        write_config(
+            "b", {"contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}], "current-context": "x"}
+        ),
+        write_config(
             "c",
             {
                 "clusters": [
@@ -245,12 +279,11 @@ def test_kubeconfigs_together_lead_where_the_first_says_that_says_something(tmp_
             },
         ),
     ]
-    (tmp_path / "c" / "token").write_text("beside its file")
-    found = access(paths)
-    assert (found.url, found.headers) == ("http://first", {"Authorization": "Bearer beside its file"})
-    assert access(paths, "y").url == "http://other"
-    assert access(paths[::-1]).url == "http://other"
-    with pytest.raises(NoAccess, match="the kubeconfig has no context named 'z'"):
-        access(paths, "z")
-    with pytest.raises(NoAccess, match="the kubeconfig has no current context: "):
-        access(paths[:1])
+    config = load_context(paths)
+    assert (config.cluster.server, config.user.token_file) == ("http://first", str(tmp_path / "c" / "token"))
+    assert load_context(paths, "y").cluster.server == "http://other"
+    assert load_context(paths[::-1]).cluster.server == "http://other"
+    with pytest.raises(ConfigError, match="the kubeconfig has no context named 'z'"):
+        load_context(paths, "z")
+    with pytest.raises(ConfigError, match="the kubeconfig has no current context"):
+        load_context(paths[:1])

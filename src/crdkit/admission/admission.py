@@ -1,14 +1,13 @@
 """The entry point to admission, used by the write pipeline."""
 
 from __future__ import annotations
-from typing import Final
-from crdkit.admission.attributes import Attributes, Target
-from crdkit.admission.matching import rule_covers
 
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
+from crdkit.admission.attributes import Attributes, Target
 from crdkit.admission.configurations import KINDS, Configurations
+from crdkit.admission.matching import rule_covers
 from crdkit.admission.namespaces import Namespaces
 from crdkit.auth.authorization import Authorizer
 from crdkit.meta.version import KubeVersion

@@ -1,10 +1,9 @@
 """Webhook configurations, policies and bindings, kept in sync with the storage cache."""
 
 from __future__ import annotations
-from functools import partial
-from collections.abc import Iterator, Sequence
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json

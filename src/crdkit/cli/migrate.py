@@ -1,4 +1,4 @@
-"""``crdkit migrate``: write objects anew on a server that runs, so that they stand in their storage version."""
+"""``crdkit migrate``: rewrite the custom resources of a cluster in their storage version."""
 
 from __future__ import annotations
 
@@ -14,64 +14,66 @@ if TYPE_CHECKING:
     from crdkit.remote.client import Client
 
 
-@click.command(short_help="Store objects of a server in one version alone.")
-@click.argument("names", nargs=-1, metavar="[DEFINITION...]")
+@click.command(short_help="Migrate custom resources to their storage version.")
+@click.argument("names", nargs=-1, metavar="[CRD...]")
 @click.option(
     "--kubeconfig",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="How to reach the server [default: as kubectl does].",
+    help="Path to the kubeconfig [default: $KUBECONFIG or ~/.kube/config].",
 )
-@click.option("--context", help="The kubeconfig's context to use.")
-@click.option("--dry-run", is_flag=True, help="Only tell which definitions have objects to migrate.")
+@click.option("--context", help="The kubeconfig context to use.")
+@click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate.")
 def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool) -> None:
-    """Write custom objects anew, so that they are stored in the storage version of their definition alone.
+    """Rewrite custom resources so that all are stored in their CRD's storage version.
 
-    DEFINITIONs are named in full (crontabs.stable.example.com); by default all are looked after whose objects may be stored in several
-    versions. After that a version can be taken out of the definition. Works on any Kubernetes server.
+    Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
+    status.storedVersions is migrated. The old versions can then be removed. Works with any Kubernetes cluster.
 
-    Exits with 0 if all is done, 1 while something is still to be written, 2 if the server could not be asked.
+    Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415 (--help loads nothing)
+    from lightkube import ConfigError  # noqa: PLC0415
+
+    from crdkit.cli import reporting  # noqa: PLC0415 (keeps --help fast)
     from crdkit.remote import migration  # noqa: PLC0415
-    from crdkit.remote.client import Client, Refused, Unreachable  # noqa: PLC0415
-    from crdkit.remote.kubeconfig import NoAccess, access, default_paths  # noqa: PLC0415
+    from crdkit.remote.client import ApiError, Client, Unreachable  # noqa: PLC0415
+    from crdkit.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
 
     try:
-        with contextlib.closing(Client(access([kubeconfig] if kubeconfig else default_paths(), context))) as client:
-            found = migration.definitions(client, names)
-            if not found:
+        config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
+        with contextlib.closing(Client(config)) as client:
+            crds = migration.find_crds(client, names)
+            if not crds:
                 click.echo("nothing to migrate")
-            failed = [definition for definition in found if not _migrate(client, definition, dry_run=dry_run)]
-    except (NoAccess, Refused, Unreachable) as error:
+            failed = [crd for crd in crds if not _migrate(client, crd, dry_run=dry_run)]
+    except (ConfigError, ApiError, Unreachable) as error:
         reporting.fail(str(error))
     sys.exit(1 if failed else 0)
 
 
-def _migrate(client: Client, definition: JsonObject, *, dry_run: bool) -> bool:
-    """Migrate the objects of a definition, or tell that this is to be done; whether nothing is left to do."""
+def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
+    """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.offline.reports import counted  # noqa: PLC0415
     from crdkit.remote import migration  # noqa: PLC0415
-    from crdkit.remote.client import Refused  # noqa: PLC0415
+    from crdkit.remote.client import ApiError  # noqa: PLC0415
 
-    name = definition["metadata"]["name"]
-    with reporting.progress() as shown:
-        shown.begin(f"Looking for {name}")
+    name, target = crd["metadata"]["name"], migration.storage_version(crd)
+    with reporting.progress() as progress:
+        progress.begin(f"Listing {name}")
         try:
-            objects = migration.scan(client, definition, shown.advance)
-        except Refused as refused:
-            click.echo(f"{name}: {refused}", err=True)
+            objects = migration.scan(client, crd, progress.advance)
+        except ApiError as error:
+            click.echo(f"{name}: {error}", err=True)
             return False
         if dry_run:
-            stored = ", ".join(definition["status"]["storedVersions"])
-            wanted = migration.storage_version(definition)
-            click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {wanted}")
-            return not (objects and migration.needs_migration(definition))
-        shown.begin(f"Migrating {name}", len(objects))
-        outcome = migration.migrate(client, definition, objects, shown.advance)
-    for failure in outcome.failures:
+            stored = ", ".join(crd["status"]["storedVersions"])
+            click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
+            return not (objects and migration.needs_migration(crd))
+        progress.begin(f"Migrating {name}", len(objects))
+        result = migration.migrate(client, crd, objects, progress.advance)
+    for failure in result.failures:
         click.echo(f"{name}: {failure}", err=True)
-    meanwhile = f", {outcome.changed_meanwhile} changed meanwhile" if outcome.changed_meanwhile else ""
-    stored = f"; stored as {outcome.stored} alone" if outcome.stored else ""
-    click.echo(f"{name}: {counted(outcome.written, 'object')} written{meanwhile}{stored}")
-    return not outcome.failures
+    skipped = f", {result.skipped} changed by other clients" if result.skipped else ""
+    stored = "" if result.failures else f"; now stored only as {target}"
+    click.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
+    return not result.failures

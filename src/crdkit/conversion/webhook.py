@@ -76,7 +76,9 @@ class WebhookConverter:
         try:
             asked = review.request(version, uid, [text.data for text in texts], wanted)
             answer = await call_webhook(self._caller, self._address, asked, seconds=SECONDS)
-            answered = await run_in_thread_if(is_large_document(answer), review.read, answer, version, self._kube, sent=texts)
+            answered = await run_in_thread_if(
+                is_large_document(answer), review.read, answer, version, self._kube, sent=texts
+            )
             failure = MALFORMED
             found = answered.objects(uid)
             failure = PARTIAL

@@ -1,1 +1,1 @@
-"""Servers that run, seen from outside: what commands need to work on them as any client does."""
+"""A client for other Kubernetes API servers, and storage version migration through it."""

@@ -1,26 +1,26 @@
-"""Asking a server that runs: one request after the other, from as many threads as there are."""
+"""A JSON client for any Kubernetes API server, using lightkube's connection and credential handling."""
 
 from __future__ import annotations
 
-import http.client
-import ssl
-import threading
-import urllib.parse
 from collections.abc import Iterator
+from http import HTTPStatus
 from typing import Final
+from urllib.parse import urlencode
+
+import httpx2
+from lightkube import ConfigError, SingleConfig
+from lightkube.config import client_adapter
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.remote.kubeconfig import Access
 
 MERGE_PATCH: Final = "application/merge-patch+json"
-_SECONDS: Final = 60.0
-_PAGE: Final = 500
-_EXPIRED: Final = 410
+PAGE_SIZE: Final = 500
+_TIMEOUT_SECONDS: Final = 60.0
 
 
-class Refused(Exception):
-    """The server refused a request; ``str()`` is its message."""
+class ApiError(Exception):
+    """The server rejected a request. ``status`` is its Status object, or empty if it sent none."""
 
     def __init__(self, code: int, message: str, status: JsonObject) -> None:
         super().__init__(message)
@@ -28,94 +28,65 @@ class Refused(Exception):
 
 
 class Unreachable(Exception):
-    """The server cannot be asked at all; ``str()`` names it and tells why."""
+    """The server did not send a response."""
 
 
 class Client:
-    """Asks one server. Each thread has a connection of its own, which is kept until the client is closed."""
+    """A thread-safe client for one cluster. Raises lightkube's `ConfigError` if the credentials are unusable."""
 
-    def __init__(self, access: Access) -> None:
-        self._access = access
-        self._base = urllib.parse.urlsplit(access.url)
-        self._local = threading.local()
-        self._connections: list[http.client.HTTPConnection] = []
+    def __init__(self, config: SingleConfig) -> None:
+        self._config = config
+        params = client_adapter.ConnectionParams(timeout=httpx2.Timeout(_TIMEOUT_SECONDS))
+        try:
+            self._http = client_adapter.Client(config, params)
+        except (OSError, TypeError, ValueError, httpx2.InvalidURL) as error:
+            raise ConfigError(f"cannot use context {config.context_name!r}: {error}") from error
 
     def close(self) -> None:
-        for connection in self._connections:
-            connection.close()
+        """Close all connections."""
+        self._http.close()
 
     def call(
         self, method: str, path: str, body: JsonObject | None = None, *, content_type: str = "application/json"
     ) -> JsonObject:
-        """The object that a request is answered with. Raises `Refused` and `Unreachable`."""
-        headers = {**self._access.headers, "Accept": "application/json", "User-Agent": "crdkit"}
-        if body is not None:
-            headers["Content-Type"] = content_type
-        code, text = self._exchange(
-            method, self._base.path + path, None if body is None else json.encode(body), headers
-        )
+        """Send a request and return the decoded response. Raises `ApiError`, `Unreachable` or `ConfigError`."""
+        headers = {"Accept": "application/json", "Content-Type": content_type, "User-Agent": "crdkit"}
+        response = self._send(self._http.build_request(method, path, json=body, headers=headers))
         try:
-            answer = json.decode(text)
+            decoded = json.decode(response.content)
         except json.JsonError:
-            answer = None
-        if code >= 400 or not isinstance(answer, dict):
-            status: JsonObject = answer if isinstance(answer, dict) else {}
-            raise Refused(code, status.get("message") or f"{method} {path} is answered with {code}", status)
-        return answer
+            decoded = None
+        if response.is_success and isinstance(decoded, dict):
+            return decoded
+        code, status = response.status_code, decoded if isinstance(decoded, dict) else {}
+        raise ApiError(code, status.get("message") or f"unexpected response to {method} {path} (HTTP {code})", status)
 
-    def pages(self, path: str) -> Iterator[list[JsonObject]]:
-        """The objects of a list, page by page. Raises `Refused` and `Unreachable`."""
+    def list(self, path: str) -> Iterator[JsonObject]:
+        """Yield every object of a collection, fetching it page by page. Raises the errors of `call`.
+
+        If the continue token expires, listing resumes from the replacement token that the server offers.
+        """
         token = ""
         while True:
-            query = urllib.parse.urlencode({"limit": _PAGE, "continue": token} if token else {"limit": _PAGE})
             try:
-                page = self.call("GET", f"{path}?{query}")
-            except Refused as refused:
-                token = (refused.status.get("metadata") or {}).get("continue", "")
-                if refused.code != _EXPIRED or not token:
+                page = self.call("GET", f"{path}?{urlencode({'limit': PAGE_SIZE, 'continue': token})}")
+            except ApiError as error:
+                token = (error.status.get("metadata") or {}).get("continue", "")
+                if error.code != HTTPStatus.GONE or not token:
                     raise
                 continue
-            yield page.get("items") or []
+            yield from page.get("items") or ()
             token = page["metadata"].get("continue", "")
             if not token:
                 return
 
-    def _exchange(self, method: str, path: str, body: bytes | None, headers: dict[str, str]) -> tuple[int, bytes]:
-        """One exchange; a kept connection that was closed meanwhile is replaced once."""
-        kept: http.client.HTTPConnection | None = getattr(self._local, "connection", None)
-        if kept is not None:
-            try:
-                return self._over(kept, method, path, body, headers)
-            except (http.client.HTTPException, OSError):
-                kept.close()
-        connection = self._local.connection = self._connect()
-        self._connections.append(connection)
+    def _send(self, request: httpx2.Request) -> httpx2.Response:
         try:
-            return self._over(connection, method, path, body, headers)
-        except (http.client.HTTPException, OSError) as error:
-            connection.close()
-            raise Unreachable(f"the server {self._access.url} cannot be reached: {_reason(error)}") from error
-
-    @staticmethod
-    def _over(
-        connection: http.client.HTTPConnection, method: str, path: str, body: bytes | None, headers: dict[str, str]
-    ) -> tuple[int, bytes]:
-        connection.request(method, path, body=body, headers=headers)
-        answer = connection.getresponse()
-        return answer.status, answer.read()
-
-    def _connect(self) -> http.client.HTTPConnection:
-        host, port = self._base.hostname or "", self._base.port
-        if self._access.context is None:
-            return http.client.HTTPConnection(host, port, timeout=_SECONDS)
-        return http.client.HTTPSConnection(host, port, timeout=_SECONDS, context=self._access.context)
-
-
-def _reason(error: Exception) -> str:
-    """Why there was no answer, in words."""
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return f"its certificate is not trusted: {error.verify_message}"
-    if isinstance(error, ssl.SSLError):
-        return f"it does not speak TLS as is expected here: {error.reason.replace('_', ' ').lower()}"
-    told = error.strerror if isinstance(error, OSError) else None
-    return (told or str(error) or type(error).__name__).lower()
+            return self._http.send(request)
+        except httpx2.RequestError as error:
+            raise Unreachable(f"cannot reach {self._config.cluster.server}: {error}") from error
+        # lightkube runs credential plugins during the request and does not wrap their errors.
+        except OSError as error:
+            raise ConfigError(f"cannot get credentials: {error}") from error
+        except (KeyError, TypeError, ValueError) as error:
+            raise ConfigError("cannot get credentials: the plugin did not return a bearer token") from error

@@ -1,162 +1,151 @@
-"""Writing a definition's objects anew on a server that runs, so that they stand in the storage version alone.
+"""Migrate the custom resources of a CRD to its storage version, on any Kubernetes API server.
 
-Any Kubernetes server will do: it stores what is written in the storage version of that moment, even if nothing else changes.
+A server stores every write in the current storage version, even an empty patch. See
+https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import field
 from functools import partial
+from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from crdkit.crd import versions
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.remote.client import MERGE_PATCH, Client, Refused
+from crdkit.remote.client import MERGE_PATCH, ApiError, Client
 
-DEFINITIONS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-THREADS: Final = 8
-_MEANWHILE: Final = (404, 409)
-"""What was deleted or changed meanwhile is in order by itself."""
+_CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+_THREADS: Final = 8
 
 
 @record(frozen=False)
-class Outcome:
-    """What became of a migration."""
+class MigrationResult:
+    """The result of migrating one CRD. Without ``failures``, its storedVersions lists only the storage version."""
 
     written: int = 0
-    changed_meanwhile: int = 0
-    failures: tuple[str, ...] = ()
-    stored: str = ""
-    """The only version that is stored now; empty where that cannot be said."""
-
-    def note(self, told: str | None) -> None:
-        """Count what became of one object."""
-        if told is None:
-            self.written += 1
-        elif not told:
-            self.changed_meanwhile += 1
-        else:
-            self.failures += (told,)
+    skipped: int = 0
+    """Objects that another client updated or deleted in the meantime, which migrates them too."""
+    failures: list[str] = field(default_factory=list)
 
 
-class Found(NamedTuple):
-    """An object as it was when it was looked at."""
+class ObjectReference(NamedTuple):
+    """A custom resource, with the resourceVersion it had when it was listed."""
 
     namespace: str
     name: str
-    revision: str
+    resource_version: str
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
 
 
-def storage_version(definition: JsonObject) -> str:
-    name: str = next(version["name"] for version in definition["spec"]["versions"] if version["storage"])
+def storage_version(crd: JsonObject) -> str:
+    """Return the name of a CRD's storage version."""
+    name: str = next(version["name"] for version in crd["spec"]["versions"] if version["storage"])
     return name
 
 
-def needs_migration(definition: JsonObject) -> bool:
-    """Whether objects may stand in another version than the storage version."""
-    stored: list[str] = (definition.get("status") or {}).get("storedVersions") or []
-    return stored != [storage_version(definition)]
+def needs_migration(crd: JsonObject) -> bool:
+    """Return whether any object of a CRD may be stored in a version other than the storage version."""
+    return _stored_versions(crd) != [storage_version(crd)]
 
 
-def definitions(client: Client, names: tuple[str, ...]) -> list[JsonObject]:
-    """The definitions of these names; without names, all that need a migration. Raises `Refused`."""
+def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
+    """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`."""
     if names:
-        return [client.call("GET", f"{DEFINITIONS}/{name}") for name in names]
-    return [definition for page in client.pages(DEFINITIONS) for definition in page if needs_migration(definition)]
+        return [client.call("GET", f"{_CRDS}/{name}") for name in names]
+    return [crd for crd in client.list(_CRDS) if needs_migration(crd)]
 
 
-def scan(client: Client, definition: JsonObject, advance: Callable[[], None] = lambda: None) -> list[Found]:
-    """All objects of a definition. Raises `Refused` where they can be listed in no version.
+def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
+    """List all objects of a CRD, calling ``advance`` for each. Raises `ApiError` if no version can be listed.
 
-    An object that its webhook cannot convert fails every list in another version than its own. So they are listed in the versions
-    first in which those to be migrated stand.
+    One object that cannot be converted fails the whole list, so the old stored versions are tried first.
     """
-    base, served = f"/apis/{definition['spec']['group']}", _served(definition)
-    stored, wanted = (definition.get("status") or {}).get("storedVersions") or [], storage_version(definition)
-    refusal: Refused | None = None
-    for version in sorted(served, key=lambda version: (version == wanted, version not in stored)):
-        found = []
+    stored, target = _stored_versions(crd), storage_version(crd)
+    errors = []
+    for version in sorted(_served_versions(crd), key=lambda version: (version == target, version not in stored)):
+        references = []
         try:
-            for page in client.pages(f"{base}/{version}/{_plural(definition)}"):
-                for obj in page:
-                    meta = obj["metadata"]
-                    found.append(Found(meta.get("namespace", ""), meta["name"], meta["resourceVersion"]))
-                    advance()
-        except Refused as error:
-            refusal = refusal or error
-            continue
-        return found
-    if refusal is not None:
-        raise refusal
+            for obj in client.list(_collection_path(crd, version)):
+                meta = obj["metadata"]
+                references.append(ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"]))
+                advance()
+        except ApiError as error:
+            errors.append(error)
+        else:
+            return references
+    if errors:
+        raise errors[0]
     return []
 
 
 def migrate(
-    client: Client, definition: JsonObject, objects: Sequence[Found], advance: Callable[[], None] = lambda: None
-) -> Outcome:
-    """Write these objects of a definition anew, then leave the storage version alone in its ``storedVersions``.
+    client: Client, crd: JsonObject, objects: Sequence[ObjectReference], advance: Callable[[], None]
+) -> MigrationResult:
+    """Rewrite the objects, calling ``advance`` for each, then reduce the CRD's storedVersions to the storage version.
 
-    They stay as they are where an object could not be written, or the definition has changed meanwhile.
+    storedVersions is left unchanged if an object could not be written or the CRD was modified in the meantime.
     """
-    outcome = Outcome()
-    served, wanted = _served(definition), storage_version(definition)
+    served, target = _served_versions(crd), storage_version(crd)
     if not served:
-        outcome.failures = ("no version is served",)
-        return outcome
-    version = (
-        wanted if wanted in served else served[0]
-    )  # what another version does not know would be lost by a write in it
-    write = partial(_write_anew, client, f"/apis/{definition['spec']['group']}/{version}", _plural(definition))
-    with ThreadPoolExecutor(THREADS) as threads:
-        for told in threads.map(write, objects):
-            outcome.note(told)
+        return MigrationResult(failures=["no version is served"])
+    # Writing through another version would prune the fields that only the storage version has.
+    rewrite = partial(_rewrite, client, crd, target if target in served else served[0])
+    result = MigrationResult()
+    with ThreadPoolExecutor(_THREADS) as threads:
+        for reference, error in zip(objects, threads.map(rewrite, objects), strict=True):
+            if error is None:
+                result.written += 1
+            elif error.code in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
+                result.skipped += 1
+            else:
+                result.failures.append(f"{reference}: {error}")
             advance()
-    if not outcome.failures:
-        _finish(client, definition, outcome)
-    return outcome
+    result.failures = result.failures or _trim_stored_versions(client, crd)
+    return result
 
 
-def _served(definition: JsonObject) -> list[str]:
-    return versions.sort_by_priority(
-        [version["name"] for version in definition["spec"]["versions"] if version["served"]]
-    )
+def _stored_versions(crd: JsonObject) -> list[str]:
+    return (crd.get("status") or {}).get("storedVersions") or []
 
 
-def _plural(definition: JsonObject) -> str:
-    plural: str = definition["status"]["acceptedNames"]["plural"]
-    return plural
+def _served_versions(crd: JsonObject) -> list[str]:
+    return versions.sort_by_priority([version["name"] for version in crd["spec"]["versions"] if version["served"]])
 
 
-def _write_anew(client: Client, base: str, plural: str, found: Found) -> str | None:
-    """Write an object as it is. A text tells why it could not be, an empty one that there was no need any more."""
-    within = f"/namespaces/{found.namespace}" if found.namespace else ""
-    patch = {"metadata": {"resourceVersion": found.revision}}
+def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
+    scope = f"/namespaces/{namespace}" if namespace else ""
+    return f"/apis/{crd['spec']['group']}/{version}{scope}/{crd['status']['acceptedNames']['plural']}"
+
+
+def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectReference) -> ApiError | None:
+    """Send an empty patch for an object and return the server's error, if any."""
+    path = f"{_collection_path(crd, version, reference.namespace)}/{reference.name}"
+    patch = {"metadata": {"resourceVersion": reference.resource_version}}
     try:
-        client.call("PATCH", f"{base}{within}/{plural}/{found.name}", patch, content_type=MERGE_PATCH)
-    except Refused as refused:
-        return "" if refused.code in _MEANWHILE else f"{found}: {refused}"
+        client.call("PATCH", path, patch, content_type=MERGE_PATCH)
+    except ApiError as error:
+        return error
     return None
 
 
-def _finish(client: Client, definition: JsonObject, outcome: Outcome) -> None:
-    path = f"{DEFINITIONS}/{definition['metadata']['name']}"
-    now = client.call("GET", path)
-    if now["metadata"].get("generation") != definition["metadata"].get("generation"):
-        outcome.failures = ("the definition has changed meanwhile; its storedVersions stay as they are",)
-        return
-    stored = storage_version(now)
+def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:
+    """Set a CRD's storedVersions to its storage version and return any failure messages."""
+    path = f"{_CRDS}/{crd['metadata']['name']}"
+    current = client.call("GET", path)["metadata"]
+    if current.get("generation") != crd["metadata"].get("generation"):
+        return ["the CRD was modified during the migration; storedVersions is unchanged"]
     patch = {
-        "metadata": {"resourceVersion": now["metadata"]["resourceVersion"]},
-        "status": {"storedVersions": [stored]},
+        "metadata": {"resourceVersion": current["resourceVersion"]},
+        "status": {"storedVersions": [storage_version(crd)]},
     }
     try:
         client.call("PATCH", f"{path}/status", patch, content_type=MERGE_PATCH)
-    except Refused as refused:
-        outcome.failures = (str(refused),)
-        return
-    outcome.stored = stored
+    except ApiError as error:
+        return [str(error)]
+    return []

@@ -94,20 +94,20 @@ class Application:
             info = exchange.info = request_info.parse(incoming.method, incoming.path, incoming.query)
             return await self._answer(exchange, info)
         except StatusError as refusal:
-            return await exchange.forbidden_error(refusal)
+            return await exchange.refuse(refusal)
         except PlainTextError as refusal:
             return exchange.plain(refusal.code, refusal.body)
         except StorageError as error:
             logger.warning("the store failed: %s", error)
-            return await exchange.forbidden_error(storagefailures.refusal(error))
+            return await exchange.refuse(storagefailures.refusal(error))
         except RecursionError:
             incoming = exchange.incoming
             logger.warning("nested too deeply: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.forbidden_error(bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels"))
+            return await exchange.refuse(bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels"))
         except Exception:
             incoming = exchange.incoming
             logger.exception("unhandled error: %s %s (audit id %s)", incoming.method, incoming.path, exchange.audit_id)
-            return await exchange.forbidden_error(
+            return await exchange.refuse(
                 internal_error(f"the request failed; the server's log tells why (audit id {exchange.audit_id})")
             )
 
@@ -138,7 +138,7 @@ class Application:
             await self._cache.catch_up()
         decision = self._authorizer.authorize(user, info)
         if not decision.allowed:
-            return await exchange.forbidden_error(refuse(user, info, decision), more=(NOSNIFF,))
+            return await exchange.refuse(forbidden_error(user, info, decision), more=(NOSNIFF,))
         if info.is_resource:
             return await self._resource(exchange, info, user)
         return await exchange.document(await self._document(exchange.incoming))
