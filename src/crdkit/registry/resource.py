@@ -21,7 +21,6 @@ from crdkit.registry.delete_options import DeleteOptions, with_policy
 from crdkit.registry.encoding.label_cache import LabelCache
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
 from crdkit.registry.encoding.serialization import ListItems, Parts, Serialization, SerializationCache, Style
-from crdkit.registry.encoding.watch_events import LinesByForm
 from crdkit.registry.request import Request
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import ABSENT, Entry, Precondition, Revision
@@ -90,7 +89,6 @@ class Resource(ABC):
         self.serializations = SerializationCache(self.stored_head, self.style.head(self.api_version, kind))
         self.item_head = self.style.item_head(self.api_version, kind)
         self.labels = LabelCache()
-        self.lines = LinesByForm()
         self.watches: set[Subscription] = set()
         self.retired = False
         self.ended = False

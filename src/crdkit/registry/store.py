@@ -9,7 +9,7 @@ from crdkit.auth.access_control import AccessControl
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.list_cache import ListCache
-from crdkit.registry.encoding.watch_events import Room
+from crdkit.registry.encoding.watch_events import EventCache
 from crdkit.resources.admission_plugins.namespace_lifecycle import NamespaceLifecycle
 from crdkit.storage.cache import Cache
 
@@ -22,6 +22,6 @@ class Store:
     kube: KubeVersion
     namespaces: NamespaceLifecycle
     lists: ListCache
-    lines: Room
+    events: EventCache
     admission: Admission
     access_control: AccessControl = field(default_factory=AccessControl)

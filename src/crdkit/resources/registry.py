@@ -17,7 +17,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry.definitionchores import DefinitionChores
 from crdkit.registry.encoding.cache_sweeper import Forgetting
 from crdkit.registry.encoding.list_cache import ListCache
-from crdkit.registry.encoding.watch_events import Room
+from crdkit.registry.encoding.watch_events import EventCache
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.registry.handlers.list_options import list_options
@@ -71,7 +71,7 @@ class Registry:
             cache, kube, conversion.caller, access_control.authorizer, source=Params(cache, self._find_kind)
         )
         self.store = Store(
-            cache, kube, NamespaceLifecycle(cache), ListCache(), Room(), admission, access_control=access_control
+            cache, kube, NamespaceLifecycle(cache), ListCache(), EventCache(), admission, access_control=access_control
         )
         rights = ParamRights(access_control.authorizer, cache, self._find_kind)
         builtin = builtin_resources(

@@ -23,7 +23,7 @@ async def test_how_a_deleted_object_was_answered_is_forgotten_a_while_after(
         await api.ask("delete", f"a{number}")
     keys = [f"/registry/example.com/kilns/default/a{number}" for number in (2, 3, 4, 5)]
     assert sorted(resource.serializations._known) == keys
-    assert sorted(resource.labels._known) == keys
+    assert sorted(resource.labels) == keys
 
 
 async def test_one_that_was_created_again_is_not(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.registry.encoding import list_cache
-from crdkit.registry.encoding.list_cache import MOST_BYTES
+from crdkit.registry.encoding.list_cache import MAX_BYTES
 from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.handlers import listing
 from tests.registry.conftest import MERGE, Api, Registry, kiln
@@ -105,12 +105,12 @@ async def test_after_a_write_a_list_is_made_anew_where_it_changed(api: Api, monk
     await api.ask("list")
     made: list[int] = []
 
-    class Noting(list_cache._Piece):
+    class Noting(list_cache._EncodedChunk):
         def __init__(self, items: ListItems) -> None:
             super().__init__(items)
             made.append(self.size)
 
-    monkeypatch.setattr(list_cache, "_Piece", Noting)
+    monkeypatch.setattr(list_cache, "_EncodedChunk", Noting)
     whole = sum(len(json.dumps(item)) for item in (await api.ask("list", query="resourceVersion=0")).body["items"])
     assert made == []
     for name in ("k000", "k150", "k299"):
@@ -124,7 +124,7 @@ async def test_the_text_of_what_has_changed_is_not_kept(api: Api, registry: Regi
     await fill(api, *(f"k{number:03}" for number in range(300)))
     for _ in range(2):
         await api.ask("list")
-    kept, size = [place() for place in registry.store.lists._kept], registry.store.lists.size
+    kept, size = [place() for place in registry.store.lists._sizes], registry.store.lists.size
     assert size == sum(piece.size for piece in kept if piece is not None)
     places = [weakref.ref(piece) for piece in kept if piece is not None and len(piece.items._entries)]
     del kept
@@ -132,7 +132,7 @@ async def test_the_text_of_what_has_changed_is_not_kept(api: Api, registry: Regi
         await api.ask("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)
     assert [place() for place in places] == [None] * len(places)
     await api.ask("list")
-    assert registry.store.lists.size == sum(registry.store.lists._kept.values()) < size * 1.5
+    assert registry.store.lists.size == sum(registry.store.lists._sizes.values()) < size * 1.5
 
 
 async def test_a_long_list_is_the_same_however_it_is_asked_for(api: Api, registry: Registry) -> None:
@@ -155,7 +155,7 @@ async def test_a_long_list_is_the_same_however_it_is_asked_for(api: Api, registr
         assert paged == expected
         assert token == ""
         expected[number] = (await api.ask("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)).body
-    assert registry.store.lists.size <= MOST_BYTES
+    assert registry.store.lists.size <= MAX_BYTES
 
 
 async def test_a_table_has_the_columns_of_the_definition(api: Api) -> None:

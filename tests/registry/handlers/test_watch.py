@@ -85,7 +85,7 @@ async def test_columns_come_with_the_first_event_of_a_table(api: Api) -> None:
 async def test_a_watch_ends_a_moment_after_its_definition_changed(
     api: Api, registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("crdkit.resources.apiextensions.crd_index.LINGERING", 0.1)
+    monkeypatch.setattr("crdkit.resources.apiextensions.crd_index.WATCH_GRACE_SECONDS", 0.1)
     await api.define()
     watching = await begin(api, registry)
     await api.ask("create", body=kiln())

@@ -1,4 +1,4 @@
-"""A long answer in pieces that are made as they are sent: it never stands in memory as a whole."""
+"""Large response bodies, produced as they are sent so that they are never in memory all at once."""
 
 from __future__ import annotations
 
@@ -6,36 +6,38 @@ from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Final
 
-LONG: Final = 128 * 1024
-"""What is not longer is as well sent as a whole."""
+CHUNKING_THRESHOLD: Final = 128 * 1024
+"""Bodies up to this many bytes are sent whole."""
 
 
 class ChunkedBody:
-    """So many bytes. Whoever sends them takes one piece after the other, once; that may be in another thread."""
+    """A body of ``size`` bytes. It can be iterated only once, possibly from another thread."""
 
-    __slots__ = ("_pieces", "_size")
+    __slots__ = ("_chunks", "_size")
 
-    def __init__(self, size: int, pieces: Iterable[bytes]) -> None:
-        self._size, self._pieces = size, pieces
+    def __init__(self, size: int, chunks: Iterable[bytes]) -> None:
+        self._size, self._chunks = size, chunks
 
     def __len__(self) -> int:
         return self._size
 
     def __iter__(self) -> Iterator[bytes]:
-        return iter(self._pieces)
+        return iter(self._chunks)
 
     def followed_by(self, end: bytes) -> ChunkedBody:
-        return ChunkedBody(self._size + len(end), chain(self._pieces, (end,)))
+        """Return this body with ``end`` appended."""
+        return ChunkedBody(self._size + len(end), chain(self._chunks, (end,)))
 
     def enclosed(self, opening: bytes, closing: bytes) -> ChunkedBody:
-        """The same between an opening and a closing, without the comma that it begins with."""
+        """Return this body between ``opening`` and ``closing``, without its leading comma."""
         return ChunkedBody(len(opening) + max(self._size - 1, 0) + len(closing), self._between(opening, closing))
 
     def _between(self, opening: bytes, closing: bytes) -> Iterator[bytes]:
-        pieces = iter(self._pieces)
-        yield opening + next(pieces, b"")[1:]
-        yield from pieces
+        chunks = iter(self._chunks)
+        yield opening + next(chunks, b"")[1:]
+        yield from chunks
         yield closing
 
     def joined(self) -> bytes:
-        return b"".join(self._pieces)
+        """Consume the chunks and return the whole body."""
+        return b"".join(self._chunks)

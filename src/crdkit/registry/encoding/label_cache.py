@@ -1,38 +1,33 @@
-"""The labels of stored objects, read once per stored state: what most selectors look at."""
+"""A cache of the labels of stored objects, so that label selectors need not decode them on every request."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.storage.types import Entry
 
-MOST_ENTRIES: Final = 50_000
-_NONE: Final[dict[str, str]] = {}
+_NO_LABELS: Final[Mapping[str, str]] = {}
 
 
 class LabelCache:
-    """Remembers labels by key and revision, so many of them."""
-
-    __slots__ = ("_known",)
+    """Holds the labels of one revision per storage key, so its size is proportional to the stored data."""
 
     def __init__(self) -> None:
-        self._known: dict[str, tuple[int, dict[str, str]]] = {}
+        self._labels: dict[str, tuple[int, Mapping[str, str]]] = {}
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._labels)
+
+    def get(self, entry: Entry) -> Mapping[str, str]:
+        """Return the labels of a stored object."""
+        cached = self._labels.get(entry.key)
+        if cached is None or cached[0] != entry.revision:
+            labels = json.decode(entry.value)["metadata"].get("labels") if b'"labels"' in entry.value else None
+            cached = self._labels[entry.key] = (entry.revision, labels or _NO_LABELS)
+        return cached[1]
 
     def forget(self, key: str) -> None:
-        """The object at a key is gone."""
-        self._known.pop(key, None)
-
-    def of(self, entry: Entry) -> dict[str, str]:
-        """The labels of a stored object; nobody changes them."""
-        known = self._known.get(entry.key)
-        if known is not None and known[0] == entry.revision:
-            return known[1]
-        labels = (
-            (json.decode(entry.value)["metadata"].get("labels") or _NONE) if b'"labels":{' in entry.value else _NONE
-        )
-        self._known.pop(entry.key, None)
-        self._known[entry.key] = (entry.revision, labels)
-        if len(self._known) > MOST_ENTRIES:
-            del self._known[next(iter(self._known))]
-        return labels
+        """Evict the labels of a deleted object."""
+        self._labels.pop(key, None)

@@ -1,7 +1,6 @@
-"""The items of lists as text, in pieces: what is listed again and again, by every controller that starts, is made once.
+"""A cache of encoded list items, so that repeated lists only encode what has changed.
 
-A piece is the text of a stretch of entries as the cache has them, and is gone when one of these changes. The pieces of long lists are
-made as they are sent.
+Each encoded chunk is attached to a chunk of the watch cache and is freed when any entry in that chunk changes.
 """
 
 from __future__ import annotations
@@ -12,89 +11,86 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import Any, Final
 
+from crdkit.meta.time_slice import time_sliced
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.resource import Resource
 from crdkit.storage.sorted_chunks import ChunkSlice
 from crdkit.storage.types import Entry
 
-MOST_BYTES: Final = 6 * 1024 * 1024
-"""Room for all kept texts together; the least recently asked for goes first."""
-MOST_OF_ONE: Final = MOST_BYTES // 2
-"""So much is kept of one list: making the rest takes little beside sending it."""
-MOST_PIECES: Final = 16
-"""So many pieces of one run, as pages that begin anywhere may have cut them, or several versions."""
-_IN_A_PIECE: Final = 64
+MAX_BYTES: Final = 6 * 1024 * 1024
+"""Limit for all cached bytes. The least recently used chunk is evicted first."""
+MAX_BYTES_PER_LIST: Final = MAX_BYTES // 2
+"""Limit for one list. The rest is encoded as it is sent."""
+MAX_VARIANTS: Final = 16
+"""Limit on the encodings of one storage chunk, which differ by API version and page boundary."""
+ITEMS_PER_CHUNK: Final = 64
 
 
-class _Piece:
-    """Some items of a list; ``text`` is there while there is room for it."""
+class _EncodedChunk:
+    """Consecutive list items. ``data`` holds their JSON while it is cached."""
 
-    __slots__ = ("__weakref__", "items", "size", "text")
+    __slots__ = ("__weakref__", "data", "items", "size")
 
     def __init__(self, items: ListItems) -> None:
         self.items = items
         self.size = len(items)
-        self.text: bytes | None = None
+        self.data: bytes | None = None
 
 
 class ListCache:
-    """Makes texts of lists of all objects in a row, and keeps them within its bounds, as long as the cache has their pieces."""
+    """Encodes unfiltered lists and caches the result, up to `MAX_BYTES`."""
 
     def __init__(self) -> None:
-        self._kept: dict[weakref.ref[_Piece], int] = {}
-        """The sizes of the texts that are kept, the one least recently asked for first."""
-        self._gone: deque[weakref.ref[_Piece]] = deque()  # which may come to be in a thread that sends them
+        self._sizes: dict[weakref.ref[_EncodedChunk], int] = {}
+        """Size of each cached chunk, least recently used first."""
+        self._freed: deque[weakref.ref[_EncodedChunk]] = deque()  # appended to from any thread
         self.size = 0
 
     async def items(self, resource: Resource, slices: Sequence[ChunkSlice[Entry]]) -> ChunkedBody:
-        """The items of a list, each after a comma. Raises a `Refusal`."""
-        places = [(stretch.run.made, (resource.serial, stretch.begin, stretch.end)) for stretch in slices]
-        known: list[_Piece | None] = [made.get(place) for made, place in places]
-        new = [stretch.entries if piece is None else [] for stretch, piece in zip(slices, known, strict=True)]
-        shown = iter(await resource.serialize_all([entry for entries in new for entry in entries]))
-        pieces = [
-            piece or _remember(made, place, _Piece(resource.items(entries, list(islice(shown, len(entries))))))
-            for (made, place), piece, entries in zip(places, known, new, strict=True)
-        ]
-        room = MOST_OF_ONE
-        for piece in pieces:
-            if (room := room - piece.size) < 0:
-                break
-            self._keep(piece)
-        return ChunkedBody(
-            sum([piece.size for piece in pieces]), (piece.text or piece.items.encode() for piece in pieces)
-        )
+        """Return the list items in ``slices``, each preceded by a comma. Raises `StatusError` if conversion fails."""
+        # Slices are only valid until the first await.
+        slots = [(part.run.made, (resource.serial, part.begin, part.end)) for part in slices]
+        chunks: list[Any] = [variants.get(key) for variants, key in slots]
+        missing = {index: slices[index].entries for index, chunk in enumerate(chunks) if chunk is None}
+        rendered = iter(await resource.serialize_all([entry for entries in missing.values() for entry in entries]))
+        async for index, entries in time_sliced(missing.items()):
+            variants, key = slots[index]
+            if len(variants) >= MAX_VARIANTS:
+                variants.clear()
+            chunks[index] = variants[key] = _EncodedChunk(resource.items(entries, list(islice(rendered, len(entries)))))
+        size = 0
+        for chunk in chunks:
+            size += chunk.size
+            if size <= MAX_BYTES_PER_LIST:
+                self._retain(chunk)
+        return ChunkedBody(size, (chunk.data or chunk.items.encode() for chunk in chunks))
 
-    def _keep(self, piece: _Piece) -> None:
-        if piece.text is None:
-            piece.text = piece.items.encode()
-        place = weakref.ref(piece, self._gone.append)
-        self._drop(place)
-        self._kept[place] = piece.size
-        self.size += piece.size
-        while self._gone:
-            self._drop(self._gone.popleft())
-        while self.size > MOST_BYTES:
-            oldest = next(iter(self._kept))
+    def _retain(self, chunk: _EncodedChunk) -> None:
+        if chunk.data is None:
+            chunk.data = chunk.items.encode()
+        reference = weakref.ref(chunk, self._freed.append)
+        self._drop(reference)
+        self._sizes[reference] = chunk.size
+        self.size += chunk.size
+        while self._freed:
+            self._drop(self._freed.popleft())
+        while self.size > MAX_BYTES:
+            oldest = next(iter(self._sizes))
             self._drop(oldest)
             if (dropped := oldest()) is not None:
-                dropped.text = None
+                dropped.data = None
 
-    def _drop(self, place: weakref.ref[_Piece]) -> None:
-        self.size -= self._kept.pop(place, 0)
-
-
-def _remember(made: dict[Any, Any], place: tuple[int, int, int], piece: _Piece) -> _Piece:
-    if len(made) >= MOST_PIECES:
-        made.clear()
-    made[place] = piece
-    return piece
+    def _drop(self, reference: weakref.ref[_EncodedChunk]) -> None:
+        self.size -= self._sizes.pop(reference, 0)
 
 
 async def items(resource: Resource, entries: Sequence[Entry]) -> ChunkedBody:
-    """The items of a list of some objects, each after a comma; nothing is kept. Raises a `Refusal`."""
-    shown = await resource.serialize_all(entries)
-    starts = range(0, len(entries), _IN_A_PIECE)
-    pieces = [resource.items(entries[at : at + _IN_A_PIECE], shown[at : at + _IN_A_PIECE]) for at in starts]
-    return ChunkedBody(sum([len(piece) for piece in pieces]), (piece.encode() for piece in pieces))
+    """Return arbitrary entries as list items, each preceded by a comma, without caching. Raises `StatusError`."""
+    rendered = await resource.serialize_all(entries)
+    size, chunks = 0, []
+    async for start in time_sliced(range(0, len(entries), ITEMS_PER_CHUNK)):
+        end = start + ITEMS_PER_CHUNK
+        chunks.append(resource.items(entries[start:end], rendered[start:end]))
+        size += len(chunks[-1])
+    return ChunkedBody(size, (chunk.encode() for chunk in chunks))

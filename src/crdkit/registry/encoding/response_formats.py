@@ -1,23 +1,23 @@
-"""Answers in the form that was asked for: as they are, as tables, as metadata alone."""
+"""Rendering in the format that the Accept header requests: full objects, Tables or metadata only."""
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Sequence
-from typing import Any, Final
+from collections.abc import Callable, Sequence
+from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.meta import errors
 from crdkit.meta.objectmeta_fields import OBJECT_META
-from crdkit.meta.offload import SMALL_JSON, run_coroutine_in_thread
+from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request, failure, unknown
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import list_cache
-from crdkit.registry.encoding.chunked_body import LONG, ChunkedBody
-from crdkit.registry.encoding.watch_events import EventText
+from crdkit.registry.encoding.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
 from crdkit.registry.endpoint import Endpoint
-from crdkit.registry.request import Request, ResponseFormat
+from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
 from crdkit.storage.types import Entry
 
@@ -28,13 +28,14 @@ INITIAL_EVENTS_END: Final = "k8s.io/initial-events-end"
 
 @record(frozen=False)
 class ListMeta:
-    """What a list tells about itself. Without a continue token it is the last page."""
+    """The metadata of one page of a list. The last page has no continue token."""
 
     revision: int
     continue_token: str = ""
     remaining: int | None = None
 
     def fields(self) -> JsonObject:
+        """Return the list's ``metadata`` field."""
         fields: JsonObject = {"resourceVersion": str(self.revision)}
         if self.continue_token:
             fields["continue"] = self.continue_token
@@ -44,89 +45,77 @@ class ListMeta:
 
 
 def include_object_policy(request: Request, kube: KubeVersion) -> str:
-    """How much of each object a table's rows are to hold. Raises a `StatusError` (400) for what is no such policy."""
+    """Return the includeObject parameter of a Table request, or "" otherwise. Raises `StatusError` (400)."""
+    if request.response_format.kind != "Table":
+        return ""
     policy = request.query.first("includeObject") or ""
-    if request.response_format.kind == "Table" and policy not in ("", "None", "Metadata", "Object"):
+    if policy not in ("", "None", "Metadata", "Object"):
         error = errors.invalid("includeObject", policy, "must be 'Metadata', 'Object', 'None', or empty")
         raise bad_request(f"Unable to convert to Table as requested: {error.text(kube)}")
     return policy
 
 
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:
-    """A stored object in the form asked for."""
+    """Render a stored object in the requested format."""
     if not request.response_format.kind:
         return await endpoint.render(entry)
     return render_object(endpoint, request, await endpoint.read(entry))
 
 
 async def render_unstored(endpoint: Endpoint, request: Request, value: bytes, revision: int) -> bytes:
-    """What a dry run would have stored, in the form asked for."""
-    text = await endpoint.render_unstored(value, revision)
-    return render_object(endpoint, request, json.decode(text)) if request.response_format.kind else text
+    """Render a value that is not in storage, such as the result of a dry run, in the requested format."""
+    body = await endpoint.render_unstored(value, revision)
+    return render_object(endpoint, request, json.decode(body)) if request.response_format.kind else body
 
 
 def render_object(endpoint: Endpoint, request: Request, obj: JsonObject) -> bytes:
-    form = request.response_format
-    if form.kind == "Table":
-        policy = include_object_policy(request, endpoint.resource.kube)
-        meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
-        return json.encode(table(endpoint, form, meta, [obj], policy))
-    if form.kind == "PartialObjectMetadataList":
-        raise _no_object_as_list(endpoint)
-    return json.encode(partial(obj, form.version))
+    """Render a decoded object as the requested Table or PartialObjectMetadata."""
+    kind, version = request.response_format.kind, request.response_format.version
+    if kind == "Table":
+        return json.encode(object_table(endpoint, version, obj, include_object_policy(request, endpoint.resource.kube)))
+    if kind == "PartialObjectMetadataList":
+        raise _object_as_list_error(endpoint)
+    return json.encode(partial_metadata(obj, version))
 
 
 async def render_list(
     endpoint: Endpoint, request: Request, entries: Sequence[Entry], meta: ListMeta
 ) -> bytes | ChunkedBody:
-    """A list of stored objects in the form asked for."""
-    form, resource = request.response_format, endpoint.resource
-    if not form.kind:
-        return list_text(resource, meta, await list_cache.items(resource, entries))
-    if form.kind == "Table":
+    """Render stored objects as a list in the requested format."""
+    kind, version, resource = request.response_format.kind, request.response_format.version, endpoint.resource
+    if not kind:
+        return wrap_items(resource, meta, await list_cache.items(resource, entries))
+    if kind == "PartialObjectMetadata":
+        raise _list_as_object_error(resource)
+    envelope: JsonObject = {"kind": kind, "apiVersion": f"{_META}/{version}", "metadata": meta.fields()}
+    if kind == "Table":
         policy = include_object_policy(request, resource.kube)
-        await resource.prefetch(entries)
-        return await _beside(resource, entries, _table_text(endpoint, form, entries, meta, policy))
-    if form.kind == "PartialObjectMetadata":
-        raise _no_list_as_object(resource)
-    await resource.prefetch(entries)
-    return await _beside(resource, entries, _partials_text(endpoint, form, entries, meta))
+        envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
+        items = await _transform(endpoint, entries, lambda obj: _row(endpoint, version, obj, policy))
+    elif entries:
+        envelope["items"] = []
+        items = await _transform(endpoint, entries, lambda obj: partial_metadata(obj, version))
+    else:
+        return json.encode({**envelope, "items": None})
+    return _join_if_small(items.enclosed(json.encode(envelope).removesuffix(b"]}"), b"]}"))
 
 
-async def _beside(resource: Resource, entries: Sequence[Entry], work: Coroutine[Any, Any, bytes]) -> bytes:
-    """The text of a list whose objects are looked at one by one: beside other requests where there are many."""
-    long = not resource.uses_webhook and sum(len(entry.value) for entry in entries) > SMALL_JSON
-    return await (run_coroutine_in_thread(work) if long else work)
+async def _transform(
+    endpoint: Endpoint, entries: Sequence[Entry], transform: Callable[[JsonObject], JsonObject]
+) -> ChunkedBody:
+    """Encode ``transform(object)`` for each entry as a comma-prefixed item, holding one decoded object at a time."""
+    await endpoint.resource.prefetch(entries)
+    items = [
+        b"," + json.encode(await run_in_thread_if(is_large(entry.value), transform, await endpoint.read(entry)))
+        async for entry in time_sliced(entries)
+    ]
+    step = list_cache.ITEMS_PER_CHUNK
+    chunks = (b"".join(items[start : start + step]) for start in range(0, len(items), step))
+    return ChunkedBody(sum(map(len, items)), chunks)
 
 
-async def _table_text(
-    endpoint: Endpoint, form: ResponseFormat, entries: Sequence[Entry], meta: ListMeta, policy: str
-) -> bytes:
-    empty = json.encode(table(endpoint, form, meta.fields(), [], policy))
-    return _filled(empty, [json.encode(_row(endpoint, form, await endpoint.read(entry), policy)) for entry in entries])
-
-
-async def _partials_text(endpoint: Endpoint, form: ResponseFormat, entries: Sequence[Entry], meta: ListMeta) -> bytes:
-    empty: JsonObject = {
-        "kind": "PartialObjectMetadataList",
-        "apiVersion": f"{_META}/{form.version}",
-        "metadata": meta.fields(),
-    }
-    if not entries:
-        return json.encode({**empty, "items": None})
-    return _filled(
-        json.encode({**empty, "items": []}),
-        [json.encode(partial(await endpoint.read(entry), form.version)) for entry in entries],
-    )
-
-
-def _filled(empty: bytes, items: Sequence[bytes]) -> bytes:
-    """A document that ends in an empty list, with the items: one by one they take less memory than as objects all at once."""
-    return b"%s%s]}" % (empty.removesuffix(b"]}"), b",".join(items))
-
-
-def list_text(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
-    """A list from the text of its items, each after a comma. One of custom objects always has a continue token, be it empty."""
+def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
+    """Wrap comma-prefixed items in a list object. A custom resource list always has a ``continue`` field."""
     version, kind = json.encode(resource.api_version), json.encode(resource.list_kind)
     if resource.typed:
         opening = b'{"kind":%s,"apiVersion":%s,"metadata":%s,"items":[' % (kind, version, json.encode(meta.fields()))
@@ -135,95 +124,56 @@ def list_text(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes |
         fields = json.encode({"continue": "", **meta.fields()}, sort=True)
         opening = b'{"apiVersion":%s,"items":[' % version
         closing = b'],"kind":%s,"metadata":%s}' % (kind, fields)
-    text = items.enclosed(opening, closing)
-    return text if len(text) > LONG else text.joined()
+    return _join_if_small(items.enclosed(opening, closing))
 
 
-def _no_list_as_object(resource: Resource) -> StatusError:
+def _join_if_small(body: ChunkedBody) -> bytes | ChunkedBody:
+    return body if len(body) > CHUNKING_THRESHOLD else body.joined()
+
+
+def _list_as_object_error(resource: Resource) -> StatusError:
     go_type = f"{resource.go_package}.{resource.list_kind}" if resource.go_package else "unstructured.UnstructuredList"
-    return _no_such_form(f"you requested PartialObjectMetadata, but the requested object is a list (*{go_type})")
+    return _not_acceptable(f"you requested PartialObjectMetadata, but the requested object is a list (*{go_type})")
 
 
-def _no_object_as_list(endpoint: Endpoint) -> StatusError:
-    """An object without a type of its own looks like a list until its items are asked for."""
+def _object_as_list_error(endpoint: Endpoint) -> StatusError:
+    """Return the error for requesting one object as a list. For custom resources kube-apiserver responds with 500."""
     if go_type := endpoint.go_type():
-        return _no_such_form(
+        return _not_acceptable(
             f"you requested PartialObjectMetadataList, but the requested object is not a list (*{go_type})"
         )
     return unknown("content is not a list")
 
 
-def _no_such_form(message: str) -> StatusError:
+def _not_acceptable(message: str) -> StatusError:
     return StatusError(failure(406, "NotAcceptable", message))
 
 
-def partial(obj: JsonObject, version: str) -> JsonObject:
-    """An object's metadata alone, in the order of Go's ObjectMeta."""
+def partial_metadata(obj: JsonObject, version: str) -> JsonObject:
+    """Return an object as PartialObjectMetadata, with fields in the order of Go's ObjectMeta."""
     metadata = obj["metadata"]
     ordered = {name: metadata[name] for name in _METADATA_ORDER if name in metadata}
     return {"kind": "PartialObjectMetadata", "apiVersion": f"{_META}/{version}", "metadata": ordered}
 
 
-def table(
-    endpoint: Endpoint,
-    form: ResponseFormat,
-    meta: JsonObject,
-    objects: Sequence[JsonObject],
-    policy: str,
-    *,
-    with_heads: bool = True,
-) -> JsonObject:
-    """A table of objects; the heads of its columns can be left out where they have been sent before."""
+def object_table(endpoint: Endpoint, version: str, obj: JsonObject, policy: str) -> JsonObject:
+    """Return a Table with one row. ``version`` is that of meta.k8s.io and ``policy`` the includeObject parameter."""
     return {
         "kind": "Table",
-        "apiVersion": f"{_META}/{form.version}",
-        "metadata": meta,
-        "columnDefinitions": endpoint.table.definitions() if with_heads else None,
-        "rows": [_row(endpoint, form, obj, policy) for obj in objects],
+        "apiVersion": f"{_META}/{version}",
+        "metadata": {"resourceVersion": obj["metadata"].get("resourceVersion", "")},
+        "columnDefinitions": endpoint.table.definitions(),
+        "rows": [_row(endpoint, version, obj, policy)],
     }
 
 
-def _row(endpoint: Endpoint, form: ResponseFormat, obj: JsonObject, policy: str) -> JsonObject:
+def _row(endpoint: Endpoint, version: str, obj: JsonObject, policy: str) -> JsonObject:
     cells = endpoint.table.cells(obj)
-    shown: JsonObject | None
+    included: JsonObject | None
     if policy == "Object":
-        shown = obj
+        included = obj
     elif policy == "None" and INITIAL_EVENTS_END not in (obj["metadata"].get("annotations") or {}):
-        shown = None
+        included = None
     else:
-        shown = partial(obj, form.version)
-    return {"cells": cells, "object": shown}
-
-
-def event_text(endpoint: Endpoint, request: Request) -> EventText:
-    """How watch events look in the form asked for."""
-    form, resource = request.response_format, endpoint.resource
-    policy = include_object_policy(request, resource.kube)
-
-    async def plain(kind: str, entry: Entry, revision: int) -> bytes:
-        return event_line(kind, await resource.render_at(entry, revision))
-
-    async def reduced(kind: str, entry: Entry, revision: int) -> bytes:
-        return event_line(kind, json.encode(partial(await endpoint.read(entry, revision), form.version)))
-
-    async def tabular(kind: str, entry: Entry, revision: int) -> bytes:
-        return event_line(kind, table_event(endpoint, form, await endpoint.read(entry, revision), policy))
-
-    if form.kind == "Table":
-        return tabular
-    return reduced if form.kind else plain
-
-
-def table_event(endpoint: Endpoint, form: ResponseFormat, obj: JsonObject, policy: str) -> bytes:
-    meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
-    return json.encode(table(endpoint, form, meta, [obj], policy, with_heads=False))
-
-
-def event_line(kind: str, obj: bytes) -> bytes:
-    return b'{"type":"%s","object":%s}\n' % (kind.encode(), obj)
-
-
-def with_heads(endpoint: Endpoint, line: bytes) -> bytes:
-    """The line of a table's event with the columns' heads, which only the first event of a watch has."""
-    heads = b'"columnDefinitions":%s,' % json.encode(endpoint.table.definitions())
-    return line.replace(b'"columnDefinitions":null,', heads, 1)
+        included = partial_metadata(obj, version)
+    return {"cells": cells, "object": included}

@@ -1,93 +1,94 @@
-"""The lines of watch events, made once for all watchers that want them alike."""
+"""Encoding of watch events. Watchers that request the same format share the encoded bytes."""
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, Final, TypeVar
+from collections.abc import Hashable, Sequence
+from typing import Final
 
-from crdkit.registry.request import ResponseFormat
+from crdkit.gocompat import json
+from crdkit.gocompat.lru import LRUCache
+from crdkit.meta.types import JsonObject
+from crdkit.registry.encoding import response_formats
+from crdkit.registry.endpoint import Endpoint
+from crdkit.registry.request import Request
 from crdkit.storage.types import Entry, Event
 
-EventText = Callable[[str, Entry, int], Awaitable[bytes]]
-"""Makes the line of a watch event from its type, the state it shows and the revision it happened at."""
-
-_MOST_TEXTS: Final = 4_000
-_MOST_BYTES: Final = 4 * 1024 * 1024
-"""Bounds of what is remembered of all resources together: most who watch are told within moments."""
-_LONGEST_BATCH: Final = 256 * 1024
+MAX_CACHED_BYTES: Final = 4 * 1024 * 1024
+_MAX_CACHED_BATCH: Final = 256 * 1024
 
 
-_T = TypeVar("_T")
-_Line = tuple[str, str, int]
-_Batch = tuple[int, int, int]
-
-
-def _batch(events: Sequence[Event]) -> _Batch:
-    """What tells a batch from others. Of two prefixes of the same key one holds all that is under the other, so the ends and the number do."""
-    return events[0].revision, events[-1].revision, len(events)
-
-
-class Room:
-    """The room that the texts of all resources share: the newest stay."""
-
-    def __init__(self, *, texts: int = _MOST_TEXTS, size: int = _MOST_BYTES) -> None:
-        self._most, self._limit = texts, size
-        self._kept: deque[tuple[dict[Any, bytes], Any]] = deque()
-        self.size = 0
-
-    def __len__(self) -> int:
-        return len(self._kept)
-
-    def keep(self, texts: dict[_T, bytes], place: _T, text: bytes) -> None:
-        """Add a text to those of somebody who has none at this place. Others are taken away from whoever had them added."""
-        texts[place] = text
-        self._kept.append((texts, place))
-        self.size += len(text)
-        while self.size > self._limit or len(self._kept) > self._most:
-            others, oldest = self._kept.popleft()
-            self.size -= len(others.pop(oldest))
-
-
-class SharedLines:
-    """Remembers the newest lines of a resource, in one form; older ones are made again for whoever is that late.
-
-    Most who watch are told of the same changes at a time, so it remembers whole batches as well.
-    """
-
-    def __init__(self, text: EventText, room: Room) -> None:
-        self._text, self._room = text, room
-        self._batches: dict[_Batch, bytes] = {}
-        self._lines: dict[_Line, bytes] = {}
-
-    async def __call__(self, kind: str, entry: Entry, revision: int) -> bytes:
-        place = (kind, entry.key, revision)
-        line = self._lines.get(place)
-        if line is None:
-            line = await self._text(kind, entry, revision)
-            if place not in self._lines:
-                self._room.keep(self._lines, place, line)
-        return line
-
-    def of_batch(self, events: Sequence[Event]) -> bytes | None:
-        """The lines of a batch that somebody who sees all was told of before."""
-        return self._batches.get(_batch(events))
-
-    def keep_batch(self, events: Sequence[Event], lines: bytes) -> None:
-        place = _batch(events)
-        if len(lines) <= _LONGEST_BATCH and place not in self._batches:
-            self._room.keep(self._batches, place, lines)
-
-
-class LinesByForm:
-    """The shared lines of one resource."""
+class EventCache(LRUCache[Hashable, bytes]):
+    """Recently encoded events of all resources. It can be small, since most watchers read an event within moments."""
 
     def __init__(self) -> None:
-        self._by_form: dict[tuple[ResponseFormat, str], SharedLines] = {}
+        super().__init__(MAX_CACHED_BYTES)
 
-    def of(self, form: ResponseFormat, policy: str, text: EventText, room: Room) -> SharedLines:
-        """The lines in a form; ``policy`` is how much of an object a table's rows hold."""
-        found = self._by_form.get((form, policy))
-        if found is None:
-            found = self._by_form[form, policy] = SharedLines(text, room)
-        return found
+
+def event_line(event_type: str, obj: bytes) -> bytes:
+    """Wrap an encoded object in a WatchEvent, as one line of JSON."""
+    return b'{"type":"%s","object":%s}\n' % (event_type.encode(), obj)
+
+
+class EventEncoder:
+    """Encodes the events of one watch. The constructor raises `StatusError` (400) for an invalid includeObject."""
+
+    def __init__(self, endpoint: Endpoint, request: Request, cache: EventCache) -> None:
+        self._endpoint, self._format, self._cache = endpoint, request.response_format, cache
+        self._policy = response_formats.include_object_policy(request, endpoint.resource.kube)
+        self._variant = (endpoint.resource.serial, self._format.kind, self._format.version, self._policy)
+        self._needs_columns = self._format.kind == "Table"
+
+    async def encode(self, event_type: str, entry: Entry, revision: int) -> bytes:
+        """Encode an event that shows ``entry`` at ``revision``. Raises `StatusError` if conversion fails."""
+        if not self._format.kind:
+            return event_line(event_type, await self._endpoint.resource.render_at(entry, revision))
+        return self._encode_object(event_type, await self._endpoint.read(entry, revision))
+
+    async def encode_shared(self, event_type: str, entry: Entry, revision: int) -> bytes:
+        """Encode a live event, or reuse the bytes that another watcher produced for it."""
+        key = (self._variant, event_type, entry.key, revision)
+        line = self._cache.get(key)
+        if line is None:
+            line = await self.encode(event_type, entry, revision)
+            self._cache.put(key, line, len(line))
+        return line
+
+    def bookmark(self, revision: int, *, initial_end: bool = False) -> bytes:
+        """Encode a BOOKMARK event. ``initial_end`` marks it as the end of the initial events (KEP-3157)."""
+        resource = self._endpoint.resource
+        metadata: JsonObject = {"resourceVersion": str(revision)}
+        if initial_end:
+            metadata["annotations"] = {response_formats.INITIAL_EVENTS_END: "true"}
+        obj = {"kind": resource.kind, "apiVersion": resource.api_version, "metadata": metadata}
+        return self.add_columns(self._encode_object("BOOKMARK", obj))
+
+    def add_columns(self, lines: bytes) -> bytes:
+        """Insert the column definitions if ``lines`` starts with the first event of a Table watch."""
+        if not self._needs_columns:
+            return lines
+        self._needs_columns = False
+        columns = b'"columnDefinitions":%s,' % json.encode(self._endpoint.table.definitions())
+        return lines.replace(b'"columnDefinitions":null,', columns, 1)
+
+    def cached_batch(self, batch: Sequence[Event]) -> bytes | None:
+        """Return the encoding of an unfiltered batch if another watcher has cached it."""
+        return self._cache.get(self._batch_key(batch))
+
+    def cache_batch(self, batch: Sequence[Event], lines: bytes) -> None:
+        """Share the encoding of an unfiltered batch with other watchers."""
+        if len(lines) <= _MAX_CACHED_BATCH:
+            self._cache.put(self._batch_key(batch), lines, len(lines))
+
+    def _batch_key(self, batch: Sequence[Event]) -> Hashable:
+        # Prefixes that share a key are nested, so the two ends and the length identify a batch.
+        # Revisions alone do not: an expiring etcd lease deletes keys of many namespaces in one revision.
+        first, last = batch[0], batch[-1]
+        return self._variant, first.key, first.revision, last.key, last.revision, len(batch)
+
+    def _encode_object(self, event_type: str, obj: JsonObject) -> bytes:
+        if self._format.kind == "Table":
+            obj = response_formats.object_table(self._endpoint, self._format.version, obj, self._policy)
+            obj["columnDefinitions"] = None
+        elif self._format.kind:
+            obj = response_formats.partial_metadata(obj, self._format.version)
+        return event_line(event_type, json.encode(obj))

@@ -1,4 +1,4 @@
-"""Continue tokens: where the next page of a list begins, and at which revision (as the real server writes them)."""
+"""Continue tokens for paginated lists, in kube-apiserver's format."""
 
 from __future__ import annotations
 
@@ -20,25 +20,25 @@ _TOKEN: Final = StructTable(
     package="storage", structs={"continueToken": {"v": "string", "rv": "int64", "start": "string"}}
 )
 CURRENT: Final = -1
-"""The revision of a token that goes on with what is there now, given out when its snapshot is gone."""
+"""The revision in a token that continues from the current state because its snapshot has been compacted."""
 
 
-class Position(NamedTuple):
-    """A place in a list: the last key of the page before, and the revision its pages show."""
+class ContinueToken(NamedTuple):
+    """A decoded token: the last key of the previous page and the revision of the snapshot being listed."""
 
     after: str
     revision: int
 
 
 def encode(last_key: str, prefix: str, revision: int) -> str:
-    """The token that goes on after ``last_key``, which lies under ``prefix``."""
+    """Return the token for the page that starts after ``last_key``, which must be under ``prefix``."""
     start = last_key.removeprefix(prefix) + "\0"
-    text = json.encode({"v": _VERSION, "rv": revision, "start": start})
-    return base64.urlsafe_b64encode(text).rstrip(b"=").decode()
+    data = json.encode({"v": _VERSION, "rv": revision, "start": start})
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
-def decode(token: str, prefix: str) -> Position:
-    """Read a token. It may come from anybody, so it cannot lead out of ``prefix``. Raises a `StatusError` (400)."""
+def decode(token: str, prefix: str) -> ContinueToken:
+    """Decode an untrusted token. Raises `StatusError` (400) if it is malformed or points outside ``prefix``."""
     raw = _decode_base64(token)
     if raw and raw[0] >= 0x80:
         raise bad_request(f"{_INVALID}: invalid character '\\x{raw[0]:02x}' looking for beginning of value")
@@ -47,10 +47,10 @@ def decode(token: str, prefix: str) -> Position:
     except JsonError as error:
         raise bad_request(f"{_INVALID}: {error}") from error
     try:
-        read = _TOKEN.decode("continueToken", fields, kube=DEFAULT).value
+        decoded = _TOKEN.decode("continueToken", fields, kube=DEFAULT).value
     except DecodeError as error:
         raise bad_request(f"{_INVALID}: {error}") from error
-    version, revision, start = read["v"], read["rv"], read["start"]
+    version, revision, start = decoded["v"], decoded["rv"], decoded["start"]
     if version != _VERSION:
         raise bad_request(f"{_INVALID}: server does not recognize this encoded version {version}")
     if not revision:
@@ -60,13 +60,13 @@ def decode(token: str, prefix: str) -> Position:
     absolute = start if start.startswith("/") else "/" + start
     if posixpath.normpath(absolute) != absolute:
         raise bad_request(f"{_INVALID}: {start}")
-    # A start ending in a zero byte is the first key after the one before it; any other start is itself included.
+    # The start key is inclusive. A trailing zero byte denotes the successor of the previous page's last key.
     key = prefix + absolute[1:]
-    return Position(key[:-1] if key.endswith("\0") else _just_before(key), revision)
+    return ContinueToken(key[:-1] if key.endswith("\0") else _just_before(key), revision)
 
 
 def _just_before(key: str) -> str:
-    """A key that sorts before ``key`` and after all that are less; no key ends in the greatest character."""
+    """Return a bound that sorts before ``key`` and after every smaller stored key."""
     return key[:-1] + chr(max(ord(key[-1]) - 1, 0)) + "\U0010ffff"
 
 

@@ -1,4 +1,4 @@
-"""Get: one object, from the cache."""
+"""The get verb."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from crdkit.registry.store import Store
 
 
 async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
+    """Return one object from the watch cache, first waiting for the requested resourceVersion if there is one."""
     resource = endpoint.resource
     if "export" in request.query and flag(request.query, "export"):
         raise bad_request("the export parameter, deprecated since v1.14, is no longer supported")
@@ -23,7 +24,7 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
             revision = resource_version.parse(version, store.kube)
         except InvalidResourceVersion as error:
             raise unknown(str(error)) from error
-        await resource_version.reach(store.cache, revision)
+        await resource_version.wait_for(store.cache, revision)
     entry = store.cache.get(resource.key(request.namespace, request.name))
     if entry is None:
         raise not_found(resource.group_resource, request.name)

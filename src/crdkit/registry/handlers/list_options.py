@@ -1,4 +1,4 @@
-"""What list, watch and deletecollection requests ask for: selectors, versions, pages."""
+"""Parsing and validation of ListOptions for list, watch and deletecollection requests."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from crdkit.registry.options import flag, integer
 from crdkit.registry.request import Query, Request
 
 LONG_SELECTOR: Final = 4 * 1024
-"""Bytes that are parsed within some 5 ms; a request's line may have a MiB."""
+"""Selectors longer than this many bytes are parsed in a worker thread."""
 EXACT: Final = "Exact"
 NOT_OLDER_THAN: Final = "NotOlderThan"
 _KIND: Final = GroupResource("meta.k8s.io", "ListOptions")
@@ -26,7 +26,7 @@ _INITIAL: Final = "sendInitialEvents"
 
 @record(frozen=False)
 class ListOptions:
-    """The options as parsed. ``resource_version`` is as sent; ``match`` and ``initial_events`` are defaulted."""
+    """Parsed ListOptions. ``resource_version`` is as sent; ``match`` and ``initial_events`` are defaulted."""
 
     labels: LabelSelector
     fields: FieldSelector
@@ -41,16 +41,16 @@ class ListOptions:
 
 
 def has_long_selector(query: Query) -> bool:
-    """Whether it takes long to parse the options."""
+    """Return whether the query has a selector that is too long to parse on the event loop."""
     return bool(query) and any(
         len(query.first(name) or "") > LONG_SELECTOR for name in ("labelSelector", "fieldSelector")
     )
 
 
 def list_options(request: Request, kube: KubeVersion) -> ListOptions:
-    """Parse, default and check the options: numbers first, then selectors. Raises a `Refusal` where they make no sense.
+    """Parse, default and validate a request's ListOptions. Raises `StatusError` (400 or 422).
 
-    Whether the fields of a selector are supported is for the resource to say.
+    The caller checks that the resource supports the fields in the field selector.
     """
     query = request.query
     timeout, limit = (integer(query, "timeoutSeconds"), integer(query, "limit")) if query else (None, None)
@@ -67,15 +67,15 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
         options.match = query.first(_MATCH) or ""
         options.continue_token = query.first("continue") or ""
         options.initial_events = flag(query, _INITIAL) if _INITIAL in query else None
-    _default(options, kube)
-    found = _check_watch(options, kube) if options.watch else _check_list(options)
-    if found:
-        raise invalid(_KIND, "", found, kube)
+    _apply_defaults(options, kube)
+    errs = _validate_watch(options, kube) if options.watch else _validate_list(options)
+    if errs:
+        raise invalid(_KIND, "", errs, kube)
     return options
 
 
-def _default(options: ListOptions, kube: KubeVersion) -> None:
-    """A watch from no version in particular asks for the present objects first."""
+def _apply_defaults(options: ListOptions, kube: KubeVersion) -> None:
+    """Turn on sendInitialEvents for a watch that does not name a resourceVersion."""
     if not kube.has(Feature.WATCH_LIST) or options.initial_events is not None or options.match:
         return
     if options.watch and options.resource_version in ("", "0"):
@@ -83,44 +83,44 @@ def _default(options: ListOptions, kube: KubeVersion) -> None:
         options.match = NOT_OLDER_THAN
 
 
-def _check_list(options: ListOptions) -> list[FieldError]:
-    found = []
+def _validate_list(options: ListOptions) -> list[FieldError]:
+    errs = []
     if match := options.match:
         if not options.resource_version:
-            found.append(
+            errs.append(
                 errors.forbidden(_MATCH, "resourceVersionMatch is forbidden unless resourceVersion is provided")
             )
         if options.continue_token:
-            found.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
+            errs.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
         if match not in (EXACT, NOT_OLDER_THAN):
-            found.append(errors.not_supported(_MATCH, match, [EXACT, NOT_OLDER_THAN, ""]))
+            errs.append(errors.not_supported(_MATCH, match, [EXACT, NOT_OLDER_THAN, ""]))
         if match == EXACT and options.resource_version == "0":
-            found.append(errors.forbidden(_MATCH, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
+            errs.append(errors.forbidden(_MATCH, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
     if options.initial_events is not None:
-        found.append(errors.forbidden(_INITIAL, "sendInitialEvents is forbidden for list"))
-    return found
+        errs.append(errors.forbidden(_INITIAL, "sendInitialEvents is forbidden for list"))
+    return errs
 
 
-def _check_watch(options: ListOptions, kube: KubeVersion) -> list[FieldError]:
-    found = []
+def _validate_watch(options: ListOptions, kube: KubeVersion) -> list[FieldError]:
+    errs = []
     match = options.match
     if options.initial_events is not None:
         if match != NOT_OLDER_THAN:
-            found.append(
+            errs.append(
                 errors.forbidden(_MATCH, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
             )
         if not kube.has(Feature.WATCH_LIST):
             detail = "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"
-            found.append(errors.forbidden(_INITIAL, detail))
+            errs.append(errors.forbidden(_INITIAL, detail))
     if match:
         if options.initial_events is None:
-            found.append(
+            errs.append(
                 errors.forbidden(
                     _MATCH, "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
                 )
             )
         if match != NOT_OLDER_THAN:
-            found.append(errors.not_supported(_MATCH, match, [NOT_OLDER_THAN]))
+            errs.append(errors.not_supported(_MATCH, match, [NOT_OLDER_THAN]))
         if options.continue_token:
-            found.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
-    return found
+            errs.append(errors.forbidden(_MATCH, "resourceVersionMatch is forbidden when continue is provided"))
+    return errs

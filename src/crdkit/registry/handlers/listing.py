@@ -1,7 +1,11 @@
-"""List: the objects of a namespace or of all, selected, in pages, at the version asked for."""
+"""The list verb: selectors, pagination and resourceVersion semantics.
+
+See https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list.
+"""
 
 from __future__ import annotations
 
+import asyncio
 import dataclasses
 from typing import Final
 
@@ -23,44 +27,55 @@ from crdkit.storage.types import Compacted, Entry, FutureRevision, Page, Revisio
 
 _LIST_EXPIRED: Final = "The resourceVersion for the provided list is too old."
 _PAGE_EXPIRED: Final = (
-    "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue"
-    " parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token"
-    " results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and"
-    " now may show up in the list."
+    "The provided continue parameter is too old to display a consistent list result. You can start a new list without"
+    " the continue parameter, or use the continue token in this response to retrieve the remainder of the results."
+    " Continuing with the provided token results in an inconsistent list - objects that were created, modified, or"
+    " deleted between the time the first chunk was returned and now may show up in the list."
 )
-_STEP: Final = 1_000
-"""So many entries at least are looked at in one go where a selector leaves out some."""
+_SCAN_SIZE: Final = 1_000
+"""Minimum number of entries to scan at a time when filling a page through a selector."""
 
 
 async def list_(store: Store, resource: Resource, request: Request) -> Response:
+    """Return one page of the objects that match the request's selectors."""
     options = await parse_options(store, resource, request)
     if not (request.response_format.kind or options.labels or options.fields):
-        return Response(200, await _in_a_row(store, resource, request, options))
+        return Response(200, await _render_unfiltered(store, resource, request, options))
     entries, meta = await select(store, resource, request, options)
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
 
 
-async def _in_a_row(store: Store, resource: Resource, request: Request, options: ListOptions) -> bytes | ChunkedBody:
-    """A list of all objects that follow each other, as they are: one of those that are read again and again."""
+async def _render_unfiltered(
+    store: Store, resource: Resource, request: Request, options: ListOptions
+) -> bytes | ChunkedBody:
+    """Render a page without selectors, reusing cached chunks when it shows the current state."""
     prefix = key_prefix(resource, request, options)
-    state = await _State.of(store, prefix, options)
+    snapshot = await _Snapshot.resolve(store, prefix, options)
     limit = _limit(options)
-    if state.is_current:
-        slices, remaining = store.cache.slices(prefix, after=state.after, limit=limit)
-        meta = _meta(state, prefix, slices[-1].entries[-1].key, remaining) if remaining else ListMeta(state.revision)
-        return response_formats.list_text(resource, meta, await store.lists.items(resource, slices))
-    page = await state.page(limit)
-    meta = _meta(state, prefix, page.entries[-1].key, page.remaining) if page.more else ListMeta(state.revision)
-    return response_formats.list_text(resource, meta, await list_cache.items(resource, page.entries))
+    if snapshot.is_current:
+        slices, remaining = store.cache.slices(prefix, after=snapshot.after, limit=limit)
+        meta = (
+            _continue_meta(snapshot, prefix, slices[-1].entries[-1].key, remaining)
+            if remaining
+            else ListMeta(snapshot.revision)
+        )
+        return response_formats.wrap_items(resource, meta, await store.lists.items(resource, slices))
+    page = await snapshot.page(limit)
+    meta = (
+        _continue_meta(snapshot, prefix, page.entries[-1].key, page.remaining)
+        if page.more
+        else ListMeta(snapshot.revision)
+    )
+    return response_formats.wrap_items(resource, meta, await list_cache.items(resource, page.entries))
 
 
 def _limit(options: ListOptions) -> int:
-    """How many objects a page has at most, 0 for any number: a version of 0 is answered from a cache that knows no pages."""
+    """Return the page size, or 0 for no limit. Like kube-apiserver, ignore the limit for resourceVersion 0."""
     return options.limit if options.limit > 0 and options.resource_version != "0" else 0
 
 
 async def parse_options(store: Store, resource: Resource, request: Request) -> ListOptions:
-    """The options of a list or watch, whose selector names only fields that this resource has. Raises a `StatusError`."""
+    """Parse a request's ListOptions and check that the resource supports its field selector. Raises `StatusError`."""
     options = await run_in_thread_if(has_long_selector(request.query), list_options, request, store.kube)
     for term in options.fields.terms:
         if not resource.supports_field(term.field):
@@ -69,13 +84,15 @@ async def parse_options(store: Store, resource: Resource, request: Request) -> L
 
 
 def with_exact_match(options: ListOptions) -> ListOptions:
-    """The options of a list that is read in pages though no limit is asked for: the version, if one is given, is then that very one."""
-    is_told = options.resource_version not in ("", "0") and not options.continue_token
-    return dataclasses.replace(options, match=EXACT) if is_told and not (options.match or options.limit) else options
+    """Treat a specific resourceVersion as an exact match, as kube-apiserver's paginated deletecollection does."""
+    is_specific = options.resource_version not in ("", "0") and not options.continue_token
+    return (
+        dataclasses.replace(options, match=EXACT) if is_specific and not (options.match or options.limit) else options
+    )
 
 
 def key_prefix(resource: Resource, request: Request, options: ListOptions) -> str:
-    """The keys that a request is about: those of one namespace, if it or its selector names one."""
+    """Return the storage prefix to read, narrowed to a namespace if the path or the field selector names one."""
     if not resource.namespaced:
         return resource.prefix
     namespace = request.namespace
@@ -89,46 +106,49 @@ def key_prefix(resource: Resource, request: Request, options: ListOptions) -> st
 async def select(
     store: Store, resource: Resource, request: Request, options: ListOptions
 ) -> tuple[list[Entry], ListMeta]:
-    """The entries that a request is about, and what their list says of itself. Raises a `StatusError`."""
+    """Return one page of matching entries and the list's metadata. Raises `StatusError`."""
     prefix = key_prefix(resource, request, options)
     selection = Selection(resource, options)
-    state = await _State.of(store, prefix, options)
+    snapshot = await _Snapshot.resolve(store, prefix, options)
     limit = _limit(options)
     entries: list[Entry] = []
-    page = await state.page(limit)
+    page = await snapshot.page(limit)
     while True:
-        chosen = await selection.chosen(page.entries) if selection else page.entries
-        if limit and len(entries) + len(chosen) > limit:
-            chosen = chosen[: limit - len(entries)]
-            entries += chosen
-            return entries, _meta(state, prefix, chosen[-1].key)
-        entries += chosen
+        matching = await selection.filter(page.entries) if selection else page.entries
+        if limit and len(entries) + len(matching) > limit:
+            matching = matching[: limit - len(entries)]
+            entries += matching
+            return entries, _continue_meta(snapshot, prefix, matching[-1].key)
+        entries += matching
         if not page.more:
-            return entries, ListMeta(state.revision)
+            return entries, ListMeta(snapshot.revision)
         last = page.entries[-1].key
         if limit and len(entries) == limit:
-            return entries, _meta(state, prefix, last, None if selection else page.remaining)
-        page = await state.page(max(limit, _STEP), last)
+            return entries, _continue_meta(snapshot, prefix, last, None if selection else page.remaining)
+        await asyncio.sleep(0)
+        page = await snapshot.page(max(limit, _SCAN_SIZE), last)
 
 
-def _meta(state: _State, prefix: str, last: str, remaining: int | None = None) -> ListMeta:
-    return ListMeta(state.revision, continue_token.encode(last, prefix, state.revision), remaining)
+def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int | None = None) -> ListMeta:
+    return ListMeta(snapshot.revision, continue_token.encode(last, prefix, snapshot.revision), remaining)
 
 
-class _State:
-    """One state of the keys under a prefix: the latest, or an earlier one, from some key on."""
+class _Snapshot:
+    """The entries under a prefix at one revision, starting after the key ``after``."""
 
-    def __init__(self, store: Store, prefix: str, revision: Revision, after: str = "", *, paged: bool = False) -> None:
+    def __init__(
+        self, store: Store, prefix: str, revision: Revision, after: str = "", *, continued: bool = False
+    ) -> None:
         self._store, self._prefix, self.after = store, prefix, after
         self.revision = revision
-        self._paged = paged
+        self._is_continued = continued
 
     @classmethod
-    async def of(cls, store: Store, prefix: str, options: ListOptions) -> _State:
-        """The state that the options ask for. Raises a `StatusError`."""
+    async def resolve(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
+        """Return the snapshot that the options request. Raises `StatusError`."""
         cache, version = store.cache, options.resource_version
         if options.continue_token:
-            return cls._continued(store, prefix, options)
+            return cls._from_token(store, prefix, options)
         if not version:
             return cls(store, prefix, cache.revision)
         try:
@@ -137,21 +157,21 @@ class _State:
             raise bad_request(f"invalid resource version: {error}") from error
         exact = options.match == EXACT or (not options.match and options.limit > 0 and revision > 0)
         if not exact or store.kube.has(Feature.EXACT_LIST_WAITS):
-            await resource_version.reach(cache, revision)
+            await resource_version.wait_for(cache, revision)
         return cls(store, prefix, revision if exact else cache.revision)
 
     @classmethod
-    def _continued(cls, store: Store, prefix: str, options: ListOptions) -> _State:
-        position = continue_token.decode(options.continue_token, prefix)
+    def _from_token(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
+        token = continue_token.decode(options.continue_token, prefix)
         if options.resource_version not in ("", "0"):
             raise bad_request("specifying resource version is not allowed when using continue")
-        if position.revision < 0:
-            return cls(store, prefix, store.cache.revision, position.after)
-        return cls(store, prefix, Revision(position.revision), position.after, paged=True)
+        if token.revision < 0:
+            return cls(store, prefix, store.cache.revision, token.after)
+        return cls(store, prefix, Revision(token.revision), token.after, continued=True)
 
     @property
     def is_current(self) -> bool:
-        """Whether this is what stands in the cache now."""
+        """Whether the watch cache is still at this snapshot's revision."""
         return self._store.cache.revision == self.revision
 
     async def page(self, limit: int, after: str = "") -> Page:
@@ -167,8 +187,8 @@ class _State:
             raise unknown("etcdserver: mvcc: required revision is a future revision") from error
 
     def _expired(self, after: str) -> StatusError:
-        if not self._paged:
+        if not self._is_continued:
             return resource_version.expired(_LIST_EXPIRED)
-        refusal = resource_version.expired(_PAGE_EXPIRED)
-        refusal.status["metadata"] = {"continue": continue_token.encode(after, self._prefix, continue_token.CURRENT)}
-        return refusal
+        error = resource_version.expired(_PAGE_EXPIRED)
+        error.status["metadata"] = {"continue": continue_token.encode(after, self._prefix, continue_token.CURRENT)}
+        return error

@@ -1,4 +1,4 @@
-"""The resourceVersion of a read: which state is to be shown, and the words where it cannot be."""
+"""The resourceVersion parameter of read requests."""
 
 from __future__ import annotations
 
@@ -14,37 +14,38 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.types import Revision
 
 FUTURE_WAIT: Final = 3.0
-"""Seconds that a read waits for a state yet to come."""
+"""Seconds that a read waits for a resourceVersion in the future."""
 
 
 class InvalidResourceVersion(ValueError):
-    """The text is no resourceVersion; ``str()`` is the real server's text."""
+    """A resourceVersion is not a number. The message is kube-apiserver's."""
 
 
-def parse(text: str, kube: KubeVersion) -> Revision:
-    """A resourceVersion that is not empty as a revision. Raises `InvalidResourceVersion`."""
+def parse(version: str, kube: KubeVersion) -> Revision:
+    """Convert a non-empty resourceVersion to a storage revision. Raises `InvalidResourceVersion`."""
     try:
-        return Revision(parse_revision(text))
+        return Revision(parse_revision(version))
     except ValueError as error:
-        raise InvalidResourceVersion(errors.invalid("resourceVersion", text, str(error)).text(kube)) from error
+        raise InvalidResourceVersion(errors.invalid("resourceVersion", version, str(error)).text(kube)) from error
 
 
-async def reach(cache: Cache, revision: Revision) -> None:
-    """Wait until the cache shows a state at least as new. Raises a `StatusError` (504) where that does not happen soon."""
+async def wait_for(cache: Cache, revision: Revision) -> None:
+    """Wait until the cache is at least at ``revision``. Raises `StatusError` (504) after `FUTURE_WAIT` seconds."""
     if cache.revision >= revision:
         return
     await within_task()
     try:
         await asyncio.wait_for(cache.wait_for_revision(revision), FUTURE_WAIT)
     except TimeoutError as error:
-        raise too_large(revision, cache.revision) from error
+        raise _too_large(revision, cache.revision) from error
 
 
-def too_large(revision: int, current: int) -> StatusError:
+def _too_large(revision: int, current: int) -> StatusError:
     cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}
     message = f"Timeout: Too large resource version: {revision}, current: {current}"
     return StatusError(failure(504, "Timeout", message, {"causes": [cause], "retryAfterSeconds": 1}))
 
 
 def expired(message: str) -> StatusError:
+    """Return the 410 error that makes a client list again."""
     return StatusError(failure(410, "Expired", message))

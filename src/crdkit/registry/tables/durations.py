@@ -1,4 +1,4 @@
-"""How long ago something was, as kubectl tells it: in one or two units."""
+"""Ages as kubectl prints them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ _YEAR = 365 * _DAY
 
 
 def human_duration(seconds: float) -> str:
-    """A duration as text: ``2m5s``, ``3h``, ``4d7h``. More than two seconds to come are no time that has passed."""
+    """Format a duration in one or two units, such as ``2m5s`` or ``3h``. Under two seconds of clock skew is ``0s``."""
     whole = int(seconds)
     if whole < -1:
         return "<invalid>"
@@ -18,22 +18,22 @@ def human_duration(seconds: float) -> str:
     if whole < 2 * _MINUTE:
         return f"{whole}s"
     if whole < 10 * _MINUTE:
-        return _two(whole, _MINUTE, "m", 1, "s")
+        return _two_units(whole, _MINUTE, "m", 1, "s")
     if whole < 3 * _HOUR:
         return f"{whole // _MINUTE}m"
     if whole < 8 * _HOUR:
-        return _two(whole, _HOUR, "h", _MINUTE, "m")
+        return _two_units(whole, _HOUR, "h", _MINUTE, "m")
     if whole < 2 * _DAY:
         return f"{whole // _HOUR}h"
     if whole < 8 * _DAY:
-        return _two(whole, _DAY, "d", _HOUR, "h")
+        return _two_units(whole, _DAY, "d", _HOUR, "h")
     if whole < 2 * _YEAR:
         return f"{whole // _DAY}d"
     if whole < 8 * _YEAR:
-        return _two(whole, _YEAR, "y", _DAY, "d")
+        return _two_units(whole, _YEAR, "y", _DAY, "d")
     return f"{whole // _YEAR}y"
 
 
-def _two(seconds: int, unit: int, name: str, part: int, part_name: str) -> str:
+def _two_units(seconds: int, unit: int, name: str, part: int, part_name: str) -> str:
     count, rest = divmod(seconds, unit)
     return f"{count}{name}{rest // part}{part_name}" if rest // part else f"{count}{name}"

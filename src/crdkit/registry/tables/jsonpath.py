@@ -1,98 +1,120 @@
-"""JSONPath as printer columns and selectable fields use it: kubectl's dialect, of which the first result counts.
+"""The JSONPath dialect of printer columns and selectable fields.
 
-Compiled into a chain of steps; a path that cannot be compiled is a `JSONPathError`, one that leads nowhere gives no results.
+See https://kubernetes.io/docs/reference/kubectl/jsonpath/.
 """
 
 from __future__ import annotations
 
+import operator
 import re
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from typing import Final
 
 from crdkit.meta.types import Json
 
-Step = Callable[[Iterable[Json]], list[Json]]
+MAX_COST: Final = 100_000
+"""Values that an evaluation may visit. Unions and recursive descent can multiply the results exponentially."""
+
+_INTEGER: Final = r"-?[0-9]{1,18}+"
+_NAME: Final = re.compile(r"(?:\\.|[^\s.,\[\]$@{}\\])*+", re.DOTALL)
+_INDEXES: Final = re.compile(rf"\A{_INTEGER}(?:,{_INTEGER})*+\Z")
+_SLICE: Final = re.compile(rf"\A({_INTEGER})?:({_INTEGER})?(?::({_INTEGER})?)?\Z")
+_QUOTED: Final = re.compile(r"\A'((?:\\.|[^'\\])*+)'\Z")
+_ESCAPE: Final = re.compile(r"\\(.)")
+_COMPARISON: Final = re.compile(r"(==|!=|<=|>=|<|>)")
+_ORDERINGS: Final = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 
 
 class JSONPathError(ValueError):
-    """The text is no JSONPath."""
+    """A string is not a valid JSONPath."""
 
 
 class LookupFailed(Exception):
-    """The path does not fit the object: an index out of range, an item of what is no list."""
+    """A path cannot be evaluated on an object, for example because an index is out of range."""
 
 
-_NAME: Final = re.compile(r"(?:\\.|[^\s.,\[\]$@{}\\])*", re.DOTALL)
-_ARRAY: Final = re.compile(r"(-?[0-9]*)(:-?[0-9]*)?(:-?[0-9]*)?\Z")
-_UNION: Final = re.compile(r"-?[0-9]+(,-?[0-9]+)+\Z")
-_QUOTED: Final = re.compile(r"'((?:\\.|[^'\\])*)'\Z")
-_FILTER: Final = re.compile(r"\?\((.*)\)\Z", re.DOTALL)
-_COMPARISON: Final = re.compile(r"(==|!=|<=|>=|<|>)")
+class Budget:
+    """The remaining cost allowed for one or more evaluations."""
+
+    def __init__(self) -> None:
+        self.remaining = MAX_COST
+
+    def spend(self) -> None:
+        """Count one visited value. Raises `LookupFailed` once the budget is used up."""
+        self.remaining -= 1
+        if self.remaining < 0:
+            raise LookupFailed("the path visits too many values")
+
+
+_Step = Callable[[Json, Budget], Iterable[Json]]
+_Operand = Callable[[Json, Budget], list[Json]]
 
 
 class JSONPath:
-    """A compiled path. ``find`` gives every result, in order; missing fields give none."""
+    """A compiled path, written without braces. The constructor raises `JSONPathError`."""
 
     __slots__ = ("_steps",)
 
-    def __init__(self, text: str) -> None:
-        self._steps = tuple(_compile(text))
+    def __init__(self, source: str) -> None:
+        self._steps = tuple(_compile(source))
 
-    def find(self, value: Json) -> list[Json]:
-        """The values the path leads to. Raises `LookupFailed` where it does not fit the object."""
-        found = [value]
+    def find(self, root: Json, budget: Budget | None = None) -> list[Json]:
+        """Return every result in order; a missing field has none. Raises `LookupFailed`."""
+        budget = budget or Budget()
+        results = [root]
         for step in self._steps:
-            found = step(found)
-        return found
+            values, results = results, []
+            for value in values:
+                for result in step(value, budget):
+                    budget.spend()
+                    results.append(result)
+            if not results:
+                break
+        return results
 
-    def first(self, value: Json) -> tuple[bool, Json]:
-        """Whether there is a result, and the first."""
+    def first(self, root: Json, budget: Budget | None = None) -> tuple[bool, Json]:
+        """Return ``(True, first result)``, or ``(False, None)`` if there is no result or the lookup fails."""
         try:
-            found = self.find(value)
+            results = self.find(root, budget)
         except LookupFailed:
             return False, None
-        return (True, found[0]) if found else (False, None)
+        return (True, results[0]) if results else (False, None)
 
 
-def _compile(text: str) -> Iterator[Step]:
+# Parsing
+
+
+def _compile(source: str) -> Iterator[_Step]:
     position = 0
-    while position < len(text):
-        char = text[position]
-        if text.startswith("..", position):
-            yield _recursive
-            position += 2
-            if text[position : position + 1].isalnum():
-                step, position = _field_step(text, position)
-                yield step
+    while position < len(source):
+        char = source[position]
+        if source.startswith("..", position):
+            yield _descendants
+            # In "..name", the second dot also starts a field.
+            position += 1 if source[position + 2 : position + 3].isalnum() else 2
         elif char == "[":
-            inside, position = _bracket(text, position)
-            yield from _bracket_steps(inside)
+            end = _closing_bracket(source, position)
+            yield _parse_subscript(source[position + 1 : end])
+            position = end + 1
         elif char == ".":
-            step, position = _field_step(text, position + 1)
-            yield step
+            match = _NAME.match(source, position + 1)
+            assert match is not None
+            if name := match.group().replace("\\", ""):
+                yield _children if name == "*" else partial(_field, name)
+            position = match.end()
         elif char in " @$":
             position += 1
         else:
-            msg = f"unrecognized character in action: {char!r}"
-            raise JSONPathError(msg)
+            raise JSONPathError(f"unrecognized character in action: {char!r}")
 
 
-def _field_step(text: str, position: int) -> tuple[Step, int]:
-    match = _NAME.match(text, position)
-    assert match is not None
-    name = match.group().replace("\\", "")
-    if name == "*":
-        return _wildcard, match.end()
-    return _field(name) if name else list, match.end()
-
-
-def _bracket(text: str, position: int) -> tuple[str, int]:
-    """What stands between a bracket and its match, and the position after it."""
+def _closing_bracket(source: str, opening: int) -> int:
     depth, quote = 0, ""
-    for index in range(position, len(text)):
-        char = text[index]
+    for index in range(opening, len(source)):
+        char = source[index]
         if quote:
-            if char == quote and text[index - 1] != "\\":
+            if char == quote and source[index - 1] != "\\":
                 quote = ""
         elif char in "'\"":
             quote = char
@@ -101,167 +123,116 @@ def _bracket(text: str, position: int) -> tuple[str, int]:
         elif char == "]":
             depth -= 1
             if not depth:
-                return text[position + 1 : index], index + 1
-    msg = "unterminated array"
-    raise JSONPathError(msg)
+                return index
+    raise JSONPathError("unterminated array")
 
 
-def _bracket_steps(inside: str) -> Iterator[Step]:
-    if inside in ("*", "'*'"):
-        yield _wildcard
-    elif match := _QUOTED.match(inside):
-        yield _field(re.sub(r"\\(.)", r"\1", match[1]))
-    elif _UNION.match(inside):
-        yield _union([int(part) for part in inside.split(",")])
-    elif match := _FILTER.match(inside):
-        yield _filter(match[1])
-    elif inside and (match := _ARRAY.match(inside)):
-        yield _slice(match)
-    else:
-        msg = f"invalid array index {inside}"
-        raise JSONPathError(msg)
+def _parse_subscript(source: str) -> _Step:
+    if source in ("*", "'*'"):
+        return _children
+    if match := _QUOTED.match(source):
+        return partial(_field, _ESCAPE.sub(r"\1", match[1]))
+    if _INDEXES.match(source):
+        return partial(_items_at, [int(index) for index in source.split(",")])
+    if match := _SLICE.match(source):
+        start, end, stride = (int(group) if group else None for group in match.groups())
+        if stride is not None and stride <= 0:
+            raise JSONPathError("step must be > 0")
+        return partial(_slice, start or 0, end, stride)
+    if source.startswith("?(") and source.endswith(")"):
+        return partial(_filter, _parse_predicate(source[2:-1]))
+    raise JSONPathError(f"invalid array index {source}")
 
 
-def _field(name: str) -> Step:
-    def step(values: Iterable[Json]) -> list[Json]:
-        return [value[name] for value in values if type(value) is dict and name in value]
-
-    return step
-
-
-def _wildcard(values: Iterable[Json]) -> list[Json]:
-    found: list[Json] = []
-    for value in values:
-        if type(value) is dict:
-            found += value.values()
-        elif type(value) is list:
-            found += value
-    return found
-
-
-def _recursive(values: Iterable[Json]) -> list[Json]:
-    found: list[Json] = []
-    for value in values:
-        if type(value) is dict:
-            found.append(value)
-            found += _recursive(value.values())
-        elif type(value) is list:
-            found.append(value)
-            found += _recursive(value)
-    return found
-
-
-def _slice(match: re.Match[str]) -> Step:
-    if match[2] is None:
-        return _index(int(match[1]))
-    start = int(match[1]) if match[1] else None
-    end = int(match[2][1:]) if match[2][1:] else None
-    stride = int(match[3][1:]) if match[3] and match[3][1:] else None
-    if stride is not None and stride <= 0:
-        msg = "step must be > 0"
-        raise JSONPathError(msg)
-
-    def step(values: Iterable[Json]) -> list[Json]:
-        found: list[Json] = []
-        for value in values:
-            if value is None:
-                continue
-            if type(value) is not list:
-                raise LookupFailed("array")
-            found += _bounded(value, start, end)[::stride]
-        return found
-
-    return step
-
-
-def _bounded(value: list[Json], start: int | None, end: int | None) -> list[Json]:
-    size = len(value)
-    first = 0 if start is None else start + size if start < 0 else start
-    last = size if end is None else end + size if end < 0 else end
-    if first == last:
-        return []
-    if not 0 <= first < size or not 0 <= last <= size or first > last:
-        raise LookupFailed("array index out of bounds")
-    return value[first:last]
-
-
-def _index(index: int) -> Step:
-    def step(values: Iterable[Json]) -> list[Json]:
-        found = []
-        for value in values:
-            if value is None:
-                continue
-            if type(value) is not list or not -len(value) <= index < len(value):
-                raise LookupFailed(str(index))
-            found.append(value[index])
-        return found
-
-    return step
-
-
-def _union(indexes: list[int]) -> Step:
-    steps = [_index(index) for index in indexes]
-
-    def step(values: Iterable[Json]) -> list[Json]:
-        kept = list(values)
-        return [item for one in steps for item in one(kept)]
-
-    return step
-
-
-def _filter(text: str) -> Step:
-    """``?(@.a == "b")``, or ``?(@.a)`` for items that have the field."""
-    parts = _COMPARISON.split(text, maxsplit=1)
-    left = _operand(parts[0].strip())
+def _parse_predicate(source: str) -> Callable[[Json, Budget], object]:
+    """Parse a comparison such as ``@.a == "b"``, or an existence test such as ``@.a``."""
+    parts = _COMPARISON.split(source, maxsplit=1)
+    left = _parse_operand(parts[0].strip())
     if len(parts) == 1:
-
-        def keeps(item: Json) -> bool:
-            return bool(left(item))
-    else:
-        operator, right = parts[1], _operand(parts[2].strip())
-
-        def keeps(item: Json) -> bool:
-            return _compare(left(item), operator, right(item))
-
-    def step(values: Iterable[Json]) -> list[Json]:
-        found: list[Json] = []
-        for value in values:
-            if type(value) is list:
-                found += [item for item in value if keeps(item)]
-        return found
-
-    return step
+        return left
+    right = _parse_operand(parts[2].strip())
+    return lambda item, budget: _compare(left(item, budget), parts[1], right(item, budget))
 
 
-def _operand(text: str) -> Callable[[Json], list[Json]]:
-    if text.startswith("@"):
-        return JSONPath(text).find
-    constant = _constant(text)
-    return lambda _: [constant]
+def _parse_operand(source: str) -> _Operand:
+    if not source.startswith("@"):
+        constant = _parse_constant(source)
+        return lambda *_: [constant]
+    if "[?(" in source:
+        raise JSONPathError("filters cannot be nested")
+    return JSONPath(source).find
 
 
-def _constant(text: str) -> Json:
-    if len(text) > 1 and text[0] == text[-1] and text[0] in "'\"":
-        return text[1:-1]
-    if text in ("true", "false"):
-        return text == "true"
+def _parse_constant(source: str) -> Json:
+    if len(source) > 1 and source[0] == source[-1] and source[0] in "'\"":
+        return source[1:-1]
+    if source in ("true", "false"):
+        return source == "true"
     try:
-        return float(text) if "." in text else int(text)
+        return float(source) if "." in source else int(source)
     except ValueError as error:
-        msg = f"unrecognized operand {text}"
-        raise JSONPathError(msg) from error
+        raise JSONPathError(f"unrecognized operand {source}") from error
 
 
-def _compare(left: list[Json], operator: str, right: list[Json]) -> bool:
+# Evaluation
+
+
+def _field(name: str, value: Json, _: Budget) -> Iterable[Json]:
+    return (value[name],) if isinstance(value, dict) and name in value else ()
+
+
+def _children(value: Json, _: Budget) -> Iterable[Json]:
+    if isinstance(value, dict):
+        return value.values()
+    return value if isinstance(value, list) else ()
+
+
+def _descendants(value: Json, budget: Budget) -> Iterable[Json]:
+    """Yield every object and array in ``value``, depth first, starting with itself."""
+    stack = [value]
+    while stack:
+        budget.spend()
+        if isinstance(node := stack.pop(), dict | list):
+            yield node
+            stack += reversed(list(_children(node, budget)))
+
+
+def _items_at(indexes: list[int], value: Json, _: Budget) -> Iterable[Json]:
+    if value is None:
+        return
+    for index in indexes:
+        if not isinstance(value, list) or not -len(value) <= index < len(value):
+            raise LookupFailed(f"no item at index {index}")
+        yield value[index]
+
+
+def _slice(start: int, end: int | None, stride: int | None, value: Json, _: Budget) -> Iterable[Json]:
+    if value is None:
+        return ()
+    if not isinstance(value, list):
+        raise LookupFailed("not an array")
+    size = len(value)
+    first, last = (bound + size if bound < 0 else bound for bound in (start, size if end is None else end))
+    if first != last and not 0 <= first < last <= size:
+        raise LookupFailed("array index out of bounds")
+    return value[first:last:stride]
+
+
+def _filter(predicate: Callable[[Json, Budget], object], value: Json, budget: Budget) -> Iterable[Json]:
+    for item in value if isinstance(value, list) else ():
+        budget.spend()
+        if predicate(item, budget):
+            yield item
+
+
+def _compare(left: list[Json], comparison: str, right: list[Json]) -> bool:
     if not left or not right:
         return False
     first, second = left[0], right[0]
-    if operator == "==":
-        return bool(first == second)
-    if operator == "!=":
-        return bool(first != second)
-    if type(first) is not type(second):
+    if isinstance(first, dict | list) or isinstance(second, dict | list):
+        raise LookupFailed("invalid type for comparison")
+    if comparison in ("==", "!="):
+        return bool(first == second) == (comparison == "==")
+    if first is None or type(first) is not type(second):
         raise LookupFailed("incompatible types for comparison")
-    if operator in ("<", "<="):
-        return bool(first < second or (operator == "<=" and first == second))
-    return bool(first > second or (operator == ">=" and first == second))
+    return bool(_ORDERINGS[comparison](first, second))

@@ -1,4 +1,4 @@
-"""Printer columns: from a definition's columns to the cells of its objects, as kubectl's server-side printing fills them."""
+"""Tables for custom resources, built from a CRD's additionalPrinterColumns."""
 
 from __future__ import annotations
 
@@ -11,46 +11,52 @@ from crdkit.crd import model as definitions
 from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.durations import human_duration
-from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError
+from crdkit.registry.tables.jsonpath import Budget, JSONPath, JSONPathError
 from crdkit.registry.tables.table import NAME, Column, Table
 
 _INT64_MIN: Final = -(1 << 63)
 _INT64_MAX: Final = (1 << 63) - 1
-Cell = Callable[[JsonObject], Json]
+_MAX_PATH_BYTES: Final = 32 * 1024
+"""Limit on the combined length of a table's paths, which are compiled on the event loop."""
 
 
 def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
-    """The table of a version: its name first. A column whose path is none is left out, and so are those after it."""
-    heads: list[Column] = [NAME]
-    cells: list[Cell] = [_name]
+    """Build the table of a CRD version, starting with Name.
+
+    As in kube-apiserver, the first column with an invalid path is dropped together with all that follow it.
+    """
+    headers = [NAME]
+    paths: list[tuple[JSONPath, str]] = []
+    size = 0
     for column in columns:
+        size += len(column.json_path)
+        if size > _MAX_PATH_BYTES:
+            break
         try:
-            path = JSONPath(column.json_path)
+            paths.append((JSONPath(column.json_path), column.type))
         except JSONPathError:
             break
         description = (
             column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
         )
-        heads.append(Column(column.name, column.type, column.format, description, column.priority))
-        cells.append(_cell(path, column.type))
-    return Table(heads, lambda obj: [cell(obj) for cell in cells])
+        headers.append(Column(column.name, column.type, column.format, description, column.priority))
+    return Table(headers, lambda obj: _cells(paths, obj))
 
 
-def _name(obj: JsonObject) -> Json:
-    return obj["metadata"].get("name", "")
+def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:
+    """Return an object's cells. One budget bounds the time and size of the row; cells beyond it are null."""
+    budget = Budget()
+    cells = [obj["metadata"].get("name", "")]
+    for path, column_type in paths:
+        found, value = path.first(obj, budget) if budget.remaining > 0 else (False, None)
+        cell = _CONVERSIONS[column_type](value) if found else None
+        if isinstance(cell, str):
+            budget.remaining -= len(cell) // 2
+        cells.append(cell)
+    return cells
 
 
-def _cell(path: JSONPath, kind: str) -> Cell:
-    convert = _CONVERSIONS[kind]
-
-    def cell(obj: JsonObject) -> Json:
-        found, value = path.first(obj)
-        return convert(value) if found else None
-
-    return cell
-
-
-def _text(value: Json) -> Json:
+def _string(value: Json) -> Json:
     if value is None:
         return "<no value>"
     if isinstance(value, str):
@@ -79,36 +85,36 @@ def _boolean(value: Json) -> Json:
     return value if isinstance(value, bool) else None
 
 
-_NO_TIME: Final = frozenset(("", "null"))
-"""Texts that Go reads as the zero time."""
+_ZERO_TIME: Final = frozenset(("", "null"))
+"""Strings that Go parses as the zero time."""
 
 
 def _date(value: Json) -> Json:
     if not isinstance(value, str):
         return None
-    if value in _NO_TIME:
+    if value in _ZERO_TIME:
         return "<unknown>"
     try:
-        moment = datetime.fromisoformat(value) if "T" in value else None
+        timestamp = datetime.fromisoformat(value) if "T" in value else None
     except ValueError:
-        moment = None
-    if moment is None or moment.tzinfo is None:
+        timestamp = None
+    if timestamp is None or timestamp.tzinfo is None:
         return "<invalid>"
-    return human_duration((datetime.now(UTC) - moment).total_seconds())
+    return human_duration((datetime.now(UTC) - timestamp).total_seconds())
 
 
 def age(obj: JsonObject) -> str:
-    """How long an object has been there."""
+    """Return the time since an object was created, for an Age column."""
     return elapsed(obj["metadata"].get("creationTimestamp") or "")
 
 
-def elapsed(moment: str) -> str:
-    """How long ago a moment was; ``<unknown>`` for none."""
-    return str(_date(moment))
+def elapsed(timestamp: str) -> str:
+    """Return the time since an RFC 3339 timestamp, or ``<unknown>`` if it is empty."""
+    return str(_date(timestamp))
 
 
 _CONVERSIONS: Final[dict[str, Callable[[Json], Json]]] = {
-    "string": _text,
+    "string": _string,
     "integer": _integer,
     "number": _number,
     "boolean": _boolean,

@@ -1,4 +1,4 @@
-"""Tables: what kubectl shows. The columns of a kind, and the cells of its objects."""
+"""The columns of a kind's Table representation."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
 NAME_DESCRIPTION: Final = (
-    "Name must be unique within a namespace. Is required when creating resources, although some resources may allow a client to request"
-    " the generation of an appropriate name automatically. Name is primarily intended for creation idempotence and configuration"
-    " definition. Cannot be updated. More info:"
-    " https://kubernetes.io/docs/concepts/overview/working-with-objects/names#names"
+    "Name must be unique within a namespace. Is required when creating resources, although some resources may allow a"
+    " client to request the generation of an appropriate name automatically. Name is primarily intended for creation "
+    "idempotence and configuration definition. Cannot be updated. More info: "
+    "https://kubernetes.io/docs/concepts/overview/working-with-objects/names#names"
 )
 
 
 @record
 class Column:
-    """The head of a column."""
+    """The header of one column."""
 
     name: str
     type: str
@@ -28,6 +28,7 @@ class Column:
     priority: int = 0
 
     def definition(self) -> JsonObject:
+        """Return the column as a TableColumnDefinition."""
         return {
             "name": self.name,
             "type": self.type,
@@ -38,10 +39,10 @@ class Column:
 
 
 CREATED_DESCRIPTION: Final = (
-    "CreationTimestamp is a timestamp representing the server time when this object was created. It is not guaranteed to be set in"
-    " happens-before order across separate operations. Clients may not set this value. It is represented in RFC3339 form and is in"
-    " UTC.\n\nPopulated by the system. Read-only. Null for lists. More info:"
-    " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
+    "CreationTimestamp is a timestamp representing the server time when this object was created. It is not guaranteed"
+    " to be set in happens-before order across separate operations. Clients may not set this value. It is represented"
+    " in RFC3339 form and is in UTC.\n\nPopulated by the system. Read-only. Null for lists. More info: "
+    "https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
 )
 NAME: Final = Column("Name", "string", "name", NAME_DESCRIPTION)
 
@@ -51,10 +52,11 @@ AGE: Final = Column("Age", "string", "", CREATED_DESCRIPTION)
 
 @dataclass(frozen=True)
 class Table:
-    """The columns of a kind, and how the cells of an object are filled."""
+    """The columns of a kind, and a function that returns an object's cells in the same order."""
 
     columns: Sequence[Column]
     cells: Callable[[JsonObject], list[Json]]
 
     def definitions(self) -> list[JsonObject]:
+        """Return the Table's ``columnDefinitions`` field."""
         return [column.definition() for column in self.columns]
