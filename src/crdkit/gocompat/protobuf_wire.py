@@ -1,4 +1,4 @@
-"""The wire format of protocol buffers, read with bounds: keys, numbers, pieces, what is passed over, and Go's words for what is broken."""
+"""The protobuf wire format (https://protobuf.dev/programming-guides/encoding/), with Go's error messages."""
 
 from __future__ import annotations
 
@@ -13,110 +13,111 @@ GROUP_END: Final = 4
 FIXED_32: Final = 5
 
 Payload = Any
-"""An ``int`` for a varint, a ``memoryview`` for everything else: whoever reads it has looked at the wire type."""
+"""The content of a field: an ``int`` for a varint, and a ``memoryview`` for other wire types."""
 
-_BITS: Final = (1 << 64) - 1
-_MOST: Final = (1 << 63) - 1
+_UINT64_MASK: Final = (1 << 64) - 1
+_MAX_INT64: Final = (1 << 63) - 1
+_TRUNCATED: Final = "unexpected EOF"
 
 
 class ProtobufError(ValueError):
-    """The bytes are no such message; ``str()`` is Go's text."""
+    """The data is not a valid protobuf message. The error message is Go's."""
+
+
+def encode_varint(number: int) -> bytes:
+    """Encode an integer as a varint, using 64-bit two's complement if it is negative."""
+    if 0 <= number < 0x80:
+        return number.to_bytes()
+    number &= _UINT64_MASK
+    encoded = bytearray()
+    while number >= 0x80:
+        encoded.append(number & 0x7F | 0x80)
+        number >>= 7
+    encoded.append(number)
+    return bytes(encoded)
 
 
 def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payload]]:
-    """The fields of a message of that name, one after the other: number, wire type, payload. Raises `ProtobufError`.
+    """Yield the number, wire type and payload of each field. Raises `ProtobufError`, which may name ``message``.
 
-    Groups, which nobody sends, are passed over.
+    Groups and 32-bit fixed fields are skipped, because no Kubernetes or etcd message has them.
     """
-    at, end = 0, len(data)
-    while at < end:
-        start = at
-        key, at = _varint(data, at)
-        number, wire = key >> 3 if key < 1 << 34 else int32(key >> 3), key & 7
-        if wire == GROUP_END:
+    offset, end = 0, len(data)
+    while offset < end:
+        start = offset
+        tag, offset = _read_varint(data, offset)
+        number, wire_type = tag >> 3 if tag < 1 << 34 else to_int32(tag >> 3), tag & 7
+        if wire_type == GROUP_END:
             raise ProtobufError(f"proto: {message}: wiretype end group for non-group")
         if number <= 0:
-            raise ProtobufError(f"proto: {message}: illegal tag {number} (wire type {key})")
-        if wire == VARINT:
-            value, at = _varint(data, at)
-            yield number, wire, value
-        elif wire == LENGTH:
-            at, stop = _span(data, at)
-            yield number, wire, data[at:stop]
-            at = stop
-        elif wire == FIXED_64:
-            if at + 8 > end:
-                raise _too_short()
-            yield number, wire, data[at : at + 8]
-            at += 8
+            raise ProtobufError(f"proto: {message}: illegal tag {number} (wire type {tag})")
+        if wire_type == LENGTH:
+            start, offset = _read_span(data, offset)
+            yield number, wire_type, data[start:offset]
+        elif wire_type == VARINT:
+            value, offset = _read_varint(data, offset)
+            yield number, wire_type, value
         else:
-            at = _skip(data, start)
+            offset = _skip_field(data, start)
+            if wire_type == FIXED_64:
+                yield number, wire_type, data[offset - 8 : offset]
 
 
-def _too_short() -> ProtobufError:
-    return ProtobufError("unexpected EOF")
-
-
-def _varint(data: memoryview, at: int) -> tuple[int, int]:
-    """A number and where it ends."""
-    end = len(data)
-    if at < end and (first := data[at]) < 0x80:
-        return first, at + 1
-    value = 0
-    for shift in range(0, 64, 7):
-        if at >= end:
-            raise _too_short()
-        byte = data[at]
-        at += 1
-        value |= (byte & 0x7F) << shift
-        if byte < 0x80:
-            return value & _BITS, at
-    raise ProtobufError("proto: integer overflow")
-
-
-def _span(data: memoryview, at: int) -> tuple[int, int]:
-    """Where a piece with its length before it begins and ends."""
-    size, at = _varint(data, at)
-    if size > _MOST - at:
-        raise ProtobufError("proto: negative length found during unmarshaling")
-    if at + size > len(data):
-        raise _too_short()
-    return at, at + size
-
-
-def _skip(data: memoryview, at: int) -> int:
-    """The end of a field whose content is of no interest; a group ends with itself."""
-    depth = 0
-    while at < len(data):
-        key, at = _varint(data, at)
-        wire = key & 7
-        if wire == VARINT:
-            _, at = _varint(data, at)
-        elif wire == LENGTH:
-            _, at = _span(data, at)
-        elif wire in (FIXED_64, FIXED_32):
-            at += 8 if wire == FIXED_64 else 4
-        elif wire == GROUP_START:
-            depth += 1
-        elif wire == GROUP_END:
-            if not depth:
-                raise ProtobufError("proto: unexpected end of group")
-            depth -= 1
-        else:
-            raise ProtobufError(f"proto: illegal wireType {wire}")
-        if not depth:
-            break
-    if depth or at > len(data):
-        raise _too_short()
-    return at
-
-
-def signed(number: int) -> int:
-    """A number of 64 bits with its sign."""
+def to_int64(number: int) -> int:
+    """Interpret an unsigned 64-bit integer as signed."""
     return number - (1 << 64) if number >> 63 else number
 
 
-def int32(number: int) -> int:
-    """The lowest 32 bits of a number, with their sign."""
+def to_int32(number: int) -> int:
+    """Interpret the low 32 bits of an integer as signed."""
     low = number & 0xFFFFFFFF
     return low - (1 << 32) if low >> 31 else low
+
+
+def _read_varint(data: memoryview, offset: int) -> tuple[int, int]:
+    """Return a varint's value and the offset after it."""
+    end = len(data)
+    if offset < end and (first := data[offset]) < 0x80:
+        return first, offset + 1
+    value = 0
+    for shift in range(0, 64, 7):
+        if offset >= end:
+            raise ProtobufError(_TRUNCATED)
+        byte = data[offset]
+        offset += 1
+        value |= (byte & 0x7F) << shift
+        if byte < 0x80:
+            return value & _UINT64_MASK, offset
+    raise ProtobufError("proto: integer overflow")
+
+
+def _read_span(data: memoryview, offset: int) -> tuple[int, int]:
+    """Return the start and end offsets of a length-delimited payload."""
+    size, start = _read_varint(data, offset)
+    end = start + size
+    if end > len(data):
+        raise ProtobufError("proto: negative length found during unmarshaling" if end > _MAX_INT64 else _TRUNCATED)
+    return start, end
+
+
+def _skip_field(data: memoryview, offset: int) -> int:
+    """Return the offset after a field, which may be a group with nested groups."""
+    depth = 0
+    while offset < len(data):
+        tag, offset = _read_varint(data, offset)
+        wire_type = tag & 7
+        if wire_type == VARINT:
+            _, offset = _read_varint(data, offset)
+        elif wire_type == LENGTH:
+            _, offset = _read_span(data, offset)
+        elif wire_type in (FIXED_64, FIXED_32):
+            offset += 8 if wire_type == FIXED_64 else 4
+        elif wire_type in (GROUP_START, GROUP_END):
+            depth += 1 if wire_type == GROUP_START else -1
+        else:
+            raise ProtobufError(f"proto: illegal wireType {wire_type}")
+        if not depth:
+            break
+    if depth or offset > len(data):
+        raise ProtobufError(_TRUNCATED)
+    return offset

@@ -1,201 +1,161 @@
-"""The table of built-in kinds: their names, verbs and places in storage, one row per kind and version."""
+"""The built-in kinds with their resource names, verbs, subresources and storage keys, from ``data/resources.txt``."""
 
 from __future__ import annotations
 
 import base64
 import hashlib
+from dataclasses import replace
+from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.meta.records import record
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.table_files import DATA_DIRECTORY, Row, parse_entries
+from crdkit.scheme.types import find_type_name, to_openapi_name, type_name_for_kind
 
-READ_WRITE: Final = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
-NO_COLLECTION_DELETE: Final = ("create", "delete", "get", "list", "patch", "update", "watch")
-CREATE_ONLY: Final = ("create",)
+ALL_VERBS: Final = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
 STATUS_VERBS: Final = ("get", "patch", "update")
+
+_SEPARATE_SCHEMES: Final = ("apidiscovery.", "apiextensions.", "apiregistration.", "meta.")
+_UNPUBLISHED_CORE_KINDS: Final = ("PodStatusResult", "RangeAllocation", "SerializedReference")
 
 
 class Subresource(NamedTuple):
-    """A part of a resource under a path of its own; its kind is that of the resource."""
+    """A subresource. Its ``kind`` and ``api_version`` are empty where they equal those of the resource."""
 
     name: str
     verbs: tuple[str, ...] = STATUS_VERBS
-
-
-STATUS: Final = Subresource("status")
-
-
-class StorageKind(NamedTuple):
-    """The group and version that objects are stored in where these are not the served ones."""
-
-    group: str
-    version: str
+    kind: str = ""
+    api_version: str = ""
 
 
 @record(kw_only=True)
 class BuiltinKind:
-    """A built-in kind in one version.
-
-    ``prefix`` is where its objects stand in storage (empty: they are answered and forgotten), ``since`` the first Kubernetes
-    version that serves it without being told to.
-    """
+    """A built-in kind in one API version."""
 
     group: str
     version: str
     kind: str
     plural: str
+    namespaced: bool
+    short_names: tuple[str, ...]
+    categories: tuple[str, ...]
+    verbs: tuple[str, ...]
+    subresources: tuple[Subresource, ...]
     prefix: str
-    namespaced: bool = False
-    short_names: tuple[str, ...] = ()
-    categories: tuple[str, ...] = ()
-    verbs: tuple[str, ...] = READ_WRITE
-    subresources: tuple[Subresource, ...] = ()
-    stored_as: StorageKind | None = None
-    since: KubeVersion = V1_33
+    """The key prefix that kube-apiserver uses in etcd, or an empty string for a kind that is not stored."""
+    stored_as: str
+    """The apiVersion in which kube-apiserver stores the objects."""
 
     @property
     def list_kind(self) -> str:
+        """The kind of a list of these objects."""
         return f"{self.kind}List"
 
     @property
     def singular(self) -> str:
+        """The singular resource name."""
         return self.kind.lower()
 
     @property
     def api_version(self) -> str:
+        """``group/version``, or only the version in the core group."""
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @property
+    def type_name(self) -> str:
+        """The name of the kind's Go type in `crdkit.scheme.types`."""
+        return type_name_for_kind(self.api_version, self.kind)
+
+    @property
+    def openapi_name(self) -> str:
+        """The name of the kind's OpenAPI schema."""
+        return to_openapi_name(self.type_name)
+
+    @property
     def storage_version_hash(self) -> str:
-        """What discovery tells of the storage version; empty for kinds that are not stored."""
-        if not self.prefix:
-            return ""
-        group, version = self.stored_as or (self.group, self.version)
-        return storage_version_hash(group, version, self.kind)
+        """The storageVersionHash in discovery, which is empty for a kind that is not stored."""
+        group, _, version = self.stored_as.rpartition("/")
+        return storage_version_hash(group, version, self.kind) if self.prefix else ""
 
 
 def storage_version_hash(group: str, version: str, kind: str) -> str:
-    """The text that changes with the version objects are stored in."""
+    """Compute discovery's storageVersionHash from the group, version and kind that objects are stored as."""
     digest = hashlib.sha256(f"{group}/{version}/{kind}".encode()).digest()
     return base64.b64encode(digest[:8]).decode()
 
 
-def _core(kind: str, plural: str, *short_names: str, namespaced: bool = True) -> BuiltinKind:
+@cache
+def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
+    """Return the kinds that a default kube-apiserver serves, and StorageVersionMigration, in discovery order."""
+    content = (DATA_DIRECTORY / "resources.txt").read_text(encoding="utf-8")
+    return tuple(_parse_kind(row, subresources) for row, subresources in parse_entries(content, kube))
+
+
+def find_kind(api_version: str, kind: str, kube: KubeVersion = DEFAULT) -> BuiltinKind:
+    """Return a built-in kind. Raises `KeyError` if the Kubernetes version does not have it."""
+    for candidate in all_kinds(kube):
+        if candidate.kind == kind and candidate.api_version == api_version:
+            return candidate
+    raise KeyError(f"{api_version} {kind}")
+
+
+def is_registered(api_version: str, kind: str, kube: KubeVersion) -> bool:
+    """Report whether kube-apiserver's main scheme knows a kind. This selects the error for a body of the wrong kind."""
+    name = find_type_name(api_version, kind, kube)
+    if name is None:
+        return api_version == "v1" and kind in _UNPUBLISHED_CORE_KINDS
+    return not name.startswith(_SEPARATE_SCHEMES)
+
+
+def _parse_kind(row: Row, subresources: list[Row]) -> BuiltinKind:
+    api_version, kind, plural, *flags = row.words
+    group, _, version = api_version.rpartition("/")
     return BuiltinKind(
-        group="",
-        version="v1",
+        group=group,
+        version=version,
         kind=kind,
         plural=plural,
-        prefix=f"/registry/{plural}/",
-        namespaced=namespaced,
-        short_names=short_names,
+        namespaced="namespaced" in flags,
+        short_names=row.split_option("shortNames"),
+        categories=row.split_option("categories"),
+        verbs=row.split_option("verbs") or ALL_VERBS,
+        subresources=tuple(map(_parse_subresource, subresources)),
+        prefix=f"/registry/{row.options['etcd']}/" if "etcd" in row.options else "",
+        stored_as=row.options.get("storedAs", api_version),
     )
 
 
-def _rbac(kind: str, plural: str, *, namespaced: bool) -> BuiltinKind:
-    return BuiltinKind(
-        group="rbac.authorization.k8s.io",
-        version="v1",
-        kind=kind,
-        plural=plural,
-        prefix=f"/registry/{plural}/",
-        namespaced=namespaced,
-    )
+def _parse_subresource(row: Row) -> Subresource:
+    verbs = row.split_option("verbs") or STATUS_VERBS
+    return Subresource(row.words[0], verbs, row.options.get("kind", ""), row.options.get("apiVersion", ""))
 
 
-def _admission(kind: str, plural: str, *subresources: Subresource, since: KubeVersion = V1_33) -> BuiltinKind:
-    return BuiltinKind(
-        group="admissionregistration.k8s.io",
-        version="v1",
-        kind=kind,
-        plural=plural,
-        prefix=f"/registry/{plural}/",
-        categories=("api-extensions",),
-        subresources=subresources,
-        since=since,
-    )
-
-
-def _review(group: str, kind: str, plural: str, *, namespaced: bool = False) -> BuiltinKind:
-    return BuiltinKind(
-        group=group, version="v1", kind=kind, plural=plural, prefix="", namespaced=namespaced, verbs=CREATE_ONLY
-    )
-
-
-NAMESPACE: Final = BuiltinKind(
-    group="",
-    version="v1",
-    kind="Namespace",
-    plural="namespaces",
-    prefix="/registry/namespaces/",
-    short_names=("ns",),
-    verbs=NO_COLLECTION_DELETE,
-    subresources=(Subresource("finalize", ("update",)), STATUS),
-)
-CONFIG_MAP: Final = _core("ConfigMap", "configmaps", "cm")
-EVENT: Final = _core("Event", "events", "ev")
-SECRET: Final = _core("Secret", "secrets")
-SERVICE_ACCOUNT: Final = _core("ServiceAccount", "serviceaccounts", "sa")
-EVENTS_V1_EVENT: Final = BuiltinKind(
-    group="events.k8s.io",
-    version="v1",
-    kind="Event",
-    plural="events",
-    prefix=EVENT.prefix,
-    namespaced=True,
-    short_names=EVENT.short_names,
-    stored_as=StorageKind("", "v1"),
-)
-SELF_SUBJECT_REVIEW: Final = _review("authentication.k8s.io", "SelfSubjectReview", "selfsubjectreviews")
-TOKEN_REVIEW: Final = _review("authentication.k8s.io", "TokenReview", "tokenreviews")
-LOCAL_SUBJECT_ACCESS_REVIEW: Final = _review(
-    "authorization.k8s.io", "LocalSubjectAccessReview", "localsubjectaccessreviews", namespaced=True
-)
-SELF_SUBJECT_ACCESS_REVIEW: Final = _review(
-    "authorization.k8s.io", "SelfSubjectAccessReview", "selfsubjectaccessreviews"
-)
-SELF_SUBJECT_RULES_REVIEW: Final = _review("authorization.k8s.io", "SelfSubjectRulesReview", "selfsubjectrulesreviews")
-SUBJECT_ACCESS_REVIEW: Final = _review("authorization.k8s.io", "SubjectAccessReview", "subjectaccessreviews")
-CLUSTER_ROLE_BINDING: Final = _rbac("ClusterRoleBinding", "clusterrolebindings", namespaced=False)
-CLUSTER_ROLE: Final = _rbac("ClusterRole", "clusterroles", namespaced=False)
-ROLE_BINDING: Final = _rbac("RoleBinding", "rolebindings", namespaced=True)
-ROLE: Final = _rbac("Role", "roles", namespaced=True)
-MUTATING_POLICY: Final = _admission("MutatingAdmissionPolicy", "mutatingadmissionpolicies", since=V1_36)
-MUTATING_POLICY_BINDING: Final = _admission(
-    "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings", since=V1_36
-)
-MUTATING_WEBHOOKS: Final = _admission("MutatingWebhookConfiguration", "mutatingwebhookconfigurations")
-VALIDATING_POLICY: Final = _admission("ValidatingAdmissionPolicy", "validatingadmissionpolicies", STATUS)
-VALIDATING_POLICY_BINDING: Final = _admission("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings")
-VALIDATING_WEBHOOKS: Final = _admission("ValidatingWebhookConfiguration", "validatingwebhookconfigurations")
-CUSTOM_RESOURCE_DEFINITION: Final = BuiltinKind(
-    group="apiextensions.k8s.io",
-    version="v1",
-    kind="CustomResourceDefinition",
-    plural="customresourcedefinitions",
-    prefix="/registry/apiextensions.k8s.io/customresourcedefinitions/",
-    short_names=("crd", "crds"),
-    categories=("api-extensions",),
-    subresources=(STATUS,),
-    stored_as=StorageKind("apiextensions.k8s.io", "v1beta1"),
-)
-LEASE: Final = BuiltinKind(
-    group="coordination.k8s.io",
-    version="v1",
-    kind="Lease",
-    plural="leases",
-    prefix="/registry/leases/",
-    namespaced=True,
-)
-MIGRATION: Final = BuiltinKind(
-    group="storagemigration.k8s.io",
-    version="v1beta1",
-    kind="StorageVersionMigration",
-    plural="storageversionmigrations",
-    prefix="/registry/storageversionmigrations/",
-    subresources=(STATUS,),
-    since=V1_36,
-)
+CONFIG_MAP: Final = find_kind("v1", "ConfigMap")
+EVENT: Final = find_kind("v1", "Event")
+NAMESPACE: Final = find_kind("v1", "Namespace")
+SECRET: Final = find_kind("v1", "Secret")
+SERVICE_ACCOUNT: Final = replace(find_kind("v1", "ServiceAccount"), subresources=())  # /token is not served
+EVENTS_V1_EVENT: Final = find_kind("events.k8s.io/v1", "Event")
+SELF_SUBJECT_REVIEW: Final = find_kind("authentication.k8s.io/v1", "SelfSubjectReview")
+TOKEN_REVIEW: Final = find_kind("authentication.k8s.io/v1", "TokenReview")
+LOCAL_SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "LocalSubjectAccessReview")
+SELF_SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SelfSubjectAccessReview")
+SELF_SUBJECT_RULES_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SelfSubjectRulesReview")
+SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SubjectAccessReview")
+CLUSTER_ROLE_BINDING: Final = find_kind("rbac.authorization.k8s.io/v1", "ClusterRoleBinding")
+CLUSTER_ROLE: Final = find_kind("rbac.authorization.k8s.io/v1", "ClusterRole")
+ROLE_BINDING: Final = find_kind("rbac.authorization.k8s.io/v1", "RoleBinding")
+ROLE: Final = find_kind("rbac.authorization.k8s.io/v1", "Role")
+MUTATING_POLICY: Final = find_kind("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy")
+MUTATING_POLICY_BINDING: Final = find_kind("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicyBinding")
+MUTATING_WEBHOOKS: Final = find_kind("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration")
+VALIDATING_POLICY: Final = find_kind("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy")
+VALIDATING_POLICY_BINDING: Final = find_kind("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicyBinding")
+VALIDATING_WEBHOOKS: Final = find_kind("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration")
+CUSTOM_RESOURCE_DEFINITION: Final = find_kind("apiextensions.k8s.io/v1", "CustomResourceDefinition")
+LEASE: Final = find_kind("coordination.k8s.io/v1", "Lease")
+MIGRATION: Final = find_kind("storagemigration.k8s.io/v1beta1", "StorageVersionMigration")
 
 KINDS: Final = (
     CONFIG_MAP,
@@ -224,9 +184,10 @@ KINDS: Final = (
     LEASE,
     MIGRATION,
 )
-"""Groups in the order in which ``/apis`` lists them, kinds by their plurals within."""
+"""The kinds that crdkit serves, in discovery order."""
 
 
 def kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
-    """The built-in kinds that a server of that version serves."""
-    return tuple(kind for kind in KINDS if kind.since <= kube)
+    """Return the built-in kinds that crdkit serves for a Kubernetes version."""
+    available = {kind.type_name for kind in all_kinds(kube)}
+    return tuple(kind for kind in KINDS if kind.type_name in available)

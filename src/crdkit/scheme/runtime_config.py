@@ -1,4 +1,4 @@
-"""Which built-in APIs are served beside what a server serves by itself (kube-apiserver's ``--runtime-config``)."""
+"""kube-apiserver's ``--runtime-config`` option, which enables and disables built-in API versions."""
 
 from __future__ import annotations
 
@@ -9,34 +9,34 @@ from typing import Final
 from crdkit.meta.records import record
 from crdkit.scheme.kinds import MIGRATION, BuiltinKind
 
-SWITCHABLE: Final = (MIGRATION,)
-_VALUES: Final = {"": True, "true": True, "1": True, "false": False, "0": False}
+_CONFIGURABLE: Final = (MIGRATION.api_version,)
+_BOOLEANS: Final = {"": True, "true": True, "1": True, "false": False, "0": False}
 
 
 class RuntimeConfigError(ValueError):
-    """The text switches nothing; ``str()`` tells why."""
+    """A ``--runtime-config`` value is invalid or names an API that cannot be configured."""
 
 
 @record
 class RuntimeConfig:
-    """APIs switched on and off, by ``group/version``."""
+    """The APIs that were explicitly enabled or disabled, by ``group/version``."""
 
-    switches: Mapping[str, bool] = field(default_factory=dict)
+    overrides: Mapping[str, bool] = field(default_factory=dict)
 
     @classmethod
-    def parse(cls, texts: Iterable[str]) -> RuntimeConfig:
-        """From texts like ``storagemigration.k8s.io/v1beta1=true``, each of which may hold several, with commas. Raises `RuntimeConfigError`."""
-        return cls(dict(_switch(part) for text in texts for part in text.split(",") if part))
+    def parse(cls, values: Iterable[str]) -> RuntimeConfig:
+        """Parse comma-separated lists of ``group/version=true|false``. Raises `RuntimeConfigError`."""
+        return cls(dict(_parse_setting(setting) for value in values for setting in value.split(",") if setting))
 
     def is_enabled(self, kind: BuiltinKind, *, default: bool) -> bool:
-        return self.switches.get(kind.api_version, default)
+        """Report whether a kind's API version is enabled."""
+        return self.overrides.get(kind.api_version, default)
 
 
-def _switch(text: str) -> tuple[str, bool]:
-    api, _, value = text.partition("=")
-    known = {kind.api_version for kind in SWITCHABLE}
-    if api not in known:
-        raise RuntimeConfigError(f"{api!r} cannot be switched; these can: {', '.join(sorted(known))}")
-    if value not in _VALUES:
-        raise RuntimeConfigError(f"{text!r} is neither true nor false")
-    return api, _VALUES[value]
+def _parse_setting(setting: str) -> tuple[str, bool]:
+    api_version, _, value = setting.partition("=")
+    if api_version not in _CONFIGURABLE:
+        raise RuntimeConfigError(f"{api_version!r} cannot be configured; supported APIs: {', '.join(_CONFIGURABLE)}")
+    if value not in _BOOLEANS:
+        raise RuntimeConfigError(f"{setting!r} is neither true nor false")
+    return api_version, _BOOLEANS[value]

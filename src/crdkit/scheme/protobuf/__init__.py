@@ -1,0 +1,1 @@
+"""The protobuf encoding of built-in kinds."""

@@ -1,0 +1,233 @@
+"""JSON decoders for Go's primitives, slices, maps and structs."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable, Mapping
+from functools import cached_property
+from typing import Final, NamedTuple
+
+from typing_extensions import override
+
+from crdkit.gocompat import std_base64
+from crdkit.gocompat.numeric import whole
+from crdkit.meta.types import Json, JsonObject
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decode_state import Decoder, DecodeState, FieldStep
+from crdkit.scheme.types import Field
+
+_MIN_EXPONENT_NOTATION: Final = 1e21
+
+
+def number_literal(value: float) -> str:
+    """Reconstruct the likely spelling of a parsed number. Go clients use an exponent only from 1e21."""
+    if isinstance(value, float) and value.is_integer() and "e" in repr(value) and abs(value) < _MIN_EXPONENT_NOTATION:
+        return str(int(value))
+    return repr(value)
+
+
+class ScalarDecoder(Decoder):
+    """Decodes a string or a bool."""
+
+    def __init__(self, go_name: str, zero: str | bool) -> None:
+        self.go_name = self.reflect_kind = go_name
+        self.passthrough = type(zero)
+        self._zero = zero
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        return value if type(value) is self.passthrough else state.mismatch(value, self)
+
+    @override
+    def zero(self) -> Json:
+        return self._zero
+
+
+class IntegerDecoder(Decoder):
+    """Decodes a signed integer of a given width."""
+
+    def __init__(self, bits: int) -> None:
+        self.go_name = self.reflect_kind = f"int{bits}"
+        self._limit = 1 << (bits - 1)
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if type(value) is int and -self._limit <= value < self._limit:
+            return value
+        is_number = isinstance(value, int | float) and not isinstance(value, bool)
+        return state.mismatch(value, self, f"number {number_literal(value)}" if is_number else "")
+
+    @override
+    def zero(self) -> Json:
+        return 0
+
+
+class FloatDecoder(Decoder):
+    """Decodes a float64, which Go writes as an integer if it has no fraction."""
+
+    go_name = reflect_kind = "float64"
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if isinstance(value, int | float) and not isinstance(value, bool):
+            return whole(float(value))
+        return state.mismatch(value, self)
+
+    @override
+    def zero(self) -> Json:
+        return 0
+
+
+class BytesDecoder(Decoder):
+    """Decodes a byte slice to canonical base64."""
+
+    go_name = "[]uint8"
+    reflect_kind = "slice"
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if not isinstance(value, str):
+            return state.mismatch(value, self)
+        try:
+            return base64.b64encode(std_base64.decode(value)).decode("ascii")
+        except std_base64.CorruptInput as error:
+            state.error = state.error or DecodeError(str(error))
+            return None
+
+
+class SliceDecoder(Decoder):
+    """Decodes a slice. A null item becomes the zero value."""
+
+    reflect_kind = "slice"
+
+    def __init__(self, go_name: str, element: Decoder) -> None:
+        self.go_name = go_name
+        self._element = element
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if type(value) is not list:
+            return state.mismatch(value, self)
+        path, element = state.path, self._element
+        result = value.copy()
+        for index, item in enumerate(value):
+            if type(item) is not element.passthrough:
+                path.append(index)
+                result[index] = element.zero() if item is None else element.decode(item, state)
+                path.pop()
+        return None if state.as_stored and not result else result
+
+
+class MapDecoder(Decoder):
+    """Decodes a map and sorts its keys. A null value becomes the zero value."""
+
+    reflect_kind = "map"
+
+    def __init__(self, go_name: str, element: Decoder) -> None:
+        self.go_name = go_name
+        self._element = element
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if type(value) is not dict:
+            return state.mismatch(value, self)
+        if state.duplicates:
+            state.add_duplicate_fields(value)
+        path, element = state.path, self._element
+        result = dict(sorted(value.items())) if len(value) > 1 else value.copy()
+        for key, item in value.items():
+            if type(item) is not element.passthrough:
+                path.append(key)
+                result[key] = element.zero() if item is None else element.decode(item, state)
+                path.pop()
+        return None if state.as_stored and not result else result
+
+
+class _FieldPlan(NamedTuple):
+    """The facts about a field that the decoding loop needs."""
+
+    position: int
+    passthrough: type | None
+    decoder: Decoder
+    step: FieldStep
+    omit_empty: bool
+
+
+class StructDecoder(Decoder):
+    """Decodes a struct: drops unknown and omitted fields, adds those that are always written, and orders them.
+
+    The decoders of the fields are resolved on first use, because types can be recursive.
+    """
+
+    def __init__(self, go_name: str, fields: Mapping[str, Field], resolve: Callable[[str], Decoder]) -> None:
+        self.go_name = go_name
+        self._fields = fields
+        self._resolve = resolve
+        self._positions = {name: position for position, name in enumerate(fields)}
+        self._plans: dict[str, _FieldPlan] = {}
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        if type(value) is not dict:
+            return state.mismatch(value, self)
+        if state.duplicates:
+            state.add_duplicate_fields(filter(self._fields.__contains__, value))
+        plans, path = self._plans, state.path
+        result: JsonObject = {}
+        ordered, previous = True, -1
+        for name, item in value.items():
+            plan = plans.get(name) or self._plan(name)
+            if plan is None:
+                state.add_unknown_field(name)
+                continue
+            position, passthrough, decoder, step, omit_empty = plan
+            decoded = item
+            if type(item) is not passthrough and item is not None:
+                path.append(step)
+                decoded = decoder.decode(item, state)
+                path.pop()
+            if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
+                result[name] = decoded
+                ordered, previous = ordered and position > previous, position
+        for name, zero in self._always_written:
+            if name not in result:
+                result[name], ordered = zero(), False
+        return result if ordered else {name: result[name] for name in sorted(result, key=self._positions.__getitem__)}
+
+    @override
+    def zero(self) -> Json:
+        return {name: zero() for name, zero in self._always_written}
+
+    def _plan(self, name: str) -> _FieldPlan | None:
+        field = self._fields.get(name)
+        if field is None:
+            return None
+        decoder = self._resolve(field.type)
+        step = FieldStep(self.go_name.rpartition(".")[2], name, field.embedded_in)
+        omit_empty = not field.pointer and self._is_omitted_when_unset(field)
+        plan = self._plans[name] = _FieldPlan(self._positions[name], decoder.passthrough, decoder, step, omit_empty)
+        return plan
+
+    @cached_property
+    def _always_written(self) -> list[tuple[str, Callable[[], Json]]]:
+        """The fields that Go writes even when they are unset, each with a function that returns its zero value."""
+        return [
+            (name, (lambda: None) if field.pointer else self._resolve(field.type).zero)
+            for name, field in self._fields.items()
+            if not self._is_omitted_when_unset(field)
+        ]
+
+    def _is_omitted_when_unset(self, field: Field) -> bool:
+        if field.omitempty:  # has no effect on a struct
+            return field.pointer or self._resolve(field.type).reflect_kind != "struct"
+        return field.omitzero
+
+
+PRIMITIVE_DECODERS: Final[Mapping[str, Decoder]] = {
+    "string": ScalarDecoder("string", ""),
+    "bool": ScalarDecoder("bool", False),
+    "int32": IntegerDecoder(32),
+    "int64": IntegerDecoder(64),
+    "float64": FloatDecoder(),
+    "[]byte": BytesDecoder(),
+}

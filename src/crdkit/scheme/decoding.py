@@ -1,0 +1,167 @@
+"""Decoding JSON into built-in types, with the results and errors of kube-apiserver's typed serializer."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Iterable, Mapping
+from functools import cache, partial
+from typing import Final, NamedTuple
+
+from typing_extensions import override
+
+from crdkit.gocompat import rfc3339
+from crdkit.gocompat.numeric import canonical
+from crdkit.meta import quantity
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import copied
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decode_state import Decoder, DecodeState
+from crdkit.scheme.decoders import PRIMITIVE_DECODERS, MapDecoder, SliceDecoder, StructDecoder, number_literal
+from crdkit.scheme.types import OBJECT_META, STRUCT, get_type, go_type_name, json_fields, split_container
+
+_SCHEMA: Final = "apiextensions.v1.JSONSchemaProps"
+_ZERO_TIMES: Final = ("0001-01-01T00:00:00Z", "0001-01-01T00:00:00.000000Z")
+
+
+class Decoded(NamedTuple):
+    """A decoded value in the form that Go would write it, and the errors that strict decoding reports."""
+
+    value: Json
+    strict_errors: list[str]
+    """Messages such as ``unknown field "spec.a"`` and ``duplicate field "spec.b"``, in document order."""
+    strict_paths: list[str]
+    """The field path of each strict error."""
+    converter_errors: list[str]
+    """The unknown fields as the unstructured converter reports them: sorted, and without map keys in their paths."""
+
+
+def decode(
+    type_name: str, value: Json, *, kube: KubeVersion, duplicates: Iterable[str] = (), keep_empty: bool = False
+) -> Decoded:
+    """Decode a JSON value into a built-in type such as ``core.v1.Pod``. Raises `DecodeError`.
+
+    The input is not modified, and the result shares only FieldsV1 and RawExtension values with it. ``duplicates`` are
+    the JSON parser's duplicate field messages; those that Go would notice become strict errors. With ``keep_empty``,
+    empty lists and maps stay, as they do in Go's memory until the object is written.
+    """
+    state = DecodeState(kube, duplicates, keep_empty=keep_empty)
+    decoded = _run(type_name, value, state)
+    errors = state.strict_errors
+    return Decoded(decoded, list(errors), list(errors.values()), sorted(state.converter_errors))
+
+
+def normalize(type_name: str, obj: JsonObject, *, kube: KubeVersion) -> JsonObject:
+    """Return an object as kube-apiserver reads it back from protobuf storage.
+
+    The result is that of `decode`, except that an empty list or map without omitempty becomes null.
+    """
+    normalized: JsonObject = _run(type_name, obj, DecodeState(kube, as_stored=True))
+    return normalized
+
+
+def _run(type_name: str, value: Json, state: DecodeState) -> Json:
+    decoded = state.run(_decoder_for(type_name, state.kube), value)
+    # Before 1.34 an unset creationTimestamp is null. Only templates keep that: the server sets an object's own.
+    metadata = decoded if type_name == OBJECT_META else decoded.get("metadata") if type(decoded) is dict else None
+    if metadata and metadata.get("creationTimestamp", "") is None:
+        del metadata["creationTimestamp"]
+    return decoded
+
+
+@cache
+def _decoder_for(expression: str, kube: KubeVersion) -> Decoder:
+    if decoder := PRIMITIVE_DECODERS.get(expression) or _CUSTOM_DECODERS.get(expression):
+        return decoder
+    go_name = go_type_name(expression)
+    container, element = split_container(expression)
+    if container:
+        return (SliceDecoder if container == "[]" else MapDecoder)(go_name, _decoder_for(element, kube))
+    underlying = get_type(expression, kube).underlying
+    if underlying == STRUCT:
+        return StructDecoder(go_name, json_fields(expression, kube), lambda name: _decoder_for(name, kube))
+    named = copy.copy(_decoder_for(underlying, kube))
+    named.go_name = go_name
+    return named
+
+
+class _CustomDecoder(Decoder):
+    """Decodes a Go type that has its own UnmarshalJSON method."""
+
+    def __init__(self, function: Callable[[Json, DecodeState], Json], zero: str | int | None = None) -> None:
+        self._function = function
+        self._zero = zero
+
+    @override
+    def decode(self, value: Json, state: DecodeState) -> Json:
+        return self._function(value, state)
+
+    @override
+    def zero(self) -> Json:
+        return self._zero
+
+
+def _nested(expression: str, value: Json, state: DecodeState) -> Json:
+    return state.run_nested(_decoder_for(expression, state.kube), value)
+
+
+def _decode_time(layout: str, value: Json, state: DecodeState) -> Json:
+    try:
+        timestamp = rfc3339.canonical(value if type(value) is str else _nested("string", value, state), layout)
+    except rfc3339.TimeError as error:
+        raise DecodeError(str(error)) from error
+    return None if timestamp in _ZERO_TIMES else timestamp
+
+
+def _decode_quantity(value: Json, _state: DecodeState) -> Json:
+    # Go parses the raw JSON token, so a bool, array or object fails like a malformed string.
+    literal = value.strip(" ") if type(value) is str else number_literal(value) if type(value) in (int, float) else ""
+    try:
+        return str(quantity.parse(literal))
+    except quantity.QuantityError as error:
+        raise DecodeError(str(error)) from error
+
+
+def _decode_int_or_string(value: Json, state: DecodeState) -> Json:
+    return value if type(value) is str else _nested("int32", value, state)
+
+
+def _decode_any(value: Json, state: DecodeState) -> Json:
+    return copied(value) if state.keep_empty else canonical(value)
+
+
+def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:
+    if isinstance(value, bool):
+        return value
+    if isinstance(value, dict):
+        return _nested(_SCHEMA, value, state)
+    raise DecodeError("boolean or JSON schema expected")
+
+
+def _decode_schema_or_array(value: Json, state: DecodeState) -> Json:
+    """Decode ``items``. Go turns a scalar into a set but empty value, which ``keep_empty`` represents as True."""
+    if isinstance(value, dict):
+        return _nested(_SCHEMA, value, state)
+    decoded = _nested(f"[]{_SCHEMA}", value, state) if isinstance(value, list) else True
+    return decoded if state.keep_empty or decoded not in ([], True) else None
+
+
+def _decode_schema_or_strings(value: Json, state: DecodeState) -> Json:
+    if isinstance(value, dict):
+        return _nested(_SCHEMA, value, state)
+    return _nested("[]string", value, state) if isinstance(value, list) and value else None
+
+
+_RAW: Final = _CustomDecoder(lambda value, _state: value)
+_CUSTOM_DECODERS: Final[Mapping[str, Decoder]] = {
+    "meta.v1.Time": _CustomDecoder(partial(_decode_time, rfc3339.LAYOUT)),
+    "meta.v1.MicroTime": _CustomDecoder(partial(_decode_time, rfc3339.MICRO_LAYOUT)),
+    "meta.v1.FieldsV1": _RAW,
+    "runtime.RawExtension": _RAW,
+    "resource.Quantity": _CustomDecoder(_decode_quantity, zero="0"),
+    "intstr.IntOrString": _CustomDecoder(_decode_int_or_string, zero=0),
+    "apiextensions.v1.JSON": _CustomDecoder(_decode_any),
+    "apiextensions.v1.JSONSchemaPropsOrArray": _CustomDecoder(_decode_schema_or_array),
+    "apiextensions.v1.JSONSchemaPropsOrBool": _CustomDecoder(_decode_schema_or_bool),
+    "apiextensions.v1.JSONSchemaPropsOrStringArray": _CustomDecoder(_decode_schema_or_strings),
+}

@@ -1,0 +1,228 @@
+"""Building blocks that convert between JSON values and protobuf messages.
+
+The output matches Go's generated code byte for byte: fields are ordered by number and map entries by key.
+"""
+
+from __future__ import annotations
+
+import base64
+import math
+import struct
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable
+from functools import cached_property
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import json
+from crdkit.gocompat.protobuf_wire import (
+    FIXED_64,
+    LENGTH,
+    VARINT,
+    Payload,
+    ProtobufError,
+    encode_varint,
+    iter_fields,
+    to_int32,
+    to_int64,
+)
+from crdkit.meta.types import Json, JsonObject
+
+MAX_DEPTH: Final = 200
+"""The limit on nested messages, which keeps decoding within the interpreter's recursion limit."""
+
+
+class Codec(ABC):
+    """Converts between a JSON value and the payload of a field, which excludes the tag and the length."""
+
+    wire_type = LENGTH
+
+    @abstractmethod
+    def encode(self, value: Json) -> bytes:
+        """Encode a value, or the zero value for None."""
+
+    @abstractmethod
+    def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
+        """Decode a payload. A message is merged into the ``previous`` value of its field. Raises `ProtobufError`."""
+
+
+class Scalar(Codec):
+    """A value without fields, defined by a pair of functions."""
+
+    def __init__(self, wire_type: int, encode: Callable[[Json], bytes], decode: Callable[[Payload], Json]) -> None:
+        self.wire_type, self._encode, self._decode = wire_type, encode, decode
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        return self._encode(value)
+
+    @override
+    def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
+        return self._decode(payload)
+
+
+def _decode_double(payload: Payload) -> float:
+    value: float = struct.unpack("<d", payload)[0]
+    if not math.isfinite(value):
+        raise ProtobufError(f"json: unsupported value: {value}")
+    return value
+
+
+def _decode_json(payload: Payload) -> Json:
+    try:
+        return json.decode(bytes(payload)) if payload else None
+    except json.JsonError as error:
+        raise ProtobufError(str(error)) from error
+
+
+STRING: Final = Scalar(
+    LENGTH, lambda value: (value or "").encode("utf-8", "surrogatepass"), lambda data: str(data, "utf-8", "crdkit.go")
+)
+BOOL: Final = Scalar(VARINT, lambda value: b"\x01" if value else b"\x00", bool)
+INT32: Final = Scalar(VARINT, lambda value: encode_varint(value or 0), to_int32)
+INT64: Final = Scalar(VARINT, lambda value: encode_varint(value or 0), to_int64)
+DOUBLE: Final = Scalar(FIXED_64, lambda value: struct.pack("<d", value or 0), _decode_double)
+BYTES: Final = Scalar(LENGTH, bytes, memoryview)
+BASE64: Final = Scalar(
+    LENGTH, lambda value: base64.b64decode(value or ""), lambda data: base64.b64encode(data).decode()
+)
+RAW_JSON: Final = Scalar(LENGTH, json.encode, _decode_json)
+
+
+class Field:
+    """A singular field, stored under ``name`` in the JSON object.
+
+    With ``always``, a missing value is encoded as the zero value, as Go does for a field that is not a pointer.
+    """
+
+    def __init__(self, name: str, number: int, codec: Codec, *, always: bool = False, go_name: str = "") -> None:
+        self.name, self.number, self.codec, self.always = name, number, codec, always
+        self.go_name = go_name or name
+        self.wire_type = codec.wire_type
+        self._tag = encode_varint(number << 3 | codec.wire_type)
+
+    def encode(self, value: Json) -> bytes:
+        """Encode a value with its tag."""
+        payload = self.codec.encode(value)
+        return self._tag + encode_varint(len(payload)) + payload if self.wire_type == LENGTH else self._tag + payload
+
+    def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
+        """Decode one occurrence of the field into the enclosing object."""
+        obj[self.name] = self.codec.decode(payload, obj.get(self.name), depth)
+
+
+class InlineField(Field):
+    """A message whose fields appear directly in the enclosing JSON object, so `encode` receives that object."""
+
+    @override
+    def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
+        self.codec.decode(payload, obj, depth)
+
+
+class RepeatedField(Field):
+    """A repeated field, which is a list in JSON. Kubernetes' messages are proto2, so numbers are not packed."""
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        return b"".join(map(super().encode, value))
+
+    @override
+    def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
+        obj.setdefault(self.name, []).append(self.codec.decode(payload, None, depth))
+
+
+class MapField(Field):
+    """A map from strings to length-delimited values, which is an object in JSON."""
+
+    def __init__(self, name: str, number: int, codec: Codec, *, go_name: str = "") -> None:
+        super().__init__(name, number, BYTES, go_name=go_name)
+        self._key, self._value = Field("key", 1, STRING), Field("value", 2, codec)
+        self._entry = Message(name, lambda: (self._key, self._value))
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        entries = [self._key.encode(key) + self._value.encode(value[key]) for key in sorted(value)]
+        return b"".join(map(super().encode, entries))
+
+    @override
+    def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
+        entry = self._entry.decode(payload, None, depth)
+        obj.setdefault(self.name, {})[entry.get("key", "")] = entry.get("value")
+
+
+class Message(Codec):
+    """A message, which is an object in JSON. Unknown fields are skipped in both directions.
+
+    ``fields`` is called on first use, so messages can be recursive.
+    """
+
+    def __init__(self, name: str, fields: Callable[[], Iterable[Field]]) -> None:
+        self._name, self._make_fields = name, fields
+
+    @cached_property
+    def _by_number(self) -> dict[int, Field]:
+        return {field.number: field for field in sorted(self._make_fields(), key=lambda field: field.number)}
+
+    @cached_property
+    def _by_name(self) -> dict[str, Field]:
+        return {field.name: field for field in self._by_number.values() if not isinstance(field, InlineField)}
+
+    @cached_property
+    def _inline(self) -> list[Field]:
+        return [field for field in self._by_number.values() if isinstance(field, InlineField)]
+
+    @cached_property
+    def _unset(self) -> dict[int, bytes]:
+        """The encoding of each field when it has no value, in output order."""
+        return {number: field.encode(None) if field.always else b"" for number, field in self._by_number.items()}
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        parts, fields = self._unset.copy(), self._by_name
+        for name, item in value.items() if value else ():
+            if item is not None and (field := fields.get(name)):
+                parts[field.number] = field.encode(item)
+        for field in self._inline:
+            parts[field.number] = field.encode(value)
+        return b"".join(parts.values())
+
+    @override
+    def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
+        if depth > MAX_DEPTH:
+            raise ProtobufError(f"proto: {self._name}: exceeded the maximum nesting depth of {MAX_DEPTH}")
+        obj, fields = {} if previous is None else previous, self._by_number
+        for number, wire_type, content in iter_fields(payload, self._name):
+            if field := fields.get(number):
+                if wire_type != field.wire_type:
+                    raise ProtobufError(f"proto: wrong wireType = {wire_type} for field {field.go_name}")
+                field.decode_into(obj, content, depth + 1)
+        return obj
+
+
+class Adapter(Codec):
+    """A message whose JSON form is not simply an object of its fields, such as a timestamp or a union."""
+
+    def __init__(
+        self, message: Codec, to_fields: Callable[[Json], JsonObject], from_fields: Callable[[JsonObject], Json]
+    ) -> None:
+        self._message, self._to_fields, self._from_fields = message, to_fields, from_fields
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        return self._message.encode(self._to_fields(value))
+
+    @override
+    def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
+        return self._from_fields(self._message.decode(payload, None, depth))
+
+
+def one_of(choose: Callable[[Json], str], *fields: Field) -> Codec:
+    """Return the codec of a union. Its JSON form is the value of the one field that ``choose`` names."""
+    message = Message(fields[0].name, lambda: fields)
+    return Adapter(message, lambda value: {choose(value): value}, lambda obj: next(iter(obj.values()), None))
+
+
+def wrapper(field: Field) -> Codec:
+    """Return the codec of a message with a single field. Its JSON form is the value of that field."""
+    return one_of(lambda _: field.name, field)

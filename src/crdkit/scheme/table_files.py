@@ -1,0 +1,52 @@
+"""The line format shared by the files in ``scheme/data``, which docs/built-in-types.md describes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.meta.version import KubeVersion
+
+DATA_DIRECTORY: Final = Path(__file__).parent / "data"
+
+
+class Row(NamedTuple):
+    """One line of a table: its positional columns followed by flags, and its ``key=value`` options."""
+
+    words: list[str]
+    options: dict[str, str]
+
+    def split_option(self, key: str) -> tuple[str, ...]:
+        """Return the items of a comma-separated option, or nothing if it is absent."""
+        return tuple(self.options[key].split(",")) if key in self.options else ()
+
+
+def parse_entries(content: str, kube: KubeVersion) -> list[tuple[Row, list[Row]]]:
+    """Return the entries that exist in a Kubernetes version: each unindented row with the indented rows below it."""
+    entries: list[tuple[Row, list[Row]]] = []
+    for indented, row in _parse_rows(content):
+        if not _applies_to(row, kube):
+            continue
+        if indented:
+            entries[-1][1].append(row)
+        else:
+            entries.append((row, []))
+    return entries
+
+
+def _parse_rows(content: str) -> Iterator[tuple[bool, Row]]:
+    for line in content.splitlines():
+        if line and not line.startswith("#"):
+            cells = line.split()
+            options = dict(cell.split("=", 1) for cell in cells if "=" in cell)
+            yield line.startswith(" "), Row([cell for cell in cells if "=" not in cell], options)
+
+
+def _applies_to(row: Row, kube: KubeVersion) -> bool:
+    since, before = row.options.get("since"), row.options.get("before")
+    return (since is None or kube >= _release(since)) and (before is None or kube < _release(before))
+
+
+def _release(version: str) -> tuple[int, ...]:
+    return tuple(map(int, version.split(".")))

@@ -1,0 +1,207 @@
+"""The table of built-in Go types. Each package is read, and each type parsed, on first use.
+
+A type is named by its package and Go name: ``core.v1.Pod``, ``resource.Quantity``. A type expression is such a name,
+a primitive, ``[]T`` or ``map[K]T``. The caches here are bounded by the size of the table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from functools import cache
+from typing import Final
+
+from crdkit.meta.records import record
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.table_files import DATA_DIRECTORY, Row, parse_entries
+
+PRIMITIVES: Final = frozenset({"string", "bool", "int32", "int64", "float64", "[]byte", "raw"})
+"""``raw`` is a protobuf bytes field that contains JSON."""
+STRUCT: Final = "struct"
+CUSTOM: Final = "custom"
+OBJECT_META: Final = "meta.v1.ObjectMeta"
+
+_OPENAPI_PREFIXES: Final = {
+    "apiextensions.v1": "io.k8s.apiextensions-apiserver.pkg.apis.",
+    "apiregistration.v1": "io.k8s.kube-aggregator.pkg.apis.",
+    "intstr": "io.k8s.apimachinery.pkg.util.",
+    "meta.v1": "io.k8s.apimachinery.pkg.apis.",
+    "resource": "io.k8s.apimachinery.pkg.api.",
+    "runtime": "io.k8s.apimachinery.pkg.",
+}
+
+
+@record(kw_only=True)
+class Field:
+    """A field of a Go struct."""
+
+    name: str
+    """The JSON name, or the type's name for an embedded struct."""
+    type: str
+    """The type expression, without the pointer."""
+    number: int
+    """The protobuf field number, or 0 if the message lacks this field."""
+    pointer: bool
+    omitempty: bool
+    omitzero: bool
+    required: bool
+    inline: bool
+    """Whether this is an embedded struct: flattened in JSON, but a message of its own in protobuf."""
+    options: Mapping[str, str]
+    embedded_in: tuple[str, ...] = ()
+    """In the result of `json_fields`, the embedded structs that the field was promoted from."""
+
+    @property
+    def go_name(self) -> str:
+        """The name of the field in Go."""
+        return self.options.get("go") or self.name[0].upper() + self.name[1:]
+
+    @property
+    def element_type(self) -> str:
+        """The type of the items of ``[]T`` or the values of ``map[K]T``, and otherwise the type itself."""
+        return split_container(self.type)[1]
+
+    @property
+    def patch_strategies(self) -> tuple[str, ...]:
+        """The strategic merge patch strategies: any of ``merge``, ``replace`` and ``retainKeys``."""
+        return tuple(self.options["patchStrategy"].split(",")) if "patchStrategy" in self.options else ()
+
+    @property
+    def patch_merge_key(self) -> str:
+        """The field that identifies list items in a strategic merge patch, or an empty string."""
+        return self.options.get("patchMergeKey", "")
+
+
+@record
+class GoType:
+    """A named Go type."""
+
+    underlying: str
+    """`STRUCT`, `CUSTOM` for a struct with its own JSON representation, or a type expression."""
+    fields: tuple[Field, ...]
+    wrapped: bool
+    """Whether this is a slice that protobuf wraps in a message."""
+    options: Mapping[str, str]
+
+
+@cache
+def get_type(name: str, kube: KubeVersion) -> GoType:
+    """Return a named type as a Kubernetes version defines it. Raises `KeyError` if that version lacks it."""
+    package, _, local_name = name.rpartition(".")
+    block = _read_blocks("supplement").get(name)
+    if block is None and package in _packages():
+        block = _read_blocks(f"types/{package}").get(local_name)
+    entries = parse_entries(block or "", kube)
+    if not entries:
+        raise KeyError(name)
+    header, rows = entries[0]
+    _, underlying, *flags = header.words
+    if underlying not in (STRUCT, CUSTOM):
+        underlying = _qualify(underlying, package)
+    return GoType(underlying, tuple(_parse_field(row, package) for row in rows), "wrapped" in flags, header.options)
+
+
+@cache
+def json_fields(name: str, kube: KubeVersion) -> Mapping[str, Field]:
+    """Return a struct's fields by JSON name, in Go's order and with embedded structs flattened.
+
+    The result is empty for a type that is not a struct in JSON.
+    """
+    if name in PRIMITIVES or split_container(name)[0] or get_type(name, kube).underlying != STRUCT:
+        return {}
+    return {field.name: field for field in _flatten(get_type(name, kube), kube)}
+
+
+def split_container(expression: str) -> tuple[str, str]:
+    """Split ``[]T`` into ``("[]", "T")`` and ``map[K]T`` into ``("map[K]", "T")``. Others give ``("", expression)``."""
+    if expression in PRIMITIVES or "]" not in expression:
+        return "", expression
+    container, _, element = expression.partition("]")
+    return f"{container}]", element
+
+
+def go_type_name(expression: str) -> str:
+    """Format a type expression as Go prints it in errors, such as ``[]v1.Container``."""
+    container, element = split_container(expression)
+    if container == "[]":
+        return f"[]{go_type_name(element)}"
+    if container:
+        return f"map[{go_type_name(container[4:-1])}]{go_type_name(element)}"
+    return "[]uint8" if expression == "[]byte" else ".".join(expression.split(".")[-2:])
+
+
+def type_name_for_kind(api_version: str, kind: str) -> str:
+    """Return the name that the type of a built-in kind has, without checking that it exists."""
+    group, _, version = api_version.rpartition("/")
+    return f"{group.partition('.')[0] or 'core'}.{version}.{kind}"
+
+
+def find_type_name(api_version: str, kind: str, kube: KubeVersion) -> str | None:
+    """Return the type name for an apiVersion and kind sent by a client, or None if it is not a built-in kind.
+
+    Status, DeleteOptions and the discovery documents are recognized under every apiVersion.
+    """
+    for name, declared in ((type_name_for_kind(api_version, kind), api_version), (f"meta.v1.{kind}", "v1")):
+        try:
+            if get_type(name, kube).options.get("apiVersion") == declared:
+                return name
+        except KeyError:
+            continue
+    return None
+
+
+def to_openapi_name(name: str) -> str:
+    """Convert ``core.v1.Pod`` to ``io.k8s.api.core.v1.Pod``."""
+    return _OPENAPI_PREFIXES.get(name.rpartition(".")[0], "io.k8s.api.") + name
+
+
+def from_openapi_name(name: str) -> str:
+    """Convert ``io.k8s.api.core.v1.Pod`` to ``core.v1.Pod``."""
+    parts = name.split(".")
+    return ".".join(parts[-2:] if parts[-2] in _OPENAPI_PREFIXES else parts[-3:])
+
+
+@cache
+def _packages() -> frozenset[str]:
+    return frozenset(path.stem for path in (DATA_DIRECTORY / "types").iterdir())
+
+
+@cache
+def _read_blocks(stem: str) -> Mapping[str, str]:
+    """Return the unparsed lines of each type in a table file."""
+    blocks = (DATA_DIRECTORY / f"{stem}.txt").read_text(encoding="utf-8").split("\n\n")
+    return {block.partition(" ")[0]: block for block in blocks}
+
+
+def _parse_field(row: Row, package: str) -> Field:
+    name, expression, number, *flags = row.words
+    return Field(
+        name=name,
+        type=_qualify(expression.strip("*?!"), package),
+        number=int(number),
+        pointer=expression.startswith("*"),
+        omitempty=expression.endswith("?"),
+        omitzero=expression.endswith("!"),
+        required="required" in flags,
+        inline="inline" in flags,
+        options=row.options,
+    )
+
+
+def _qualify(expression: str, package: str) -> str:
+    """Add the package to the names in a type expression that have none."""
+    container, element = split_container(expression)
+    if container == "[]":
+        return f"[]{_qualify(element, package)}"
+    if container:
+        return f"map[{_qualify(container[4:-1], package)}]{_qualify(element, package)}"
+    return expression if expression in PRIMITIVES or "." in expression else f"{package}.{expression}"
+
+
+def _flatten(struct: GoType, kube: KubeVersion) -> Iterator[Field]:
+    for field in struct.fields:
+        if field.inline:
+            for promoted in json_fields(field.type, kube).values():
+                yield replace(promoted, embedded_in=(field.name, *promoted.embedded_in))
+        else:
+            yield field
