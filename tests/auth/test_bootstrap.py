@@ -8,7 +8,8 @@ from crdkit.auth import bootstrap
 from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
 from crdkit.auth.rules import PolicyRule, allows
 from crdkit.meta.version import DEFAULT
-from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, FIELDS
+from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
+from crdkit.scheme.decoding import decode
 
 
 def rules_of(group: str) -> list[PolicyRule]:
@@ -54,8 +55,8 @@ def test_everybody_known_may_ask_what_he_may() -> None:
 
 def test_all_are_in_order() -> None:
     for role in bootstrap.cluster_roles():
-        assert FIELDS.decode("ClusterRole", role).value == role
+        assert decode("rbac.v1.ClusterRole", role, kube=DEFAULT).value == role
         assert not list(CLUSTER_ROLE.check(role, DEFAULT))
     for binding in bootstrap.cluster_role_bindings():
-        assert FIELDS.decode("ClusterRoleBinding", binding).value == binding
+        assert decode("rbac.v1.ClusterRoleBinding", binding, kube=DEFAULT).value == binding
         assert not list(CLUSTER_ROLE_BINDING.check(binding, DEFAULT))

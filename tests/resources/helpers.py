@@ -6,12 +6,16 @@ from typing import Any
 
 from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.resources.builtin.strategy import Behaviour
+from crdkit.resources.core import event
+from crdkit.scheme.decoding import decode
+from crdkit.scheme.kinds import KINDS
 
 
 def read(behaviour: Behaviour, kind: str, obj: dict[str, Any], kube: KubeVersion = V1_36) -> dict[str, Any]:
     """The object as it stands after decoding and defaulting."""
-    value: dict[str, Any] = behaviour.fields.decode(
-        kind, {"kind": kind, "metadata": {"name": "a"}, **obj}, kube=kube
+    matching = [each for each in KINDS if each.kind == kind]
+    value: dict[str, Any] = decode(
+        matching[behaviour is event.EVENT].type_name, {"kind": kind, "metadata": {"name": "a"}, **obj}, kube=kube
     ).value
     behaviour.default(value)
     return value

@@ -157,7 +157,7 @@ def test_json_is_read_as_it_is() -> None:
         ("/registry/secrets/a/b", b"k8s:enc:aescbc:v1:key:xxx", "it is encrypted"),
         ("/registry/secrets/a/b", b"??", "it is neither JSON nor protobuf"),
         ("/registry/secrets/a/b", b"k8s\0\xff", "unexpected EOF"),
-        ("/registry/example.com/pods/a/b", b"k8s\0\x0a\x0a\x0a\x02v1\x12\x04Node", "v1 Node is not known"),
+        ("/registry/example.com/pods/a/b", b"k8s\0\x0a\x0a\x0a\x02v1\x12\x04Kite", "v1 Kite is not known"),
     ],
 )
 def test_what_cannot_be_read_is_left_out_and_told(

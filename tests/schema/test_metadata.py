@@ -8,10 +8,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.version import V1_36
 from crdkit.schema.metadata import decode_metadata, is_canonical
+from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.types import OBJECT_META
 
 NAMES = [
     "name",
@@ -36,7 +37,7 @@ METADATA = st.dictionaries(
 @given(METADATA)
 def test_plain_metadata_is_decoded_as_it_is(metadata: dict[str, Any]) -> None:
     if is_canonical(metadata):
-        assert OBJECT_META.decode("ObjectMeta", metadata, kube=V1_36) == (metadata, [], [], [])
+        assert decoding.decode(OBJECT_META, metadata, kube=V1_36) == (metadata, [], [], [])
 
 
 def test_what_most_objects_have_is_plain() -> None:

@@ -1,121 +1,53 @@
-"""Built-in kinds as protocol buffers, against JSON and against bytes that a real server sent."""
+"""The protobuf encoding of built-in kinds."""
 
 from __future__ import annotations
 
-import string
 from contextlib import suppress
-from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from crdkit.builtin.protobuf.meta import META
 from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import ProtobufError
-from crdkit.meta.goprotobuf import DEEPEST, MessageTable
-from crdkit.scheme.kinds import KINDS
+from crdkit.meta.version import DEFAULT
+from crdkit.scheme.decoding import normalize
+from crdkit.scheme.kinds import all_kinds
 from crdkit.scheme.protobuf import envelope
+from crdkit.scheme.protobuf.codec import MAX_DEPTH
+from crdkit.scheme.protobuf.messages import codec_for
+from tests.scheme.samples import VERSIONS, sample
 
-ANYTHING = st.recursive(
-    st.none() | st.booleans() | st.integers(-(2**63), 2**63 - 1) | st.text(max_size=5),
-    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=3), inner, max_size=3),
-    max_leaves=5,
+SCHEMA = "apiextensions.v1.JSONSchemaProps"
+
+
+def decode_message(name, data):
+    return codec_for(name, DEFAULT).decode(memoryview(data))
+
+
+@pytest.mark.parametrize("kube", VERSIONS, ids=str)
+@pytest.mark.parametrize("zero", [False, True])
+def test_every_field_of_every_kind_survives_a_round_trip(kube, zero):
+    for kind in all_kinds(kube):
+        obj = sample(kind.type_name, kube, zero=zero) | {"apiVersion": kind.api_version, "kind": kind.kind}
+        expected = normalize(kind.type_name, obj, kube=kube) if zero else obj
+        decoded = envelope.decode(envelope.unwrap(envelope.encode(expected, kube)), kube)
+        assert normalize(kind.type_name, decoded, kube=kube) == expected
+
+
+@pytest.mark.parametrize(
+    "schema",
+    [
+        {"items": [{"type": "string"}], "additionalProperties": {}, "dependencies": {"a": {}}},
+        {"items": {}, "additionalProperties": False, "dependencies": {"a": ["b"]}, "enum": [None, 0, ""]},
+    ],
 )
-MOMENTS = st.datetimes().map(lambda moment: f"{moment.year:04d}-{moment:%m-%dT%H:%M:%S}")
-SCALARS: dict[str, st.SearchStrategy[Any]] = {
-    "string": st.text(max_size=8),
-    "bool": st.booleans(),
-    "int32": st.integers(-(2**31), 2**31 - 1),
-    "int64": st.integers(-(2**63), 2**63 - 1),
-    "float64": st.floats(allow_nan=False, allow_infinity=False),
-    "[]byte": st.sampled_from(["", "AA==", "aGVsbG8="]),
-    "json": ANYTHING,
-    "Time": MOMENTS.map(lambda text: f"{text}Z"),
-    "MicroTime": st.tuples(MOMENTS, st.integers(0, 999_999)).map(lambda parts: f"{parts[0]}.{parts[1]:06d}Z"),
-}
+def test_schema_unions_survive_a_round_trip(schema):
+    decoded = decode_message(SCHEMA, codec_for(SCHEMA, DEFAULT).encode(schema))
+    assert normalize(SCHEMA, decoded, kube=DEFAULT) == schema
 
 
-def values(table: MessageTable, kind: str, depth: int) -> st.SearchStrategy[Any]:
-    kind = kind.removeprefix("*")
-    if kind in SCALARS:
-        return SCALARS[kind]
-    if kind.startswith("map[string]"):
-        return st.dictionaries(
-            st.text(string.printable, max_size=3), values(table, kind[11:], depth), min_size=1, max_size=2
-        )
-    if kind.startswith("[]"):
-        return st.lists(values(table, kind[2:], depth), min_size=1, max_size=2)
-    return messages(owner(table, kind), kind, depth)
-
-
-def owner(table: MessageTable, name: str) -> MessageTable:
-    return table if name in table.messages else next(found for found in table.includes if name in found.messages)
-
-
-def messages(table: MessageTable, name: str, depth: int = 0) -> st.SearchStrategy[Any]:
-    """Objects of that type, some levels deep."""
-    if name in ("JSONSchemaPropsOrArray", "JSONSchemaPropsOrBool", "JSONSchemaPropsOrStringArray"):
-        schema = messages(table, "JSONSchemaProps", depth + 2)
-        others = {
-            "JSONSchemaPropsOrArray": st.lists(schema, min_size=1, max_size=2),
-            "JSONSchemaPropsOrBool": st.booleans(),
-            "JSONSchemaPropsOrStringArray": st.lists(st.text(max_size=3), min_size=1, max_size=2),
-        }
-        return schema | others[name]
-    if name in table.special:
-        return st.lists(st.text(max_size=3), min_size=1, max_size=2)
-    fields, inlined = {}, []
-    for field, written in table.messages[name].items():
-        kind = written.partition(" ")[2]
-        if kind.startswith("inline "):
-            inlined.append(messages(table, kind.removeprefix("inline "), depth))
-        elif depth < 4 or kind.removeprefix("*") in SCALARS:
-            fields[field] = st.deferred(lambda kind=kind: values(table, kind, depth + 1))
-    own = st.fixed_dictionaries({}, optional=fields)
-    return (
-        own
-        if not inlined
-        else st.tuples(own, *inlined).map(lambda parts: {key: value for part in parts for key, value in part.items()})
-    )
-
-
-def told(value: Any) -> Any:
-    """What a value says: fields that are not there are as if they were empty."""
-    if isinstance(value, dict):
-        return {key: shown for key, item in value.items() if (shown := told(item)) not in (None, "", 0, False, {}, [])}
-    return [told(item) for item in value] if isinstance(value, list) else value
-
-
-def round_trips() -> list[Any]:
-    found = [
-        (kind.api_version, name) for kind in KINDS for name in (kind.kind, *([kind.list_kind] if kind.prefix else []))
-    ]
-    found += [
-        ("v1", "Status"),
-        ("v1", "DeleteOptions"),
-        ("autoscaling/v1", "Scale"),
-        ("meta.k8s.io/v1", "PartialObjectMetadataList"),
-    ]
-    return [pytest.param(*one, id="-".join(one)) for one in found]
-
-
-@pytest.mark.parametrize(("api_version", "kind"), round_trips())
-@given(data=st.data())
-@settings(max_examples=12, deadline=None)
-def test_what_was_written_is_read_again(api_version: str, kind: str, data: st.DataObject) -> None:
-    table = envelope.table_of(api_version, kind)
-    assert table is not None
-    obj = {"apiVersion": api_version, "kind": kind, **data.draw(messages(table, kind))}
-    written = envelope.encode(obj)
-    found = envelope.unwrap(written)
-    assert (found.api_version, found.kind) == (api_version, kind)
-    again = table.read(kind, found.raw)
-    assert told({**again, "apiVersion": api_version, "kind": kind}) == told(obj)
-    assert envelope.encode({**again, "apiVersion": api_version, "kind": kind}) == written
-
-
-def test_a_status_has_the_bytes_of_a_real_server() -> None:
+def test_status_matches_the_bytes_of_kube_apiserver() -> None:
     status = {
         "kind": "Status",
         "apiVersion": "v1",
@@ -132,7 +64,7 @@ def test_a_status_has_the_bytes_of_a_real_server() -> None:
     )
 
 
-def test_an_event_is_framed() -> None:
+def test_watch_event_has_a_length_prefix() -> None:
     framed = envelope.encode_watch_event(
         {"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}}
     )
@@ -142,7 +74,7 @@ def test_an_event_is_framed() -> None:
 
 
 @pytest.mark.parametrize(
-    ("data", "told_as"),
+    ("data", "message"),
     [
         (b"", "empty data"),
         (b"k8s\x00", "empty body"),
@@ -157,49 +89,37 @@ def test_an_event_is_framed() -> None:
         (b"k8s\x00\x7b\x7c\x0a\x01", "unexpected EOF"),
     ],
 )
-def test_a_broken_envelope_is_refused_in_the_words_of_go(data: bytes, told_as: str) -> None:
-    with pytest.raises(ProtobufError) as refused:
+def test_malformed_envelope_is_rejected_with_the_go_message(data: bytes, message: str) -> None:
+    with pytest.raises(ProtobufError) as raised:
         envelope.unwrap(data)
-    assert str(refused.value) == told_as
+    assert str(raised.value) == message
 
 
-@given(st.binary(max_size=200))
-@settings(max_examples=300, deadline=None)
-def test_any_bytes_are_a_message_or_refused(data: bytes) -> None:
-    table = envelope.table_of("apiextensions.k8s.io/v1", "CustomResourceDefinition")
-    assert table is not None
-    with suppress(ProtobufError):
-        json.encode(table.read("CustomResourceDefinition", data))
-
-
+@pytest.mark.parametrize("name", ["core.v1.Container", "apiextensions.v1.CustomResourceDefinition"])
 @given(data=st.data())
-@settings(max_examples=200, deadline=None)
-def test_a_damaged_message_is_read_or_refused(data: st.DataObject) -> None:
-    table = envelope.table_of("apiextensions.k8s.io/v1", "CustomResourceDefinition")
-    assert table is not None
-    written = bytearray(table.write("CustomResourceDefinition", data.draw(messages(table, "CustomResourceDefinition"))))
-    written[data.draw(st.integers(0, len(written) - 1))] = data.draw(st.integers(0, 255))
+@settings(max_examples=150, deadline=None)
+def test_corrupt_message_is_decoded_or_rejected(name, data):
+    encoded = bytearray(codec_for(name, DEFAULT).encode(sample(name, DEFAULT)))
+    position = data.draw(st.integers(0, len(encoded) - 1))
+    garbage = data.draw(st.binary(min_size=1, max_size=12))
+    encoded[position : position + len(garbage)] = garbage
     with suppress(ProtobufError):
-        json.encode(table.read("CustomResourceDefinition", bytes(written)))
+        assert json.encode(decode_message(name, encoded)).startswith(b"{")
 
 
-def test_what_nests_too_deep_is_refused() -> None:
-    table = envelope.table_of("apiextensions.k8s.io/v1", "CustomResourceDefinition")
-    assert table is not None
-    schema: dict[str, Any] = {}
-    for _ in range(DEEPEST + 1):
+def test_deep_nesting_is_rejected():
+    schema = {}
+    for _ in range(MAX_DEPTH + 1):
         schema = {"not": schema}
-    written = table.write("JSONSchemaProps", schema)
-    with pytest.raises(ProtobufError, match=f"more than {DEEPEST} messages within each other"):
-        table.read("JSONSchemaProps", written)
+    with pytest.raises(ProtobufError, match="exceeded the maximum nesting depth"):
+        decode_message(SCHEMA, codec_for(SCHEMA, DEFAULT).encode(schema))
 
 
-def test_a_message_that_comes_in_parts_is_put_together() -> None:
-    assert META.read("PartialObjectMetadata", b"\x0a\x03\x0a\x01a\x0a\x03\x1a\x01n") == {
-        "metadata": {"name": "a", "namespace": "n"}
-    }
+def test_repeated_occurrences_of_a_message_are_merged():
+    decoded = decode_message("meta.v1.PartialObjectMetadata", b"\x0a\x03\x0a\x01a\x0a\x03\x1a\x01n")
+    assert decoded == {"metadata": {"name": "a", "namespace": "n"}}
 
 
-def test_fields_that_are_not_known_are_passed_over() -> None:
+def test_unknown_fields_are_skipped():
     unknown = b"\x7a\x01x" + b"\x7b\x08\x01\x7c" + b"\x78\x05" + b"\x7d1234" + b"\x7912345678"
-    assert META.read("ShardInfo", unknown + b"\x0a\x01a") == {"selector": "a"}
+    assert decode_message("meta.v1.ShardInfo", unknown + b"\x0a\x01a") == {"selector": "a"}

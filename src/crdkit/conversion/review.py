@@ -8,12 +8,11 @@ from typing import Final
 
 from crdkit.conversion.texts import Text, marks_of_owners, shorten
 from crdkit.gocompat import fmt
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import decode
 from crdkit.webhooks.documents import Document, DocumentError, check_kind, decode_document
-from crdkit.webhooks.statuses import STATUSES
 
 GROUP: Final = "apiextensions.k8s.io"
 KIND: Final = "ConversionReview"
@@ -24,32 +23,6 @@ _OTHERS: Final = frozenset(
     for version in KNOWN
     for kind in (KIND, "CustomResourceDefinition", "CustomResourceDefinitionList")
 )
-_STRUCTS: Final = {
-    version: StructTable(
-        package=version,
-        structs={
-            KIND: {
-                "kind": "string?",
-                "apiVersion": "string?",
-                "request": "*ConversionRequest?",
-                "response": "*ConversionResponse?",
-            },
-            "ConversionRequest": {
-                "uid": "types.UID",
-                "desiredAPIVersion": "string",
-                "objects": "[]runtime.RawExtension",
-            },
-            "ConversionResponse": {
-                "uid": "types.UID",
-                "convertedObjects": "[]runtime.RawExtension",
-                "result": "v1.Status",
-            },
-        },
-        includes=(STATUSES,),
-        special={"runtime.RawExtension": lambda _table, value, _run: value},
-    )
-    for version in KNOWN
-}
 
 _NULL: Final = b"null"
 _REQUEST_END: Final = b']},"response":{"uid":"","convertedObjects":null,"result":{"metadata":{}}}}'
@@ -114,7 +87,7 @@ def read(data: bytes, version: str, kube: KubeVersion, sent: Sequence[Text] = ()
         if _is_plain(document, version):
             return Answered(document.value, document, version)
         _check_read(document, version, kube)
-        return Answered(_STRUCTS[version].decode(KIND, document.value, kube=kube).value, document, version)
+        return Answered(decode(f"apiextensions.{version}.{KIND}", document.value, kube=kube).value, document, version)
     except (DocumentError, DecodeError) as error:
         raise BadReview(str(error)) from error
 
@@ -123,7 +96,7 @@ def _check_read(document: Document, version: str, kube: KubeVersion) -> None:
     """A review of another known version is read as that before it is found to be another."""
     other = document.api_version.removeprefix(f"{GROUP}/")
     if document.kind == KIND and other != version and other in KNOWN:
-        _STRUCTS[other].decode(KIND, document.value, kube=kube)
+        decode(f"apiextensions.{other}.{KIND}", document.value, kube=kube)
     check_kind(document, GROUP, version, KIND, others=_OTHERS)
 
 

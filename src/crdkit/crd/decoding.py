@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from crdkit.crd import fields
-from crdkit.meta.gostruct import Decoded
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import Decoded
 
 __all__ = ["DecodeError", "Decoded", "decode", "written"]
 
-_TYPE = "CustomResourceDefinition"
+_TYPE = "apiextensions.v1.CustomResourceDefinition"
 
 
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
@@ -23,12 +23,12 @@ def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> 
 
     Raises `DecodeError` with the text that follows "cannot be handled as a CustomResourceDefinition: ".
     """
-    return fields.table(kube).decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
+    return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
 
 
 def normalize(definition: JsonObject, *, kube: KubeVersion) -> JsonObject:
     """The definition as it is stored and answered: without what is empty and may be left out, fields in Go's order."""
-    result: JsonObject = fields.table(kube).decode(_TYPE, definition, kube=kube).value
+    result: JsonObject = decoding.decode(_TYPE, definition, kube=kube).value
     _drop_empty_webhook(result["spec"].get("conversion") or {})
     return result
 

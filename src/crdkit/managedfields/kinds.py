@@ -118,12 +118,11 @@ def builtin(
     """The manager of a built-in kind, or of a subresource. ``empty`` is what Go writes of an object in which nothing is set."""
     has_status = any(part.name == "status" for part in kind.subresources)
     fields = _beside_builtin_status(kind, kube) if subresource == "status" else _STATUS if has_status else sets.EMPTY
-    from crdkit.builtin.schemas.tables import type_name  # noqa: PLC0415 (large, and not needed before the first write)
 
     return FieldManager(
         api_version=kind.api_version,
         kind=kind.kind,
-        versions=BuiltinVersions(kind.api_version, type_name(kind), kube),
+        versions=BuiltinVersions(kind.api_version, kind.openapi_name, kube),
         kube=kube,
         subresource=subresource,
         reset={kind.api_version: fields},

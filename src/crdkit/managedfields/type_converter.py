@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from functools import cache
 from typing import Final
 
@@ -11,6 +10,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.structural import Structural
+from crdkit.scheme.openapi import openapi_schema
 
 _NUMERIC: Final = frozenset(("integer", "number"))
 _PLAIN_FORMATS: Final = frozenset(("", "byte"))
@@ -33,9 +33,7 @@ def from_builtin(name: str, kube: KubeVersion) -> Type:
 
 @cache
 def _builtin_types(kube: KubeVersion) -> _OpenApiBuilder:
-    from crdkit.builtin.schemas import tables  # noqa: PLC0415 (large, and not needed before the first write)
-
-    return _OpenApiBuilder(tables.types(kube), kube)
+    return _OpenApiBuilder(kube)
 
 
 def _scalar(kind: str, form: str) -> Type:
@@ -97,8 +95,7 @@ def _list_type(items: Type, list_type: str | None, keys: tuple[str, ...], kube: 
 class _OpenApiBuilder:
     """Walks OpenAPI types, which may refer to each other and to themselves."""
 
-    def __init__(self, schemas: Mapping[str, JsonObject], kube: KubeVersion) -> None:
-        self._schemas = schemas
+    def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
         self._named: dict[str, Type] = {_QUANTITY: Type(scalar=Scalar.UNTYPED), _RAW_EXTENSION: UNTYPED_ATOMIC}
 
@@ -106,7 +103,7 @@ class _OpenApiBuilder:
         found = self._named.get(name)
         if found is None:
             found = self._named[name] = Type()  # known before it is complete: what it has may be of its own type
-            self._fill(found, self._schemas[name])
+            self._fill(found, openapi_schema(name, self._kube))
         return found
 
     def _fill(self, type_: Type, schema: JsonObject) -> None:

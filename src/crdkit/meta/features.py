@@ -17,7 +17,7 @@ class Feature(enum.Enum):
     SHORT_ERROR_DETAILS = "1.34", "Error details do not repeat the field name or the error type."
     LABEL_LENGTH_IN_BYTES = "1.34", 'Label length errors say "bytes" instead of "characters".'
     LABEL_KEY_WORDING = "1.34", 'Errors say "a valid label key" instead of "a qualified name".'
-    NESTED_DECODE_ERROR_PATHS = "1.34", "JSON type errors include the path inside types with a custom decoder."
+    NESTED_DECODE_ERROR_PATHS = "1.35", "JSON type errors name embedded structs and fields inside custom-decoded types."
     RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
     SCALE_SCHEME_LOCATIONS = "1.36", "Scale decoding errors cite the Go source lines of release 1.36."
 
@@ -49,6 +49,7 @@ class Feature(enum.Enum):
     )
     NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
     SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
+    OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
 
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
@@ -61,7 +62,6 @@ class Feature(enum.Enum):
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     CONSTRAINED_IMPERSONATION = "1.35", "The constrained impersonation verbs are tried before the legacy verb."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
-    MUTATING_ADMISSION_POLICY = "1.36", "MutatingAdmissionPolicy and its binding are served."
     STORAGE_VERSION_MIGRATION = "1.36", "StorageVersionMigration can be served."
 
     def __init__(self, release: str, description: str) -> None:

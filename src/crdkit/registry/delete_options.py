@@ -7,7 +7,6 @@ from typing import Final
 
 from crdkit.meta import errors, objectmeta
 from crdkit.meta.features import Feature
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, StatusError, bad_request, invalid, unknown
 from crdkit.meta.types import JsonObject
@@ -16,6 +15,7 @@ from crdkit.registry.encoding import bodies
 from crdkit.registry.options import check_dry_run, flag, integer
 from crdkit.registry.request import Query, Request
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import decode
 
 FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"
@@ -28,23 +28,6 @@ _VERSION: Final = "meta.k8s.io/v1"
 """That of a body that tells none."""
 _TYPE: Final = ("kind", "apiVersion")
 _SCHEME: Final = "k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"
-_STRUCTS: Final = StructTable(
-    package="v1",
-    structs={
-        "DeleteOptions": {
-            "kind": "string?",
-            "apiVersion": "string?",
-            "gracePeriodSeconds": "*int64?",
-            "preconditions": "*Preconditions?",
-            "orphanDependents": "*bool?",
-            "propagationPolicy": "*DeletionPropagation?",
-            "dryRun": "[]string?",
-            "ignoreStoreReadErrorWithClusterBreakingPotential": "*bool?",
-        },
-        "Preconditions": {"uid": "*types.UID?", "resourceVersion": "*string?"},
-    },
-    aliases={"types.UID": "string", "DeletionPropagation": "string"},
-)
 
 
 @record(frozen=False)
@@ -116,7 +99,7 @@ def _from_body(request: Request, kube: KubeVersion) -> JsonObject:
         if body.kind not in ("", _KIND):
             msg = f'no kind "{body.kind}" is registered for version "{body.api_version or _VERSION}" in scheme "{_SCHEME}"'
             raise _unreadable(msg, kube)
-        raw: JsonObject = _STRUCTS.decode(_KIND, bodies.as_object(body), kube=kube).value
+        raw: JsonObject = decode("meta.v1.DeleteOptions", bodies.as_object(body), kube=kube).value
     except bodies.Unreadable as error:
         raise _unreadable(str(error), kube) from error
     except DecodeError as error:

@@ -6,6 +6,7 @@ from typing import Final
 
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import DEFAULT
 from crdkit.registry.encoding.bodies import Unfit, Unreadable
 from crdkit.registry.request import Request
 from crdkit.scheme.kinds import KINDS
@@ -26,9 +27,8 @@ def read(request: Request) -> JsonObject:
         raise Unreadable(str(error)) from error
     expected_version, expected_kind = _expected(request)
     api_version, kind = found.api_version or expected_version, found.kind or expected_kind
-    table = envelope.table_of(api_version, kind)
     try:
-        fields = table.read(kind, found.raw) if table is not None else {}
+        fields = envelope.decode(envelope.Envelope(api_version, kind, found.raw), DEFAULT) or {}
     except ProtobufError as error:
         raise Unfit(kind, api_version, str(error)) from error
     return {**fields, "apiVersion": api_version, "kind": kind}

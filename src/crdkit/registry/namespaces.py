@@ -8,7 +8,6 @@ from typing import Final
 
 from crdkit.meta import errors, names, objectmeta, time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import Decoded
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import forbidden
 from crdkit.meta.types import Json, JsonObject
@@ -22,7 +21,8 @@ from crdkit.registry.tables.table import AGE, NAME, Column, Table
 from crdkit.resources.apiextensions.custom_resource_definition import check_plain_preconditions
 from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
 from crdkit.resources.builtin.strategy import CORE_RULES
-from crdkit.resources.core.namespace import ACTIVE, FINALIZER, INITIAL, NAME_LABEL, NAMESPACE_FIELDS, TERMINATING
+from crdkit.resources.core.namespace import ACTIVE, FINALIZER, INITIAL, NAME_LABEL, TERMINATING
+from crdkit.scheme.decoding import Decoded
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict
@@ -41,7 +41,7 @@ class NamespaceResource(BuiltinResource):
     has_status = True
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(NAMESPACE, NAMESPACE_FIELDS, kube)
+        super().__init__(NAMESPACE, kube)
         self.main = NamespaceEndpoint(self)
         self._endpoints: dict[str, Endpoint] = {
             "": self.main,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import Decoded
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.builtintables import table_of
@@ -11,6 +10,7 @@ from crdkit.registry.comparison import same_but_for_metadata
 from crdkit.registry.endpoint import Endpoint
 from crdkit.resources.builtin.resource import BuiltinEndpoint, BuiltinResource
 from crdkit.resources.builtin.strategy import Behaviour
+from crdkit.scheme.decoding import Decoded
 from crdkit.scheme.kinds import BuiltinKind
 
 
@@ -18,7 +18,7 @@ class PlainResource(BuiltinResource):
     """A kind without subresources."""
 
     def __init__(self, kind: BuiltinKind, behaviour: Behaviour, kube: KubeVersion) -> None:
-        super().__init__(kind, behaviour.fields, kube)
+        super().__init__(kind, kube)
         self.behaviour = behaviour
         self.unconditional_update = behaviour.unconditional_update
         self.creates_on_update = behaviour.creates_on_update

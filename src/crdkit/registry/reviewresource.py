@@ -36,12 +36,7 @@ class ReviewResource(BuiltinResource):
     """A kind that is created only, and forgotten."""
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion, access_control: AccessControl) -> None:
-        fields = (
-            access_review.AUTHENTICATION_FIELDS
-            if kind.group == kinds.TOKEN_REVIEW.group
-            else access_review.AUTHORIZATION_FIELDS
-        )
-        super().__init__(kind, fields, kube)
+        super().__init__(kind, kube)
         self._access_control = access_control
         self._check, self._answer = _KINDS[kind]
         self.main = ReviewEndpoint(self)

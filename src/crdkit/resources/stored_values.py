@@ -6,24 +6,20 @@ What is written here is JSON and, of definitions, v1: both can be read by a real
 from __future__ import annotations
 
 import logging
-from functools import cached_property
 from typing import Final
 
-from crdkit.auth.access_control import AccessControl
-from crdkit.crd import decoding, v1beta1
+from crdkit.crd import decoding, defaulting, v1beta1
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.apiextensions.custom_resource_definition import read_definition
-from crdkit.resources.builtin.resource import BuiltinResource
-from crdkit.resources.builtin.strategies import builtin_resources
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, KINDS
 from crdkit.scheme.protobuf import envelope
 from crdkit.scheme.protobuf.envelope import MAGIC
-from crdkit.scheme.runtime_config import RuntimeConfig
+from crdkit.scheme.types import type_name_for_kind
 
 logger = logging.getLogger(__name__)
 
@@ -75,31 +71,17 @@ class StoredValueDecoder:
 
     def _from_message(self, value: bytes) -> JsonObject:
         message = envelope.unwrap(value)
-        table = envelope.table_of(message.api_version, message.kind)
-        if table is None:
+        obj = envelope.decode(message, self._kube)
+        if obj is None:
             raise Unreadable(f"{message.api_version} {message.kind} is not known")
-        obj: JsonObject = table.read(message.kind, message.raw)
-        obj["apiVersion"], obj["kind"] = message.api_version, message.kind
         if (message.api_version, message.kind) == (
             CUSTOM_RESOURCE_DEFINITION.api_version,
             CUSTOM_RESOURCE_DEFINITION.kind,
         ):
             return self._written(obj)
-        resource = self._resources.get((message.api_version, message.kind))
-        if resource is None:
-            raise Unreadable(f"{message.api_version} {message.kind} is not served")
-        decoded: JsonObject = resource.decode(obj, []).value
-        return {"kind": message.kind, "apiVersion": message.api_version, **decoded}
+        return normalize(type_name_for_kind(message.api_version, message.kind), obj, kube=self._kube)
 
     def _written(self, definition: JsonObject) -> JsonObject:
-        return decoding.normalize(read_definition(definition, self._kube), kube=self._kube)
-
-    @cached_property
-    def _resources(self) -> dict[tuple[str, str], BuiltinResource]:
-        """The built-in kinds, by what objects say of themselves."""
-        found = builtin_resources(self._kube, AccessControl(), RuntimeConfig(), controllers=True)
-        return {
-            (resource.api_version, resource.kind): resource
-            for resource in found
-            if isinstance(resource, BuiltinResource)
-        }
+        crd = decoding.decode(definition, kube=self._kube).value
+        defaulting.set_defaults(crd)
+        return decoding.normalize(crd, kube=self._kube)

@@ -8,12 +8,12 @@ from typing import Final, NamedTuple
 
 from crdkit.gocompat import fmt, rfc3339
 from crdkit.meta.changes import REMOVED, Changes
-from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.types import OBJECT_META
 
-_OBJECT_META: Final = "ObjectMeta"
 _CACHED_TIMES: Final = 4096
 _TEXT: Final = frozenset((str,))
 _ABSENT: Final = object()
@@ -47,12 +47,12 @@ def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
     """A real server decodes what it wrote of a map, so it meets the fields in the order of their names, and whole numbers without a point."""
     metadata = _rewritten(metadata)
     try:
-        decoded = OBJECT_META.decode(_OBJECT_META, metadata, kube=kube)
+        decoded = decoding.decode(OBJECT_META, metadata, kube=kube)
     except DecodeError:
-        decoded = OBJECT_META.decode(_OBJECT_META, _sorted(metadata), kube=kube)
+        decoded = decoding.decode(OBJECT_META, _sorted(metadata), kube=kube)
     unknown = decoded.strict_paths
     if len(unknown) > 1:
-        unknown = OBJECT_META.decode(_OBJECT_META, _sorted(metadata), kube=kube).strict_paths
+        unknown = decoding.decode(OBJECT_META, _sorted(metadata), kube=kube).strict_paths
     return Metadata(decoded.value, unknown)
 
 
@@ -76,7 +76,7 @@ def _rewritten(value: Json) -> Json:
 
 def _is_readable(name: str, value: Json, kube: KubeVersion) -> bool:
     try:
-        OBJECT_META.decode(_OBJECT_META, {name: value}, kube=kube)
+        decoding.decode(OBJECT_META, {name: value}, kube=kube)
     except DecodeError:
         return False
     return True

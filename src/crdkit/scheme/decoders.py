@@ -4,26 +4,24 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Mapping
+from decimal import Decimal
 from functools import cached_property
 from typing import Final, NamedTuple
 
 from typing_extensions import override
 
 from crdkit.gocompat import std_base64
-from crdkit.gocompat.numeric import whole
+from crdkit.gocompat.numeric import round_trip
 from crdkit.meta.types import Json, JsonObject
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decode_state import Decoder, DecodeState, FieldStep
 from crdkit.scheme.types import Field
 
-_MIN_EXPONENT_NOTATION: Final = 1e21
-
 
 def number_literal(value: float) -> str:
-    """Reconstruct the likely spelling of a parsed number. Go clients use an exponent only from 1e21."""
-    if isinstance(value, float) and value.is_integer() and "e" in repr(value) and abs(value) < _MIN_EXPONENT_NOTATION:
-        return str(int(value))
-    return repr(value)
+    """Reconstruct the likely spelling of a parsed number. Go writes no exponent between 1e-6 and 1e21."""
+    literal = repr(value)
+    return format(Decimal(literal), "f") if "e" in literal and 1e-6 <= abs(value) < 1e21 else literal
 
 
 class ScalarDecoder(Decoder):
@@ -70,7 +68,7 @@ class FloatDecoder(Decoder):
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
         if isinstance(value, int | float) and not isinstance(value, bool):
-            return whole(float(value))
+            return round_trip(float(value))
         return state.mismatch(value, self)
 
     @override

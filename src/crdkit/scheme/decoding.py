@@ -10,10 +10,11 @@ from typing import Final, NamedTuple
 from typing_extensions import override
 
 from crdkit.gocompat import rfc3339
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.gocompat.numeric import canonical
 from crdkit.meta import quantity
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import copied
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decode_state import Decoder, DecodeState
@@ -116,8 +117,13 @@ def _decode_time(layout: str, value: Json, state: DecodeState) -> Json:
 def _decode_quantity(value: Json, _state: DecodeState) -> Json:
     # Go parses the raw JSON token, so a bool, array or object fails like a malformed string.
     literal = value.strip(" ") if type(value) is str else number_literal(value) if type(value) in (int, float) else ""
+    return _canonical_quantity(literal)
+
+
+@cache_short_strings
+def _canonical_quantity(literal: str) -> str:
     try:
-        return str(quantity.parse(literal))
+        return str(quantity.parse_quantity(literal))
     except quantity.QuantityError as error:
         raise DecodeError(str(error)) from error
 
@@ -127,7 +133,7 @@ def _decode_int_or_string(value: Json, state: DecodeState) -> Json:
 
 
 def _decode_any(value: Json, state: DecodeState) -> Json:
-    return copied(value) if state.keep_empty else canonical(value)
+    return deep_copy(value) if state.keep_empty else canonical(value)
 
 
 def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:

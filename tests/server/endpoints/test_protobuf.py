@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.meta.version import DEFAULT
 from crdkit.scheme.protobuf import envelope
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client
@@ -30,10 +31,9 @@ def config_map(name: str, **data: str) -> dict[str, Any]:
 
 
 def read(body: bytes) -> dict[str, Any]:
-    found = envelope.unwrap(body)
-    table = envelope.table_of(found.api_version, found.kind)
-    assert table is not None
-    return {"kind": found.kind, **table.read(found.kind, found.raw)}
+    obj = envelope.decode(envelope.unwrap(body), DEFAULT)
+    assert obj is not None
+    return obj
 
 
 def test_an_object_is_created_listed_and_deleted(client: Client) -> None:

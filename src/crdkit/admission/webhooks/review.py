@@ -11,13 +11,12 @@ from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.auth.user import User
 from crdkit.gocompat import json
 from crdkit.gocompat.fmt import quote
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import decode
 from crdkit.webhooks.documents import Document, DocumentError, check_kind, decode_document
-from crdkit.webhooks.statuses import STATUSES
 
 GROUP: Final = "admission.k8s.io"
 KIND: Final = "AdmissionReview"
@@ -25,26 +24,6 @@ KNOWN: Final = ("v1", "v1beta1")
 JSON_PATCH: Final = "JSONPatch"
 
 _OTHERS: Final = frozenset((f"{GROUP}/{version}", KIND) for version in KNOWN)
-_STRUCTS: Final = {
-    version: StructTable(
-        package=version,
-        structs={
-            KIND: {"kind": "string?", "apiVersion": "string?", "request": "any?", "response": "*AdmissionResponse?"},
-            "AdmissionResponse": {
-                "uid": "types.UID",
-                "allowed": "bool",
-                "status": "*v1.Status?",
-                "patch": "[]byte?",
-                "patchType": "*PatchType?",
-                "auditAnnotations": "map[string]string?",
-                "warnings": "[]string?",
-            },
-        },
-        aliases={"PatchType": "string"},
-        includes=(STATUSES,),
-    )
-    for version in KNOWN
-}
 
 
 class UnreadableReview(ValueError):
@@ -116,7 +95,7 @@ def verdict(data: bytes, version: str, uid: str, kube: KubeVersion, *, mutating:
     try:
         document = decode_document(data)
         check_kind(document, GROUP, version, KIND, others=_OTHERS)
-        review: JsonObject = _STRUCTS[version].decode(KIND, document.value, kube=kube).value
+        review: JsonObject = decode(f"admission.{version}.{KIND}", document.value, kube=kube).value
     except (DocumentError, DecodeError) as error:
         raise UnreadableReview(str(error)) from error
     response = review.get("response")

@@ -7,21 +7,21 @@ from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.meta import errors
-from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
 from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
+from crdkit.scheme.types import OBJECT_META, json_fields
 from crdkit.storage.types import Entry
 
-_METADATA_ORDER: Final = tuple(OBJECT_META.structs["ObjectMeta"])
+_METADATA_ORDER: Final = tuple(json_fields(OBJECT_META, DEFAULT))
 _META: Final = "meta.k8s.io"
 INITIAL_EVENTS_END: Final = "k8s.io/initial-events-end"
 

@@ -9,16 +9,13 @@ from typing import Final, NamedTuple
 
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.version import DEFAULT
+from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
 
 _VERSION: Final = "meta.k8s.io/v1"
 _INVALID: Final = "invalid continue token: continue key is not valid"
-_TOKEN: Final = StructTable(
-    package="storage", structs={"continueToken": {"v": "string", "rv": "int64", "start": "string"}}
-)
 CURRENT: Final = -1
 """The revision in a token that continues from the current state because its snapshot has been compacted."""
 
@@ -47,7 +44,7 @@ def decode(token: str, prefix: str) -> ContinueToken:
     except JsonError as error:
         raise bad_request(f"{_INVALID}: {error}") from error
     try:
-        decoded = _TOKEN.decode("continueToken", fields, kube=DEFAULT).value
+        decoded = decoding.decode("storage.continueToken", fields, kube=DEFAULT).value
     except DecodeError as error:
         raise bad_request(f"{_INVALID}: {error}") from error
     version, revision, start = decoded["v"], decoded["rv"], decoded["start"]

@@ -6,12 +6,10 @@ from functools import partial
 from typing import Final
 
 from crdkit.resources.admissionregistration import reserved
-from crdkit.resources.admissionregistration.fields import FIELDS
 from crdkit.resources.builtin.strategy import NEW_RULES, Behaviour
 
 configuring: Final = partial(
     Behaviour,
-    fields=FIELDS,
     metadata=NEW_RULES,
     unconditional_update=False,
     warnings=reserved.warnings,

@@ -5,103 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 _SPEC: Final = ROOT / "spec"
-
-AUTHORIZATION_FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "SubjectAccessReview": {**HEAD, "spec": "SubjectAccessReviewSpec", "status": "SubjectAccessReviewStatus?"},
-        "LocalSubjectAccessReview": {**HEAD, "spec": "SubjectAccessReviewSpec", "status": "SubjectAccessReviewStatus?"},
-        "SelfSubjectAccessReview": {
-            **HEAD,
-            "spec": "SelfSubjectAccessReviewSpec",
-            "status": "SubjectAccessReviewStatus?",
-        },
-        "SelfSubjectRulesReview": {**HEAD, "spec": "SelfSubjectRulesReviewSpec", "status": "SubjectRulesReviewStatus?"},
-        "SubjectAccessReviewSpec": {
-            "resourceAttributes": "*ResourceAttributes?",
-            "nonResourceAttributes": "*NonResourceAttributes?",
-            "user": "string?",
-            "groups": "[]string?",
-            "extra": "map[string]ExtraValue?",
-            "uid": "string?",
-        },
-        "SelfSubjectAccessReviewSpec": {
-            "resourceAttributes": "*ResourceAttributes?",
-            "nonResourceAttributes": "*NonResourceAttributes?",
-        },
-        "SelfSubjectRulesReviewSpec": {"namespace": "string?"},
-        "ResourceAttributes": {
-            "namespace": "string?",
-            "verb": "string?",
-            "group": "string?",
-            "version": "string?",
-            "resource": "string?",
-            "subresource": "string?",
-            "name": "string?",
-            "fieldSelector": "*FieldSelectorAttributes?",
-            "labelSelector": "*LabelSelectorAttributes?",
-        },
-        "NonResourceAttributes": {"path": "string?", "verb": "string?"},
-        "FieldSelectorAttributes": {"rawSelector": "string?", "requirements": "[]FieldSelectorRequirement?"},
-        "LabelSelectorAttributes": {"rawSelector": "string?", "requirements": "[]LabelSelectorRequirement?"},
-        "FieldSelectorRequirement": {"key": "string", "operator": "FieldSelectorOperator", "values": "[]string?"},
-        "SubjectAccessReviewStatus": {
-            "allowed": "bool",
-            "denied": "bool?",
-            "reason": "string?",
-            "evaluationError": "string?",
-        },
-        "SubjectRulesReviewStatus": {
-            "resourceRules": "[]ResourceRule",
-            "nonResourceRules": "[]NonResourceRule",
-            "incomplete": "bool",
-            "evaluationError": "string?",
-        },
-        "ResourceRule": {
-            "verbs": "[]string",
-            "apiGroups": "[]string?",
-            "resources": "[]string?",
-            "resourceNames": "[]string?",
-        },
-        "NonResourceRule": {"verbs": "[]string", "nonResourceURLs": "[]string?"},
-    },
-    aliases={"ExtraValue": "[]string", "FieldSelectorOperator": "string"},
-    includes=(META,),
-)
-
-AUTHENTICATION_FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "TokenReview": {**HEAD, "spec": "TokenReviewSpec", "status": "TokenReviewStatus?"},
-        "TokenReviewSpec": {"token": "string?", "audiences": "[]string?"},
-        "TokenReviewStatus": {
-            "authenticated": "bool?",
-            "user": "UserInfo?",
-            "audiences": "[]string?",
-            "error": "string?",
-        },
-        "SelfSubjectReview": {**HEAD, "status": "SelfSubjectReviewStatus?"},
-        "SelfSubjectReviewStatus": {"userInfo": "UserInfo?"},
-        "UserInfo": {
-            "username": "string?",
-            "uid": "string?",
-            "groups": "[]string?",
-            "extra": "map[string]ExtraValue?",
-        },
-    },
-    aliases={"ExtraValue": "[]string"},
-    includes=(META,),
-)
 
 
 def check_self_access(review: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:

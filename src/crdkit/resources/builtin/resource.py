@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.registered import REGISTERED
 from crdkit.gocompat import json
 from crdkit.managedfields import kinds as owned_kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.meta.gostruct import Decoded, StructTable
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.patch.strategic_merge import MergeKeys
@@ -21,7 +19,8 @@ from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Resource
 from crdkit.scheme.decode_errors import DecodeError
-from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.decoding import Decoded, decode
+from crdkit.scheme.kinds import BuiltinKind, is_registered
 from crdkit.scheme.merge_keys import merge_keys
 
 _SCHEME: Final = "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"
@@ -33,13 +32,13 @@ def internal_package(group: str) -> str:
 
 
 class BuiltinResource(Resource):
-    """A built-in kind that is stored as it is served. ``fields`` holds its Go types, the kind's own under its name."""
+    """A built-in kind that is stored as it is served."""
 
     typed = True
     unconditional_update = True
     patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
-    def __init__(self, kind: BuiltinKind, fields: StructTable, kube: KubeVersion) -> None:
+    def __init__(self, kind: BuiltinKind, kube: KubeVersion) -> None:
         super().__init__(
             kube=kube,
             group=kind.group,
@@ -54,7 +53,6 @@ class BuiltinResource(Resource):
             categories=kind.categories,
             verbs=kind.verbs,
         )
-        self._fields = fields
         self.builtin_kind = kind
         self.go_package = internal_package(kind.group)
 
@@ -64,14 +62,14 @@ class BuiltinResource(Resource):
 
     def decode(self, value: Json, duplicates: list[str]) -> Decoded:
         """A JSON value as an object of this kind. Raises `DecodeError`."""
-        decoded = self._fields.decode(self.kind, value, kube=self.kube, duplicates=duplicates)
+        decoded = decode(self.builtin_kind.type_name, value, kube=self.kube, duplicates=duplicates)
         if value is not None and (value.get("metadata") or {}).get("managedFields") == []:
             decoded.value["metadata"]["managedFields"] = []  # asks to forget who owns what
         return decoded
 
     def empty(self) -> JsonObject:
         """What Go writes of an object of this kind in which nothing is set."""
-        empty: JsonObject = self._fields.decode(self.kind, {}, kube=self.kube).value
+        empty: JsonObject = decode(self.builtin_kind.type_name, {}, kube=self.kube).value
         return empty
 
     async def load(self, value: bytes) -> JsonObject:
@@ -81,10 +79,9 @@ class BuiltinResource(Resource):
 
 def builtin_type(kind: BuiltinKind, kube: KubeVersion) -> Type:
     """How objects of a kind are merged."""
-    from crdkit.builtin.schemas.tables import type_name  # noqa: PLC0415 (likewise)
     from crdkit.managedfields import type_converter  # noqa: PLC0415 (most servers merge no objects of built-in kinds)
 
-    return type_converter.from_builtin(type_name(kind), kube)
+    return type_converter.from_builtin(kind.openapi_name, kube)
 
 
 class BuiltinEndpoint(Endpoint):
@@ -111,8 +108,8 @@ class BuiltinEndpoint(Endpoint):
         kind, api_version = body.kind or self.kind, body.api_version or self.api_version
         version = api_version.rpartition("/")[2]
         if (kind, api_version) != (self.kind, self.api_version):
-            if (
-                kind == self.kind and (api_version, kind) in REGISTERED
+            if kind == self.kind and is_registered(
+                api_version, kind, self.resource.kube
             ):  # an Event of the other API, which is read as one of this
                 raise bodies.wrong_version(api_version, self.api_version)
             raise bodies.unhandled(kind, version, self.kind, self._another(kind, api_version))
@@ -130,7 +127,7 @@ class BuiltinEndpoint(Endpoint):
 
     def _another(self, kind: str, api_version: str) -> str:
         """Why an object of another kind, known or not, is none of this."""
-        if (api_version, kind) not in REGISTERED:
+        if not is_registered(api_version, kind, self.resource.kube):
             return f'no kind "{kind}" is registered for version "{api_version}" in scheme "{_SCHEME}"'
         version = api_version.rpartition("/")[2]
         return f"converting ({version}.{kind}) to ({internal_package(self.resource.group)}.{self.kind}): unknown conversion"

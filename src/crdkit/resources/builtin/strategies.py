@@ -55,12 +55,12 @@ def builtin_resources(
     Without ``controllers`` nobody migrates, so migrations are only served to whoever asks for them. ``rights`` are asked who may
     refer to what parameters; without them everybody may.
     """
-    migrates = kinds.MIGRATION.since <= kube and apis.is_enabled(kinds.MIGRATION, default=controllers)
+    migrates = kinds.MIGRATION in kinds.kinds(kube) and apis.is_enabled(kinds.MIGRATION, default=controllers)
     return [
         CRDResource(kube),
         NamespaceResource(kube),
         EventResource(kube),
-        *(PlainResource(kind, behaviour, kube) for kind, behaviour in _PLAIN if kind.since <= kube),
+        *(PlainResource(kind, behaviour, kube) for kind, behaviour in _PLAIN if kind in kinds.kinds(kube)),
         *(RbacResource(kind, behaviour, kube, access_control.escalation) for kind, behaviour in RBAC),
         *_policy_resources(kube, rights),
         *([MigrationResource(kube)] if migrates else []),
@@ -77,5 +77,7 @@ def _policy_resources(kube: KubeVersion, rights: ParamRights | None) -> list[Res
         (kinds.MUTATING_POLICY, policies.MUTATING_POLICY, policy),
         (kinds.MUTATING_POLICY_BINDING, policies.MUTATING_BINDING, mutating_binding),
     )
-    found = [PolicyResource(kind, behaviour, kube, judge) for kind, behaviour, judge in plain if kind.since <= kube]
+    found = [
+        PolicyResource(kind, behaviour, kube, judge) for kind, behaviour, judge in plain if kind in kinds.kinds(kube)
+    ]
     return [*found, ValidatingPolicyResource(kube, policy)]

@@ -11,7 +11,6 @@ from typing import Final, NamedTuple
 
 from crdkit.meta import names, objectmeta
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.objectmeta import NameCheck
 from crdkit.meta.paths import ROOT
 from crdkit.meta.records import record
@@ -85,8 +84,6 @@ NEW_RULES: Final = MetadataRules(as_change=False, as_new=True)
 class Behaviour:
     """A kind's own rules. Those that all kinds share are the registry's."""
 
-    fields: StructTable
-    """Its Go types, the kind's own under its name."""
     name_check: NameCheck = names.dns1123_subdomain
     metadata: MetadataRules = CHANGE_RULES
     default: Callable[[JsonObject], None] = leave

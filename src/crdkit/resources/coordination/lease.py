@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -17,24 +15,6 @@ from crdkit.resources.builtin.strategy import Behaviour
 _SPEC: Final = ROOT / "spec"
 _COORDINATED: Final = ("strategy", "preferredHolder")
 """Fields of coordinated leader election, which is not switched on."""
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "Lease": {**HEAD, "spec": "LeaseSpec?"},
-        "LeaseSpec": {
-            "holderIdentity": "*string?",
-            "leaseDurationSeconds": "*int32?",
-            "acquireTime": "*MicroTime?",
-            "renewTime": "*MicroTime?",
-            "leaseTransitions": "*int32?",
-            "strategy": "*CoordinatedLeaseStrategy?",
-            "preferredHolder": "*string?",
-        },
-    },
-    aliases={"CoordinatedLeaseStrategy": "string"},
-    includes=(META,),
-)
 
 
 def drop_coordination(obj: JsonObject) -> None:
@@ -53,7 +33,6 @@ def check(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
 
 
 LEASE: Final = Behaviour(
-    fields=FIELDS,
     prepare_create=drop_coordination,
     prepare_update=lambda new, _: drop_coordination(new),
     check=check,

@@ -6,10 +6,8 @@ import base64
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -18,19 +16,6 @@ from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour
 SIZE_LIMIT: Final = 1024 * 1024
 """Bytes that the values of a ConfigMap or a Secret may have together."""
 IMMUTABLE: Final = "field is immutable when `immutable` is set"
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "ConfigMap": {
-            **HEAD,
-            "immutable": "*bool?",
-            "data": "map[string]string?",
-            "binaryData": "map[string][]byte?",
-        }
-    },
-    includes=(META,),
-)
 
 
 def default(obj: JsonObject) -> None:
@@ -77,6 +62,4 @@ def bytes_size(text: str) -> int:
     return len(base64.b64decode(text)) if text else 0
 
 
-CONFIG_MAP: Final = Behaviour(
-    fields=FIELDS, metadata=CORE_RULES, default=default, check=check, check_change=check_change
-)
+CONFIG_MAP: Final = Behaviour(metadata=CORE_RULES, default=default, check=check, check_change=check_change)

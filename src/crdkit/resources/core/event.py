@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import CORE, HEAD
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, names, objectmeta
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.resources.builtin.strategy import Behaviour
+from crdkit.scheme.types import json_fields
 
 _NAME_LIMIT: Final = 128
 _MESSAGE_LIMIT: Final = 1024
@@ -21,55 +20,6 @@ _TYPES: Final = ("Normal", "Warning")
 _UNSET: Final = "needs to be unset"
 _ELSEWHERE: Final = "does not match event.namespace"
 
-CORE_FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "Event": {
-            **HEAD,
-            "involvedObject": "ObjectReference",
-            "reason": "string?",
-            "message": "string?",
-            "source": "EventSource?",
-            "firstTimestamp": "Time?",
-            "lastTimestamp": "Time?",
-            "count": "int32?",
-            "type": "string?",
-            "eventTime": "MicroTime?",
-            "series": "*EventSeries?",
-            "action": "string?",
-            "related": "*ObjectReference?",
-            "reportingComponent": "string",
-            "reportingInstance": "string",
-        },
-        "EventSeries": {"count": "int32?", "lastObservedTime": "MicroTime?"},
-    },
-    includes=(CORE,),
-)
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "Event": {
-            **HEAD,
-            "eventTime": "MicroTime",
-            "series": "*EventSeries?",
-            "reportingController": "string?",
-            "reportingInstance": "string?",
-            "action": "string?",
-            "reason": "string?",
-            "regarding": "ObjectReference?",
-            "related": "*ObjectReference?",
-            "note": "string?",
-            "type": "string?",
-            "deprecatedSource": "EventSource?",
-            "deprecatedFirstTimestamp": "Time?",
-            "deprecatedLastTimestamp": "Time?",
-            "deprecatedCount": "int32?",
-        },
-        "EventSeries": {"count": "int32", "lastObservedTime": "MicroTime"},
-    },
-    includes=(CORE,),
-)
 
 _CORE_NAMES: Final = {
     "reportingController": "reportingComponent",
@@ -86,7 +36,9 @@ _NEW_NAMES: Final = {core: new for new, core in _CORE_NAMES.items()}
 def to_core(event: JsonObject) -> JsonObject:
     """An event of events.k8s.io as it is stored; the two share their parts."""
     renamed = {_CORE_NAMES.get(field, field): value for field, value in event.items()}
-    return _in_order(CORE_FIELDS, {"reportingComponent": "", "reportingInstance": "", **renamed, "apiVersion": "v1"})
+    return _in_order(
+        "core.v1.Event", {"reportingComponent": "", "reportingInstance": "", **renamed, "apiVersion": "v1"}
+    )
 
 
 def from_core(event: JsonObject) -> JsonObject:
@@ -97,11 +49,11 @@ def from_core(event: JsonObject) -> JsonObject:
         for field, value in renamed.items()
         if value != "" or field not in ("reportingController", "reportingInstance")
     }
-    return _in_order(FIELDS, {**shown, "apiVersion": "events.k8s.io/v1"})
+    return _in_order("events.v1.Event", {**shown, "apiVersion": "events.k8s.io/v1"})
 
 
-def _in_order(fields: StructTable, event: JsonObject) -> JsonObject:
-    return {field: event[field] for field in fields.structs["Event"] if field in event}
+def _in_order(type_name: str, event: JsonObject) -> JsonObject:
+    return {field: event[field] for field in json_fields(type_name, DEFAULT) if field in event}
 
 
 def check_core(event: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
@@ -252,10 +204,8 @@ def _selectable() -> dict[str, Callable[[JsonObject], str]]:
 
 
 SELECTABLE: Final = _selectable()
-CORE_EVENT: Final = Behaviour(
-    fields=CORE_FIELDS, name_check=lambda _: [], check=check_core, selectable=SELECTABLE, creates_on_update=True
-)
-EVENT: Final = Behaviour(fields=FIELDS, name_check=lambda _: [], creates_on_update=True)
+CORE_EVENT: Final = Behaviour(name_check=lambda _: [], check=check_core, selectable=SELECTABLE, creates_on_update=True)
+EVENT: Final = Behaviour(name_check=lambda _: [], creates_on_update=True)
 """Its checks are made on the stored form (`check_core`, `check_new`, `check_change`)."""
 
 NEW_SELECTABLE: Final = {

@@ -6,12 +6,10 @@ import base64
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.gocompat import json
 from crdkit.gocompat.json import JsonError
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -28,21 +26,6 @@ _TLS_KEYS: Final = ("tls.crt", "tls.key")
 _REDACTED: Final = "<secret contents redacted>"
 _DOCKER_KEYS: Final = {"kubernetes.io/dockercfg": ".dockercfg", "kubernetes.io/dockerconfigjson": ".dockerconfigjson"}
 _DATA: Final = ROOT / "data"
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "Secret": {
-            **HEAD,
-            "immutable": "*bool?",
-            "data": "map[string][]byte?",
-            "stringData": "map[string]string?",
-            "type": "SecretType?",
-        }
-    },
-    aliases={"SecretType": "string"},
-    includes=(META,),
-)
 
 
 def default(obj: JsonObject) -> None:
@@ -112,7 +95,6 @@ def warnings(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> list
 
 
 SECRET: Final = Behaviour(
-    fields=FIELDS,
     metadata=CORE_RULES,
     default=default,
     check=check,

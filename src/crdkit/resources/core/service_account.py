@@ -4,26 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.builtin.common_fields import CORE, HEAD
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour
 
 _MOUNTABLE: Final = "kubernetes.io/enforce-mountable-secrets"
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "ServiceAccount": {
-            **HEAD,
-            "secrets": "[]ObjectReference?",
-            "imagePullSecrets": "[]LocalObjectReference?",
-            "automountServiceAccountToken": "*bool?",
-        }
-    },
-    includes=(CORE,),
-)
 
 
 def keep_names_of_secrets(obj: JsonObject) -> None:
@@ -47,7 +32,6 @@ def warnings(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> list
 
 
 SERVICE_ACCOUNT: Final = Behaviour(
-    fields=FIELDS,
     metadata=CORE_RULES,
     prepare_create=keep_names_of_secrets,
     prepare_update=lambda new, _: keep_names_of_secrets(new),

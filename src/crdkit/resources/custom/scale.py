@@ -7,8 +7,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from crdkit.admission.attributes import EquivalentResource, GroupVersionKind
-from crdkit.builtin.registered import REGISTERED
-from crdkit.builtin.schemas.autoscaling import V1 as AUTOSCALING
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.crd.model import AGE_COLUMN, Scale
 from crdkit.crd.model import PrinterColumn as PrinterColumn
@@ -17,11 +15,9 @@ from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.gostruct import StructTable
-from crdkit.meta.objectmeta_fields import OBJECT_META
 from crdkit.meta.status import StatusError, bad_request, internal_error, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry import fieldvalidation
 from crdkit.registry.encoding import bodies
 from crdkit.registry.endpoint import Endpoint, Undecodable
@@ -32,6 +28,9 @@ from crdkit.registry.tables.printer_columns import custom_table
 from crdkit.resources.custom import scale_fields
 from crdkit.resources.custom.scale_fields import AccessError
 from crdkit.scheme.decode_errors import DecodeError, converter_message
+from crdkit.scheme.decoding import decode
+from crdkit.scheme.kinds import is_registered
+from crdkit.scheme.types import OBJECT_META, json_fields
 from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
@@ -45,21 +44,6 @@ _UNSET: Final = -(1 << 31)
 _SHOWN: Final = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
 _OWNER_FIELDS: Final = ("manager", "operation", "apiVersion", "time", "fieldsType", "fieldsV1", "subresource")
 """In the order of the struct, which refusals of patches tell."""
-_STRUCTS: Final = StructTable(
-    package="v1",
-    structs={
-        "Scale": {
-            "kind": "string?",
-            "apiVersion": "string?",
-            "metadata": "ObjectMeta",
-            "spec": "ScaleSpec",
-            "status": "ScaleStatus",
-        },
-        "ScaleSpec": {"replicas": "int32?"},
-        "ScaleStatus": {"replicas": "int32", "selector": "string?"},
-    },
-    includes=(OBJECT_META,),
-)
 _TABLE: Final = custom_table(
     (
         PrinterColumn("Desired", "integer", ".spec.replicas", description="Number of desired replicas"),
@@ -100,7 +84,7 @@ class ScaleEndpoint(Endpoint):
         ):
             raise _no_kind(kube)
         try:
-            decoded = _STRUCTS.decode(self.kind, bodies.as_object(body), kube=kube, duplicates=body.duplicates)
+            decoded = decode("autoscaling.v1.Scale", bodies.as_object(body), kube=kube, duplicates=body.duplicates)
         except DecodeError as error:
             raise _no_kind(kube) from error
         if decoded.strict_errors and strict:
@@ -114,7 +98,7 @@ class ScaleEndpoint(Endpoint):
         del converted
         try:
             _check_type(patched)
-            decoded = _STRUCTS.decode(self.kind, patched, kube=self.resource.kube)
+            decoded = decode("autoscaling.v1.Scale", patched, kube=self.resource.kube)
         except (DecodeError, bodies.Unreadable) as error:
             raise Undecodable(str(error)) from error
         patched.clear()
@@ -193,7 +177,7 @@ class ScaleEndpoint(Endpoint):
     def restored(self, view: JsonObject) -> JsonObject:
         _check_restorable(view, self.resource.kube)
         try:
-            decoded: JsonObject = _STRUCTS.decode(self.kind, _narrowed(view), kube=self.resource.kube).value
+            decoded: JsonObject = decode("autoscaling.v1.Scale", _narrowed(view), kube=self.resource.kube).value
         except DecodeError as error:
             msg = (
                 f"unable to convert unstructured object to {_API_VERSION}, Kind={self.kind}: {converter_message(error)}"
@@ -208,13 +192,13 @@ class ScaleEndpoint(Endpoint):
             meta = {**meta, "creationTimestamp": None}
         if owners := meta.get("managedFields"):
             meta = {**meta, "managedFields": _in_order(owners)}
-        view["metadata"] = {name: meta[name] for name in OBJECT_META.structs["ObjectMeta"] if name in meta}
+        view["metadata"] = {name: meta[name] for name in json_fields(OBJECT_META, DEFAULT) if name in meta}
         return view
 
     def type_in(self, api_version: str) -> Type | None:
         from crdkit.managedfields import type_converter  # noqa: PLC0415 (Scales are hardly ever merged)
 
-        return type_converter.from_builtin(f"{AUTOSCALING}Scale", self.resource.kube)
+        return type_converter.from_builtin("io.k8s.api.autoscaling.v1.Scale", self.resource.kube)
 
     @cached_property
     def owners(self) -> Owners:
@@ -273,7 +257,7 @@ def _check_restorable(view: JsonObject, kube: KubeVersion) -> None:
         return
     if not api_version:
         msg = "Object 'apiVersion' is missing in 'unstructured object has no version'"
-    elif (api_version, kind) in REGISTERED:
+    elif is_registered(api_version, kind, kube):
         msg = f"converting ({api_version.rpartition('/')[2]}.{kind}) to (v1.Scale): unknown conversion"
     else:
         line = 82 if kube.has(Feature.SCALE_SCHEME_LOCATIONS) else 84

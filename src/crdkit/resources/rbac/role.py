@@ -6,11 +6,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.builtin import label_selectors
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -18,27 +16,6 @@ from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour, Check
 
 GROUP: Final = "rbac.authorization.k8s.io"
 _SUBJECT_KINDS: Final = ("ServiceAccount", "User", "Group")
-
-FIELDS: Final = StructTable(
-    package="v1",
-    structs={
-        "Role": {**HEAD, "rules": "[]PolicyRule"},
-        "ClusterRole": {**HEAD, "rules": "[]PolicyRule", "aggregationRule": "*AggregationRule?"},
-        "RoleBinding": {**HEAD, "subjects": "[]Subject?", "roleRef": "RoleRef"},
-        "ClusterRoleBinding": {**HEAD, "subjects": "[]Subject?", "roleRef": "RoleRef"},
-        "PolicyRule": {
-            "verbs": "[]string",
-            "apiGroups": "[]string?",
-            "resources": "[]string?",
-            "resourceNames": "[]string?",
-            "nonResourceURLs": "[]string?",
-        },
-        "AggregationRule": {"clusterRoleSelectors": "[]LabelSelector?"},
-        "Subject": {"kind": "string", "apiGroup": "string?", "name": "string", "namespace": "string?"},
-        "RoleRef": {"apiGroup": "string", "kind": "string", "name": "string"},
-    },
-    includes=(META,),
-)
 
 
 def default_role(obj: JsonObject) -> None:
@@ -144,7 +121,6 @@ def check_binding_change(new: JsonObject, old: JsonObject, kube: KubeVersion) ->
 
 def _role(*, namespaced: bool) -> Behaviour:
     return Behaviour(
-        fields=FIELDS,
         metadata=CORE_RULES,
         name_check=names.path_segment,
         default=default_role,
@@ -155,7 +131,6 @@ def _role(*, namespaced: bool) -> Behaviour:
 
 def _binding(*role_kinds: str, namespaced: bool) -> Behaviour:
     return Behaviour(
-        fields=FIELDS,
         metadata=CORE_RULES,
         name_check=names.path_segment,
         default=default_binding,

@@ -6,11 +6,9 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin.common_fields import HEAD, META
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
-from crdkit.meta.gostruct import StructTable
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -25,21 +23,6 @@ _SPEC: Final = ROOT / "spec"
 _STATUS: Final = ROOT / "status"
 _REVISION: Final = re.compile(r"[1-9][0-9]*")
 _CONDITION_ORDER: Final = ("type", "status", "observedGeneration", "lastTransitionTime", "reason", "message")
-
-FIELDS: Final = StructTable(
-    package="v1beta1",
-    structs={
-        "StorageVersionMigration": {
-            **HEAD,
-            "spec": "StorageVersionMigrationSpec?",
-            "status": "StorageVersionMigrationStatus?",
-        },
-        "StorageVersionMigrationSpec": {"resource": "v1.GroupResource"},
-        "StorageVersionMigrationStatus": {"conditions": "[]Condition?", "resourceVersion": "string?"},
-        "v1.GroupResource": {"group": "string", "resource": "string"},
-    },
-    includes=(META,),
-)
 
 
 def is_true(migration: JsonObject, kind: str) -> bool:
@@ -121,7 +104,6 @@ def _keep_status(new: JsonObject, old: JsonObject) -> None:
 
 
 MIGRATION: Final = Behaviour(
-    fields=FIELDS,
     metadata=CORE_RULES,
     prepare_create=_begin,
     prepare_update=_keep_status,

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.scheme.protobuf.codec import BYTES, STRING, Field, InlineField, Message, wrapper
 from crdkit.scheme.protobuf.messages import codec_for
 from crdkit.scheme.types import find_type_name
@@ -41,7 +41,7 @@ class Envelope(NamedTuple):
     raw: memoryview
 
 
-def encode(obj: JsonObject, kube: KubeVersion) -> bytes:
+def encode(obj: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
     """Encode an object according to its apiVersion and kind. Raises `KeyError` if the kind is not built in."""
     api_version, kind = obj.get("apiVersion", "v1"), obj["kind"]
     type_name = find_type_name(api_version, kind, kube)
@@ -51,7 +51,7 @@ def encode(obj: JsonObject, kube: KubeVersion) -> bytes:
     return MAGIC + _UNKNOWN.encode({"apiVersion": api_version, "kind": kind, "Raw": raw})
 
 
-def encode_watch_event(event: JsonObject, kube: KubeVersion) -> bytes:
+def encode_watch_event(event: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
     """Encode a watch event as a frame with a four-byte length prefix."""
     content = _WATCH_EVENT.encode({"type": event["type"], "object": encode(event["object"], kube)})
     return len(content).to_bytes(4, "big") + content

@@ -6,8 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.gocompat.protobuf_wire import LENGTH, VARINT, iter_fields
-from crdkit.meta.protobuf import encode_varint
+from crdkit.gocompat.protobuf_wire import LENGTH, VARINT, encode_varint, iter_fields
 from crdkit.meta.records import record
 
 WHOLE: Final = b"\x00"
