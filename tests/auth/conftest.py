@@ -1,4 +1,4 @@
-"""Roles and bindings in a store in memory."""
+"""An in-memory store of roles and bindings."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from crdkit.storage.types import ABSENT
 RULE = {"verbs": ["get", "list"], "apiGroups": ["g"], "resources": ["kites"]}
 
 
-class Rights:
-    """Writes roles and bindings as they are stored."""
+class RbacStore:
+    """Writes roles and bindings directly to storage."""
 
     def __init__(self, cache: Cache) -> None:
         self.cache = cache
-        self.roles = RuleResolver(cache)
+        self.resolver = RuleResolver(cache)
 
     async def role(self, name: str, *rules: dict[str, Any], namespace: str = "") -> None:
         await self._put("role", name, namespace, {"rules": list(rules)})
@@ -35,19 +35,19 @@ class Rights:
     async def _put(self, kind: str, name: str, namespace: str, content: dict[str, Any]) -> None:
         key = f"/registry/{kind}s/{namespace}/{name}" if namespace else f"/registry/cluster{kind}s/{name}"
         meta = {"name": name, "namespace": namespace} if namespace else {"name": name}
-        found = self.cache.get(key)
-        expected = ABSENT if found is None else found.revision
+        entry = self.cache.get(key)
+        expected = ABSENT if entry is None else entry.revision
         await self.cache.put(key, json.encode({"metadata": meta, **content}), expected=expected)
 
-    async def drop(self, key: str) -> None:
-        found = self.cache.get(key)
-        assert found is not None
-        await self.cache.delete(key, expected=found.revision)
+    async def delete(self, key: str) -> None:
+        entry = self.cache.get(key)
+        assert entry is not None
+        await self.cache.delete(key, expected=entry.revision)
 
 
 @pytest.fixture
-async def rights() -> AsyncIterator[Rights]:
+async def rbac() -> AsyncIterator[RbacStore]:
     cache = Cache(MemoryDriver())
     await cache.start()
-    yield Rights(cache)
+    yield RbacStore(cache)
     await cache.close()

@@ -1,4 +1,4 @@
-"""The roles that exist from the start."""
+"""The default roles and bindings."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
 from crdkit.scheme.decoding import decode
 
 
-def rules_of(group: str) -> list[PolicyRule]:
-    """What is given to everybody in a group."""
+def group_rules(group: str) -> list[PolicyRule]:
+    """Return the rules bound to a group."""
     bound = {
         binding["roleRef"]["name"]
         for binding in bootstrap.cluster_role_bindings()
@@ -38,22 +38,22 @@ def rules_of(group: str) -> list[PolicyRule]:
         ("/healthz/etcd", set()),
     ],
 )
-def test_who_may_see_paths(path: str, groups: set[str]) -> None:
-    may = {
+def test_default_access_to_paths(path: str, groups: set[str]) -> None:
+    allowed = {
         group
         for group in ("system:authenticated", "system:unauthenticated")
-        if any(allows(rule, NonResourceAttributes("get", path)) for rule in rules_of(group))
+        if any(allows(rule, NonResourceAttributes("get", path)) for rule in group_rules(group))
     }
-    assert may == groups
+    assert allowed == groups
 
 
-def test_everybody_known_may_ask_what_he_may() -> None:
-    action = ResourceAttributes("create", "authorization.k8s.io", "selfsubjectaccessreviews")
-    assert any(allows(rule, action) for rule in rules_of("system:authenticated"))
-    assert not any(allows(rule, action) for rule in rules_of("system:unauthenticated"))
+def test_authenticated_users_may_review_their_own_access() -> None:
+    request = ResourceAttributes("create", "authorization.k8s.io", "selfsubjectaccessreviews")
+    assert any(allows(rule, request) for rule in group_rules("system:authenticated"))
+    assert not any(allows(rule, request) for rule in group_rules("system:unauthenticated"))
 
 
-def test_all_are_in_order() -> None:
+def test_default_objects_are_valid() -> None:
     for role in bootstrap.cluster_roles():
         assert decode("rbac.v1.ClusterRole", role, kube=DEFAULT).value == role
         assert not list(CLUSTER_ROLE.check(role, DEFAULT))

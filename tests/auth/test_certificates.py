@@ -1,20 +1,20 @@
-"""Users by their certificates."""
+"""Client certificate authentication."""
 
 from __future__ import annotations
 
 from crdkit.auth.certificates import user_from_certificate
 from crdkit.auth.user import User
 
-SHA256_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+EMPTY_SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 
 def test_the_common_name_is_the_user_and_organizations_are_groups() -> None:
     subject = ((("organizationName", "dev"),), (("organizationName", "ops"),), (("commonName", "carol"),))
-    extra = {"authentication.kubernetes.io/credential-id": (f"X509SHA256={SHA256_OF_NOTHING}",)}
+    extra = {"authentication.kubernetes.io/credential-id": (f"X509SHA256={EMPTY_SHA256}",)}
     assert user_from_certificate({"subject": subject}, b"") == User(
         "carol", ("dev", "ops", "system:authenticated"), "", extra
     )
 
 
-def test_without_a_common_name_it_is_nobody() -> None:
+def test_certificate_without_common_name_has_no_user() -> None:
     assert user_from_certificate({"subject": ((("organizationName", "dev"),),)}, b"") is None

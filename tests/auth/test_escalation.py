@@ -1,7 +1,8 @@
-"""Nobody gives rights that he does not have."""
+"""Privilege escalation prevention."""
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 import pytest
@@ -11,7 +12,7 @@ from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.user import User
 from crdkit.meta.status import GroupResource, StatusError
-from tests.auth.conftest import RULE, Rights
+from tests.auth.conftest import RULE, RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
 GROUP = "rbac.authorization.k8s.io"
@@ -23,10 +24,10 @@ ATTEMPT = (
 
 
 @pytest.fixture
-async def escalation(rights: Rights) -> EscalationChecker:
-    await rights.role("held", RULE, namespace="ns")
-    await rights.bind("b", "held", {"kind": "User", "name": "alice"}, namespace="ns")
-    return EscalationChecker(rights.roles, RbacAuthorizer(rights.roles))
+async def escalation(rbac: RbacStore) -> EscalationChecker:
+    await rbac.role("held", RULE, namespace="ns")
+    await rbac.bind("b", "held", {"kind": "User", "name": "alice"}, namespace="ns")
+    return EscalationChecker(rbac.resolver, RbacAuthorizer(rbac.resolver))
 
 
 def role(*rules: dict[str, Any], **more: Any) -> dict[str, Any]:
@@ -37,58 +38,74 @@ def binding(name: str) -> dict[str, Any]:
     return {"metadata": {"name": "x"}, "roleRef": {"apiGroup": GROUP, "kind": "Role", "name": name}}
 
 
-def test_what_is_held_may_be_given(escalation: EscalationChecker) -> None:
-    escalation.check_role(ALICE, CREATE, ROLES, role(RULE), None)
+async def test_held_rules_may_be_granted(escalation: EscalationChecker) -> None:
+    await escalation.check_role(ALICE, CREATE, ROLES, role(RULE), None)
 
 
-def test_more_may_not(escalation: EscalationChecker) -> None:
-    with pytest.raises(StatusError) as refused:
-        escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["get", "delete", "patch"]}), None)
-    told = '{APIGroups:["g"], Resources:["kites"], Verbs:["delete" "patch"]}'
-    assert refused.value.status["message"] == f'roles.{GROUP} "x" is forbidden: {ATTEMPT}{told}'
-    assert refused.value.status["details"] == {"name": "x", "group": GROUP, "kind": "roles"}
+async def test_other_rules_are_forbidden(escalation: EscalationChecker) -> None:
+    with pytest.raises(StatusError) as raised:
+        await escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["get", "delete", "patch"]}), None)
+    expected = '{APIGroups:["g"], Resources:["kites"], Verbs:["delete" "patch"]}'
+    assert raised.value.status["message"] == f'roles.{GROUP} "x" is forbidden: {ATTEMPT}{expected}'
+    assert raised.value.status["details"] == {"name": "x", "group": GROUP, "kind": "roles"}
 
 
-def test_aggregation_takes_everything(escalation: EscalationChecker) -> None:
-    with pytest.raises(StatusError) as refused:
-        escalation.check_role(
+async def test_aggregation_requires_cluster_admin(escalation: EscalationChecker) -> None:
+    with pytest.raises(StatusError) as raised:
+        await escalation.check_role(
             ALICE, CREATE, ROLES, role(aggregationRule={}, rules=[]) | {"aggregationRule": {"x": 1}}, None
         )
-    assert refused.value.status["message"] == (
+    assert raised.value.status["message"] == (
         f'roles.{GROUP} "x" is forbidden: must have cluster-admin privileges to use the aggregationRule: {ATTEMPT}'
         '{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}'
     )
 
 
-async def test_the_verb_escalate_lets_everything_be_given(rights: Rights, escalation: EscalationChecker) -> None:
-    await rights.role(
-        "held", RULE, {"verbs": ["escalate"], "apiGroups": [GROUP], "resources": ["roles"]}, namespace="ns"
-    )
-    escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["*"]}), None)
+async def test_escalate_verb_allows_any_rule(rbac: RbacStore, escalation: EscalationChecker) -> None:
+    await rbac.role("held", RULE, {"verbs": ["escalate"], "apiGroups": [GROUP], "resources": ["roles"]}, namespace="ns")
+    await escalation.check_role(ALICE, CREATE, ROLES, role({**RULE, "verbs": ["*"]}), None)
 
 
-async def test_only_roles_within_what_is_held_may_be_bound(rights: Rights, escalation: EscalationChecker) -> None:
-    await rights.role("more", {**RULE, "resourceNames": ["a"], "verbs": ["delete"]}, namespace="ns")
-    escalation.check_binding(ALICE, BINDINGS, binding("held"), "ns")
-    with pytest.raises(StatusError) as refused:
-        escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
-    told = '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a"], Verbs:["delete"]}'
-    assert refused.value.status["message"] == f'rolebindings.{GROUP} "x" is forbidden: {ATTEMPT}{told}'
-    await rights.role(
+async def test_binding_requires_the_rules_or_the_bind_verb(rbac: RbacStore, escalation: EscalationChecker) -> None:
+    await rbac.role("more", {**RULE, "resourceNames": ["a"], "verbs": ["delete"]}, namespace="ns")
+    await escalation.check_binding(ALICE, BINDINGS, binding("held"), "ns")
+    with pytest.raises(StatusError) as raised:
+        await escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
+    expected = '{APIGroups:["g"], Resources:["kites"], ResourceNames:["a"], Verbs:["delete"]}'
+    assert raised.value.status["message"] == f'rolebindings.{GROUP} "x" is forbidden: {ATTEMPT}{expected}'
+    await rbac.role(
         "held",
         {"verbs": ["bind"], "apiGroups": [GROUP], "resources": ["roles"], "resourceNames": ["more"]},
         namespace="ns",
     )
-    escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
+    await escalation.check_binding(ALICE, BINDINGS, binding("more"), "ns")
 
 
-def test_a_missing_role_cannot_be_bound(escalation: EscalationChecker) -> None:
-    with pytest.raises(StatusError) as refused:
-        escalation.check_binding(ALICE, BINDINGS, binding("gone"), "ns")
-    assert (refused.value.code, refused.value.status["message"]) == (404, f'rolebindings.{GROUP} "gone" not found')
+async def test_a_missing_role_cannot_be_bound(escalation: EscalationChecker) -> None:
+    with pytest.raises(StatusError) as raised:
+        await escalation.check_binding(ALICE, BINDINGS, binding("gone"), "ns")
+    assert (raised.value.code, raised.value.status["message"]) == (404, f'rolebindings.{GROUP} "gone" not found')
 
 
-def test_masters_may_all_of_it(escalation: EscalationChecker) -> None:
+async def test_masters_are_exempt(escalation: EscalationChecker) -> None:
     root = User("root", ("system:masters",))
-    escalation.check_role(root, CREATE, ROLES, role({**RULE, "verbs": ["*"]}), None)
-    escalation.check_binding(root, BINDINGS, binding("gone"), "ns")
+    await escalation.check_role(root, CREATE, ROLES, role({**RULE, "verbs": ["*"]}), None)
+    await escalation.check_binding(root, BINDINGS, binding("gone"), "ns")
+
+
+async def test_report_of_a_huge_rule_is_truncated(rbac: RbacStore, escalation: EscalationChecker) -> None:
+    values = [f"v{number}" for number in range(1000)]
+    huge = role(dict.fromkeys(("verbs", "apiGroups", "resources", "resourceNames"), values))
+    with pytest.raises(StatusError, match="further permissions omitted") as raised:
+        await escalation.check_role(ALICE, CREATE, ROLES, huge, None)
+    assert len(str(raised.value)) < 200_000
+    await rbac.role("held", *huge["rules"], namespace="ns")
+    await escalation.check_role(ALICE, CREATE, ROLES, huge, None)
+
+
+async def test_long_check_yields_and_can_be_cancelled(rbac: RbacStore, escalation: EscalationChecker) -> None:
+    rule = dict.fromkeys(("apiGroups", "resources", "resourceNames"), tuple(map(str, range(1000))))
+    await rbac.role("held", {**rule, "verbs": ["get"]}, {**rule, "verbs": ["list"]}, namespace="ns")
+    with pytest.raises(TimeoutError):
+        async with asyncio.timeout(0.02):
+            await escalation.check_role(ALICE, CREATE, ROLES, role({**rule, "verbs": ["get", "list"]}), None)

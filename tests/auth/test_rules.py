@@ -1,37 +1,40 @@
-"""Policy rules: what they allow, what they cover, how they are told."""
+"""Matching, comparing and formatting policy rules."""
 
 from __future__ import annotations
 
 import pytest
 
 from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
-from crdkit.auth.rules import EVERYTHING, PolicyRule, allows, compacted, described, missing
+from crdkit.auth.escalation import find_missing
+from crdkit.auth.rules import EVERYTHING, PolicyRule, allows, compact, describe, expand
 
 GET_KITES = PolicyRule(verbs=("get",), groups=("g",), resources=("kites",))
 
 
-def on(verb: str, resource: str, *, name: str = "", subresource: str = "", group: str = "g") -> ResourceAttributes:
+def resource_request(
+    verb: str, resource: str, *, name: str = "", subresource: str = "", group: str = "g"
+) -> ResourceAttributes:
     return ResourceAttributes(verb, group, resource, "default", name, subresource)
 
 
 @pytest.mark.parametrize(
-    ("rule", "action", "allowed"),
+    ("rule", "attributes", "allowed"),
     [
-        (GET_KITES, on("get", "kites"), True),
-        (GET_KITES, on("list", "kites"), False),
-        (GET_KITES, on("get", "boats"), False),
-        (GET_KITES, on("get", "kites", group="h"), False),
-        (GET_KITES, on("get", "kites", subresource="status"), False),
-        (GET_KITES._replace(verbs=("*",)), on("juggle", "kites"), True),
-        (GET_KITES._replace(groups=("*",)), on("get", "kites", group="h"), True),
-        (GET_KITES._replace(resources=("*",)), on("get", "kites", subresource="status"), True),
-        (GET_KITES._replace(resources=("kites/status",)), on("get", "kites", subresource="status"), True),
-        (GET_KITES._replace(resources=("kites/status",)), on("get", "kites"), False),
-        (GET_KITES._replace(resources=("*/scale",)), on("get", "kites", subresource="scale"), True),
-        (GET_KITES._replace(resources=("*/scale",)), on("get", "kites"), False),
-        (GET_KITES._replace(names=("a",)), on("get", "kites", name="a"), True),
-        (GET_KITES._replace(names=("a",)), on("get", "kites", name="b"), False),
-        (GET_KITES._replace(names=("a",)), on("get", "kites"), False),
+        (GET_KITES, resource_request("get", "kites"), True),
+        (GET_KITES, resource_request("list", "kites"), False),
+        (GET_KITES, resource_request("get", "boats"), False),
+        (GET_KITES, resource_request("get", "kites", group="h"), False),
+        (GET_KITES, resource_request("get", "kites", subresource="status"), False),
+        (GET_KITES._replace(verbs=("*",)), resource_request("juggle", "kites"), True),
+        (GET_KITES._replace(groups=("*",)), resource_request("get", "kites", group="h"), True),
+        (GET_KITES._replace(resources=("*",)), resource_request("get", "kites", subresource="status"), True),
+        (GET_KITES._replace(resources=("kites/status",)), resource_request("get", "kites", subresource="status"), True),
+        (GET_KITES._replace(resources=("kites/status",)), resource_request("get", "kites"), False),
+        (GET_KITES._replace(resources=("*/scale",)), resource_request("get", "kites", subresource="scale"), True),
+        (GET_KITES._replace(resources=("*/scale",)), resource_request("get", "kites"), False),
+        (GET_KITES._replace(names=("a",)), resource_request("get", "kites", name="a"), True),
+        (GET_KITES._replace(names=("a",)), resource_request("get", "kites", name="b"), False),
+        (GET_KITES._replace(names=("a",)), resource_request("get", "kites"), False),
         (GET_KITES, NonResourceAttributes("get", "/kites"), False),
         (PolicyRule(verbs=("get",), urls=("/a",)), NonResourceAttributes("get", "/a"), True),
         (PolicyRule(verbs=("get",), urls=("/a",)), NonResourceAttributes("get", "/a/b"), False),
@@ -39,15 +42,15 @@ def on(verb: str, resource: str, *, name: str = "", subresource: str = "", group
         (PolicyRule(verbs=("get",), urls=("/a/*",)), NonResourceAttributes("get", "/a"), False),
         (PolicyRule(verbs=("get",), urls=("*",)), NonResourceAttributes("get", "/x"), True),
         (PolicyRule(verbs=("get",), urls=("*",)), NonResourceAttributes("post", "/x"), False),
-        (PolicyRule(verbs=("get",), urls=("*",)), on("get", "kites"), False),
+        (PolicyRule(verbs=("get",), urls=("*",)), resource_request("get", "kites"), False),
     ],
 )
-def test_a_rule_allows_what_it_names(rule: PolicyRule, action: RequestAttributes, allowed: bool) -> None:
-    assert allows(rule, action) is allowed
+def test_allows(rule: PolicyRule, attributes: RequestAttributes, allowed: bool) -> None:
+    assert allows(rule, attributes) is allowed
 
 
 @pytest.mark.parametrize(
-    ("held", "wanted", "lacking"),
+    ("held", "requested", "missing"),
     [
         ((GET_KITES,), GET_KITES, []),
         ((), GET_KITES, [GET_KITES]),
@@ -66,19 +69,17 @@ def test_a_rule_allows_what_it_names(rule: PolicyRule, action: RequestAttributes
         ),
     ],
 )
-def test_what_is_not_covered_is_missing(
-    held: tuple[PolicyRule, ...], wanted: PolicyRule, lacking: list[PolicyRule]
-) -> None:
-    assert missing(held, [wanted]) == lacking
+async def test_find_missing(held: tuple[PolicyRule, ...], requested: PolicyRule, missing: list[PolicyRule]) -> None:
+    assert await find_missing(held, [requested]) == (missing, False)
 
 
-def test_rules_that_differ_by_verb_are_told_as_one() -> None:
-    parts = [GET_KITES, GET_KITES._replace(verbs=("list",)), GET_KITES._replace(names=("a",))]
-    assert compacted(parts) == [GET_KITES._replace(names=("a",)), GET_KITES._replace(verbs=("get", "list"))]
+def test_compact_merges_verbs() -> None:
+    rules = [GET_KITES._replace(verbs=("list", "get"), names=names) for names in ((), ("a",), ("b",))]
+    assert compact([permission for rule in rules for permission in expand(rule)]) == rules
 
 
 @pytest.mark.parametrize(
-    ("rule", "text"),
+    ("rule", "expected"),
     [
         (GET_KITES, '{APIGroups:["g"], Resources:["kites"], Verbs:["get"]}'),
         (
@@ -88,5 +89,5 @@ def test_rules_that_differ_by_verb_are_told_as_one() -> None:
         (PolicyRule(verbs=("get",), urls=("/a",)), '{NonResourceURLs:["/a"], Verbs:["get"]}'),
     ],
 )
-def test_a_rule_is_described(rule: PolicyRule, text: str) -> None:
-    assert described(rule) == text
+def test_describe(rule: PolicyRule, expected: str) -> None:
+    assert describe(rule) == expected

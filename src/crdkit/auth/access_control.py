@@ -1,4 +1,4 @@
-"""Who asks and whether he may, for rooms that ask on a request's behalf: reviews, roles, creation by other verbs."""
+"""The authentication and authorization services that resources use while handling a request."""
 
 from __future__ import annotations
 
@@ -10,21 +10,12 @@ from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.user import User
 from crdkit.meta.records import record
 
-ReadToken = Callable[[str], User | None]
-"""The user whose token this is, if there is one."""
-
-
-def nobody(token: str) -> User | None:
-    """Knows no tokens."""
-    del token
-    return None
-
 
 @record
 class AccessControl:
-    """The authorizer of a server, and how it reads tokens. Without any it is open."""
+    """A server's authorizer and token lookup. The defaults allow every request and know no tokens."""
 
     authorizer: Authorizer = field(default_factory=AlwaysAllow)
-    user_for_token: ReadToken = nobody
+    user_for_token: Callable[[str], User | None] = lambda _token: None
     escalation: EscalationChecker | None = None
-    """What is asked of those who write roles; None asks nothing."""
+    """Prevents privilege escalation through roles and bindings; None disables the check."""

@@ -1,4 +1,4 @@
-"""What somebody wants to do, as far as rights are concerned."""
+"""The attributes of a request that authorization looks at."""
 
 from __future__ import annotations
 
@@ -8,34 +8,48 @@ from crdkit.meta.records import record
 
 
 class RequestAttributes(Protocol):
-    """What somebody wants to do: a verb on a resource, or a method on another path.
-
-    ``name`` is also known for a list by ``fieldSelector=metadata.name=…``.
-    """
+    """A request to authorize: a verb on an API resource or on a non-resource path."""
 
     @property
-    def verb(self) -> str: ...
+    def verb(self) -> str:
+        """The API verb, or the lower-case HTTP method of a non-resource request."""
+
     @property
-    def path(self) -> str: ...
+    def path(self) -> str:
+        """The URL path."""
+
     @property
-    def is_resource(self) -> bool: ...
+    def is_resource(self) -> bool:
+        """Whether the request is for an API resource rather than a path such as ``/healthz``."""
+
     @property
-    def group(self) -> str: ...
+    def group(self) -> str:
+        """The API group; empty for the core group."""
+
     @property
-    def version(self) -> str: ...
+    def version(self) -> str:
+        """The API version, without the group."""
+
     @property
-    def resource(self) -> str: ...
+    def resource(self) -> str:
+        """The plural resource name."""
+
     @property
-    def subresource(self) -> str: ...
+    def subresource(self) -> str:
+        """The subresource, such as ``status``, or empty."""
+
     @property
-    def namespace(self) -> str: ...
+    def namespace(self) -> str:
+        """The namespace; empty for the cluster scope."""
+
     @property
-    def name(self) -> str: ...
+    def name(self) -> str:
+        """The object name, also set for a list or watch that selects on ``metadata.name``."""
 
 
 @record
 class ResourceAttributes:
-    """A verb on a resource, made up by who asks on behalf of a request."""
+    """A verb on an API resource, for permission checks that the server makes itself."""
 
     verb: str
     group: str
@@ -50,7 +64,7 @@ class ResourceAttributes:
 
 @record
 class NonResourceAttributes:
-    """A method on a path that is no resource."""
+    """A verb on a non-resource path, such as ``/healthz``."""
 
     verb: str
     path: str

@@ -1,76 +1,59 @@
-"""Who asks: bearer tokens and the users they stand for (kube-apiserver's ``--token-auth-file``)."""
+"""Bearer token authentication, with static token files as in kube-apiserver's ``--token-auth-file``."""
 
 from __future__ import annotations
 
 import csv
 import os
 from collections.abc import Iterable, Mapping
-from dataclasses import replace
 from hashlib import blake2b
 from pathlib import Path
-from typing import Final
 
 from crdkit.auth.user import ANONYMOUS, AUTHENTICATED, User
 from crdkit.meta.status import StatusError, failure
 
-TOO_MANY_BLANKS: Final = (
-    "the provided Authorization header contains extra space before the bearer token, and is ignored"
-)
-FEWEST_COLUMNS: Final = 3
-
 
 class TokenFileError(ValueError):
-    """A token file cannot be read; the text says where it is wrong."""
-
-
-def unauthorized() -> StatusError:
-    return StatusError(failure(401, "Unauthorized", "Unauthorized"))
+    """A token file is unreadable or malformed."""
 
 
 class Authenticator:
-    """Knows users by their bearer tokens.
+    """Maps bearer tokens to users.
 
-    Tokens are looked up by a digest under a key that is made at start: how long that takes tells nothing about a token.
+    Tokens are looked up by a digest with a random key, so the lookup time reveals nothing about them.
     """
 
     def __init__(self, tokens: Mapping[str, User]) -> None:
         self._key = os.urandom(32)
-        self._users = {self._digest(token): _authenticated(user) for token, user in tokens.items()}
+        self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}
 
     def authenticate(self, authorization: str, warnings: list[str]) -> User:
-        """The user whom an Authorization header names. Raises `StatusError` (401) for a token that nobody has.
+        """Return the user for an Authorization header, or the anonymous user if it has no bearer token.
 
-        A header without a bearer token is no credential: whoever sends it is anonymous.
+        Raises `StatusError` (401) for an unknown token.
         """
-        if not authorization:
-            return ANONYMOUS
         scheme, *rest = authorization.strip().split(" ", 2)
         if not rest or scheme.lower() != "bearer":
             return ANONYMOUS
         if not rest[0]:
-            warnings.append(TOO_MANY_BLANKS)
+            warnings.append(
+                "the provided Authorization header contains extra space before the bearer token, and is ignored"
+            )
             return ANONYMOUS
         user = self.user_for_token(rest[0])
         if user is None:
-            raise unauthorized()
+            raise StatusError(failure(401, "Unauthorized", "Unauthorized"))
         return user
 
     def user_for_token(self, token: str) -> User | None:
-        """The user whose token this is."""
+        """Return the user that a token belongs to, or None."""
         return self._users.get(self._digest(token))
 
     def _digest(self, token: str) -> bytes:
         return blake2b(token.encode("utf-8", "surrogateescape"), key=self._key, digest_size=32).digest()
 
 
-def _authenticated(user: User) -> User:
-    if AUTHENTICATED in user.groups:
-        return user
-    return replace(user, groups=(*user.groups, AUTHENTICATED))
-
-
 def read_token_file(path: Path) -> dict[str, User]:
-    """The users of a file of lines ``token,user,uid,"group,group"``. Raises `TokenFileError`."""
+    """Read users by token from a CSV file of ``token,user,uid,"group,group"`` rows. Raises `TokenFileError`."""
     try:
         with path.open(newline="", encoding="utf-8") as lines:
             return parse_tokens(lines, str(path))
@@ -80,12 +63,12 @@ def read_token_file(path: Path) -> dict[str, User]:
 
 
 def parse_tokens(lines: Iterable[str], path: str) -> dict[str, User]:
-    """The users of the lines of a token file; of a token given twice, the last counts."""
+    """Parse the lines of a token file. If a token is repeated, its last row wins."""
     users: dict[str, User] = {}
     for record in csv.reader(lines):
         if not record:
             continue
-        if len(record) < FEWEST_COLUMNS:
+        if len(record) < 3:
             msg = f"token file '{path}' must have at least 3 columns (token, user name, user uid), found {len(record)}"
             raise TokenFileError(msg)
         token, name, uid, *groups = record

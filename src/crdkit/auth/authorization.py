@@ -1,4 +1,4 @@
-"""Who may do what: the question, its answer, and the words of a refusal (apiserver's authorization/authorizer)."""
+"""The authorizer interface and the Forbidden errors built from its decisions."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, StatusError, failure, forbidden
 
-HTML: Final = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
+_HTML_ESCAPES: Final = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 
 
 @record
 class Decision:
-    """Whether an action is allowed, and why (or why not), as far as the authorizer has anything to say."""
+    """Whether a request is allowed, with an optional reason."""
 
     allowed: bool
     reason: str = ""
@@ -29,50 +29,54 @@ NO_OPINION: Final = Decision(allowed=False)
 
 @record
 class Permissions:
-    """What a user may do in a namespace as rules, for showing; ``problem`` tells why there may be more."""
+    """A user's rules in a namespace. ``evaluation_error`` explains why the list may be incomplete."""
 
     rules: Sequence[PolicyRule]
     evaluation_error: str = ""
 
 
 class Authorizer(Protocol):
-    """Decides without waiting: what it needs to know stands in memory."""
+    """Authorizes requests synchronously. Admission policies may call it from a worker thread."""
 
-    def authorize(self, user: User, action: RequestAttributes) -> Decision: ...
+    def authorize(self, user: User, request: RequestAttributes) -> Decision:
+        """Decide whether a user may make a request."""
 
-    def permissions(self, user: User, namespace: str) -> Permissions: ...
+    def permissions(self, user: User, namespace: str) -> Permissions:
+        """Return the rules that apply to a user in a namespace."""
 
 
 class AlwaysAllow:
-    """Everything for everybody."""
+    """The authorizer for ``--authorization-mode AlwaysAllow``."""
 
-    def authorize(self, user: User, action: RequestAttributes) -> Decision:
+    def authorize(self, user: User, request: RequestAttributes) -> Decision:
+        """Allow the request."""
         return ALLOWED
 
     def permissions(self, user: User, namespace: str) -> Permissions:
+        """Return rules that allow everything."""
         return Permissions(EVERYTHING)
 
 
-def require(authorizer: Authorizer, user: User, action: RequestAttributes) -> None:
-    """Raises a `StatusError` (403) where a user may not do something."""
-    decision = authorizer.authorize(user, action)
+def require(authorizer: Authorizer, user: User, request: RequestAttributes) -> None:
+    """Raise `StatusError` (403) unless the user may make the request."""
+    decision = authorizer.authorize(user, request)
     if not decision.allowed:
-        raise forbidden_error(user, action, decision)
+        raise forbidden_error(user, request, decision)
 
 
-def forbidden_error(user: User, action: RequestAttributes, decision: Decision) -> StatusError:
-    """The 403 that tells what is not allowed."""
-    what = _describe(user, action).translate(HTML)
-    why = f"{what}: {decision.reason}" if decision.reason else what
-    if not action.is_resource:
-        return StatusError(failure(403, "Forbidden", f"forbidden: {why}", {}))
-    return forbidden(GroupResource(action.group, action.resource), action.name, why)
+def forbidden_error(user: User, request: RequestAttributes, decision: Decision) -> StatusError:
+    """Build the 403 error for a denied request."""
+    description = _describe(user, request).translate(_HTML_ESCAPES)
+    message = f"{description}: {decision.reason}" if decision.reason else description
+    if not request.is_resource:
+        return StatusError(failure(403, "Forbidden", f"forbidden: {message}", {}))
+    return forbidden(GroupResource(request.group, request.resource), request.name, message)
 
 
-def _describe(user: User, action: RequestAttributes) -> str:
-    who = f"User {quote(user.name)} cannot {action.verb}"
-    if not action.is_resource:
-        return f"{who} path {quote(action.path)}"
-    resource = f"{action.resource}/{action.subresource}" if action.subresource else action.resource
-    where = f"in the namespace {quote(action.namespace)}" if action.namespace else "at the cluster scope"
-    return f"{who} resource {quote(resource)} in API group {quote(action.group)} {where}"
+def _describe(user: User, request: RequestAttributes) -> str:
+    prefix = f"User {quote(user.name)} cannot {request.verb}"
+    if not request.is_resource:
+        return f"{prefix} path {quote(request.path)}"
+    resource = f"{request.resource}/{request.subresource}" if request.subresource else request.resource
+    scope = f"in the namespace {quote(request.namespace)}" if request.namespace else "at the cluster scope"
+    return f"{prefix} resource {quote(resource)} in API group {quote(request.group)} {scope}"

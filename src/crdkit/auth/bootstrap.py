@@ -1,6 +1,6 @@
-"""The cluster roles and bindings that exist from the start, as far as they are about what is served here (kube-apiserver's bootstrappolicy).
+"""The default ClusterRoles and ClusterRoleBindings, limited to the resources that crdkit serves.
 
-``admin``, ``edit`` and ``view`` gather the rules of the roles that are labelled for them; a controller does that.
+See https://kubernetes.io/docs/reference/access-authn-authz/rbac/#default-roles-and-role-bindings.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ _VERSION: Final = ("/readyz", "/version", "/version/")
 
 
 def cluster_roles() -> list[JsonObject]:
-    """The roles, each as a new object that the caller may change."""
+    """Return new copies of the default ClusterRoles."""
     return [
-        _role("cluster-admin", _rule(("*",), ("*",), "*"), _paths(("*",), "*")),
+        _role("cluster-admin", _rule(("*",), ("*",), "*"), _url_rule(("*",), "*")),
         _role(
             "system:discovery",
-            _paths(
+            _url_rule(
                 ("get",),
                 *("/.well-known", "/.well-known/*", "/api", "/api/*", "/apis", "/apis/*"),
                 *(*_HEALTH, "/openapi", "/openapi/*", *_VERSION),
@@ -39,20 +39,20 @@ def cluster_roles() -> list[JsonObject]:
             _rule(("create",), (_AUTHORIZATION,), "selfsubjectaccessreviews", "selfsubjectrulesreviews"),
             _rule(("create",), (_AUTHENTICATION,), "selfsubjectreviews"),
         ),
-        _role("system:public-info-viewer", _paths(("get",), *_HEALTH, *_VERSION)),
+        _role("system:public-info-viewer", _url_rule(("get",), *_HEALTH, *_VERSION)),
         _role(
             "system:auth-delegator",
             _rule(("create",), (_AUTHENTICATION,), "tokenreviews"),
             _rule(("create",), (_AUTHORIZATION,), "subjectaccessreviews"),
         ),
-        _gathering("admin"),
-        _gathering("edit", into="admin"),
-        _gathering("view", into="edit"),
+        _aggregated_role("admin"),
+        _aggregated_role("edit", aggregate_to="admin"),
+        _aggregated_role("view", aggregate_to="edit"),
         _role(
             "system:aggregate-to-admin",
             _rule(("create",), (_AUTHORIZATION,), "localsubjectaccessreviews"),
             _rule(_READ_WRITE, (GROUP,), "rolebindings", "roles"),
-            into="admin",
+            aggregate_to="admin",
         ),
         _role(
             "system:aggregate-to-edit",
@@ -60,20 +60,20 @@ def cluster_roles() -> list[JsonObject]:
             _rule(("impersonate",), ("",), "serviceaccounts"),
             _rule(_WRITE, ("",), "configmaps", "events", "secrets", "serviceaccounts"),
             _rule(_READ_WRITE, ("coordination.k8s.io",), "leases"),
-            into="edit",
+            aggregate_to="edit",
         ),
         _role(
             "system:aggregate-to-view",
             _rule(_READ, ("",), "configmaps", "serviceaccounts"),
             _rule(_READ, ("",), "events", "namespaces/status"),
             _rule(_READ, ("",), "namespaces"),
-            into="view",
+            aggregate_to="view",
         ),
     ]
 
 
 def cluster_role_bindings() -> list[JsonObject]:
-    """Who has them."""
+    """Return new copies of the default ClusterRoleBindings."""
     return [
         _binding("cluster-admin", MASTERS),
         _binding("system:discovery", AUTHENTICATED),
@@ -86,12 +86,12 @@ def _rule(verbs: tuple[str, ...], groups: tuple[str, ...], *resources: str) -> J
     return {"verbs": list(verbs), "apiGroups": list(groups), "resources": list(resources)}
 
 
-def _paths(verbs: tuple[str, ...], *urls: str) -> JsonObject:
+def _url_rule(verbs: tuple[str, ...], *urls: str) -> JsonObject:
     return {"verbs": list(verbs), "nonResourceURLs": list(urls)}
 
 
-def _metadata(name: str, into: str = "") -> JsonObject:
-    labels = {**_LABELS, _aggregation_label(into): "true"} if into else dict(_LABELS)
+def _metadata(name: str, aggregate_to: str = "") -> JsonObject:
+    labels = {**_LABELS, _aggregation_label(aggregate_to): "true"} if aggregate_to else dict(_LABELS)
     return {"name": name, "labels": labels, "annotations": dict(_ANNOTATIONS)}
 
 
@@ -99,13 +99,18 @@ def _aggregation_label(role: str) -> str:
     return f"{GROUP}/aggregate-to-{role}"
 
 
-def _role(name: str, *rules: JsonObject, into: str = "") -> JsonObject:
-    return {"kind": "ClusterRole", "apiVersion": f"{GROUP}/v1", "metadata": _metadata(name, into), "rules": list(rules)}
+def _role(name: str, *rules: JsonObject, aggregate_to: str = "") -> JsonObject:
+    return {
+        "kind": "ClusterRole",
+        "apiVersion": f"{GROUP}/v1",
+        "metadata": _metadata(name, aggregate_to),
+        "rules": list(rules),
+    }
 
 
-def _gathering(name: str, into: str = "") -> JsonObject:
-    """A role whose rules are those of others."""
-    role = _role(name, into=into)
+def _aggregated_role(name: str, aggregate_to: str = "") -> JsonObject:
+    """Return a ClusterRole whose rules the aggregation controller fills in."""
+    role = _role(name, aggregate_to=aggregate_to)
     role["rules"] = None
     role["aggregationRule"] = {"clusterRoleSelectors": [{"matchLabels": {_aggregation_label(name): "true"}}]}
     return role

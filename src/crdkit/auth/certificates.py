@@ -1,4 +1,4 @@
-"""Users who show a client certificate: its common name is theirs, its organizations are their groups (apiserver's request/x509)."""
+"""X.509 client certificate authentication: the common name is the user, and the organizations are the groups."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from typing import Any, Final
 
 from crdkit.auth.user import AUTHENTICATED, User
 
-CREDENTIAL: Final = "authentication.kubernetes.io/credential-id"
+_CREDENTIAL_ID: Final = "authentication.kubernetes.io/credential-id"
 
 
-def user_from_certificate(certificate: Mapping[str, Any], encoded: bytes) -> User | None:
-    """The user of a certificate that has been verified (as `ssl` tells it, and its DER); None if it names nobody."""
+def user_from_certificate(certificate: Mapping[str, Any], der: bytes) -> User | None:
+    """Return the user of a verified certificate, or None if it has no common name.
+
+    ``certificate`` is the result of `ssl.SSLSocket.getpeercert`, and ``der`` is its binary form.
+    """
     name = ""
     groups: list[str] = []
     for part in certificate.get("subject", ()):
@@ -23,6 +26,5 @@ def user_from_certificate(certificate: Mapping[str, Any], encoded: bytes) -> Use
                 groups.append(value)
     if not name:
         return None
-    if AUTHENTICATED not in groups:
-        groups.append(AUTHENTICATED)
-    return User(name, tuple(groups), extra={CREDENTIAL: (f"X509SHA256={hashlib.sha256(encoded).hexdigest()}",)})
+    extra = {_CREDENTIAL_ID: (f"X509SHA256={hashlib.sha256(der).hexdigest()}",)}
+    return User(name, tuple(groups), extra=extra).with_group(AUTHENTICATED)

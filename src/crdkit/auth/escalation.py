@@ -1,80 +1,109 @@
-"""Nobody can give rights that he does not have: what is asked of those who write roles and bindings."""
+"""Privilege escalation prevention: users can grant only the RBAC permissions that they hold themselves."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from crdkit.auth import rules
 from crdkit.auth.attributes import RequestAttributes, ResourceAttributes
 from crdkit.auth.authorization import Authorizer
-from crdkit.auth.rule_resolver import RoleMissing, RuleResolver
+from crdkit.auth.rule_resolver import RoleNotFound, RuleResolver
 from crdkit.auth.rules import EVERYTHING, PolicyRule
 from crdkit.auth.user import MASTERS, User
 from crdkit.gocompat.fmt import quote
-from crdkit.meta.status import GroupResource, StatusError, forbidden, not_found
+from crdkit.meta.status import GroupResource, forbidden, not_found
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 
 _ROLE_RESOURCES: Final = {"Role": "roles", "ClusterRole": "clusterroles"}
+_MAX_REPORT_LENGTH: Final = 128 * 1024
+"""Characters of missing permissions to report. A short rule can expand to billions of permissions."""
 
 
 class EscalationChecker:
-    """Judges what a user wants to give by what he holds. Each check raises a `StatusError`."""
+    """Checks writes of roles and bindings against the permissions of the requesting user."""
 
-    def __init__(self, roles: RuleResolver, authorizer: Authorizer) -> None:
-        self._roles, self._authorizer = roles, authorizer
+    def __init__(self, resolver: RuleResolver, authorizer: Authorizer) -> None:
+        self._resolver, self._authorizer = resolver, authorizer
 
     async def check_role(
-        self, user: User, action: RequestAttributes, about: GroupResource, role: JsonObject, old: JsonObject | None
+        self,
+        user: User,
+        request: RequestAttributes,
+        group_resource: GroupResource,
+        role: JsonObject,
+        old: JsonObject | None,
     ) -> None:
-        """Only rules that the user holds may be written, unless he has the verb ``escalate``.
+        """Raise `StatusError` (403) unless the user holds all of a role's rules or the ``escalate`` verb.
 
-        Aggregation may gather anything, so it takes everything; ``action`` is what the request is.
+        An aggregationRule can collect any rule, so it requires all permissions.
         """
-        if self._may_escalate(user, action):
+        escalate = ResourceAttributes("escalate", request.group, request.resource, request.namespace, request.name)
+        if MASTERS in user.groups or self._authorizer.authorize(user, escalate).allowed:
             return
         name = role["metadata"].get("name") or ""
-        self._check_held(
-            user, action.namespace, about, name, tuple(PolicyRule.parse(rule) for rule in role.get("rules") or ())
-        )
-        if role.get("aggregationRule") or (old or {}).get("aggregationRule"):
-            try:
-                self._check_held(user, action.namespace, about, name, EVERYTHING)
-            except StatusError as refusal:
-                why = str(refusal).partition(" is forbidden: ")[2]
-                raise forbidden(
-                    about, name, f"must have cluster-admin privileges to use the aggregationRule: {why}"
-                ) from refusal
+        if reason := await self._explain_missing(
+            user, request.namespace, map(PolicyRule.parse, role.get("rules") or ())
+        ):
+            raise forbidden(group_resource, name, reason)
+        aggregates = role.get("aggregationRule") or (old or {}).get("aggregationRule")
+        if aggregates and (reason := await self._explain_missing(user, request.namespace, EVERYTHING)):
+            raise forbidden(
+                group_resource, name, f"must have cluster-admin privileges to use the aggregationRule: {reason}"
+            )
 
-    async def check_binding(self, user: User, about: GroupResource, binding: JsonObject, namespace: str) -> None:
-        """Only a role whose rules the user holds may be bound, unless he has the verb ``bind`` for it."""
+    async def check_binding(
+        self, user: User, group_resource: GroupResource, binding: JsonObject, namespace: str
+    ) -> None:
+        """Raise `StatusError` unless the user holds all rules of the referenced role or the ``bind`` verb on it."""
         role = binding.get("roleRef") or {}
         kind, name = role.get("kind") or "", role.get("name") or ""
-        if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # of another kind, validation has to tell
+        if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # validation rejects other kinds
             return
-        action = ResourceAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
-        if self._authorizer.authorize(user, action).allowed:
+        request = ResourceAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
+        if self._authorizer.authorize(user, request).allowed:
             return
         try:
-            wanted = self._roles.rules_of(kind, name, namespace)
-        except RoleMissing as error:
-            raise not_found(about, name) from error
-        self._check_held(user, namespace, about, binding["metadata"].get("name") or "", wanted)
+            requested = self._resolver.role_rules(kind, name, namespace)
+        except RoleNotFound as error:
+            raise not_found(group_resource, name) from error
+        if reason := await self._explain_missing(user, namespace, requested):
+            raise forbidden(group_resource, binding["metadata"].get("name") or "", reason)
 
-    def _may_escalate(self, user: User, action: RequestAttributes) -> bool:
-        if MASTERS in user.groups:
+    async def _explain_missing(self, user: User, namespace: str, requested: Iterable[PolicyRule]) -> str:
+        """Return a message listing the requested permissions that a user lacks, or "" if there are none."""
+        grants, error = self._resolver.grants(user, namespace)
+        missing, truncated = await find_missing([rule for grant in grants for rule in grant.rules], requested)
+        if not missing:
+            return ""
+        subject = f"user {quote(user.name)} (groups={rules.quote_list(user.groups)})"
+        lines = [f"{subject} is attempting to grant RBAC permissions not currently held:"]
+        lines += sorted({rules.describe(rule) for rule in rules.compact(missing)})
+        if truncated:
+            lines.append("(further permissions omitted)")
+        return "\n".join(lines) + (f"; resolution errors: [{error}]" if error else "")
+
+
+async def find_missing(held: Sequence[PolicyRule], requested: Iterable[PolicyRule]) -> tuple[list[PolicyRule], bool]:
+    """Return the single permissions in ``requested`` that no held rule covers, and whether the list is truncated."""
+    missing: list[PolicyRule] = []
+    length = 0
+    async for rule in time_sliced(requested):
+        # Comparing two lists of URL patterns takes quadratic time, so URLs are always checked one by one.
+        if not rule.urls and await _is_held(held, rule):
+            continue
+        async for permission in time_sliced(rules.expand(rule)):
+            if not await _is_held(held, permission):
+                if length > _MAX_REPORT_LENGTH:
+                    return missing, True
+                missing.append(permission)
+                length += len(rules.describe(permission))
+    return missing, False
+
+
+async def _is_held(held: Sequence[PolicyRule], requested: PolicyRule) -> bool:
+    async for rule in time_sliced(held):
+        if rules.covers(rule, requested):
             return True
-        asked = ResourceAttributes("escalate", action.group, action.resource, action.namespace, action.name)
-        return self._authorizer.authorize(user, asked).allowed
-
-    def _check_held(
-        self, user: User, namespace: str, about: GroupResource, name: str, wanted: tuple[PolicyRule, ...]
-    ) -> None:
-        grants = self._roles.grants(user, namespace)
-        lacking = rules.missing([grant.rule for grant in grants.rules], wanted)
-        if not lacking:
-            return
-        told = "\n".join(sorted({rules.described(rule) for rule in rules.compacted(lacking)}))
-        why = f"user {quote(user.name)} (groups={rules.quoted(user.groups)}) is attempting to grant RBAC permissions not currently held:\n{told}"
-        if grants.problems:
-            why += f"; resolution errors: [{grants.problem}]"
-        raise forbidden(about, name, why)
+    return False

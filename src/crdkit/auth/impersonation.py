@@ -1,169 +1,207 @@
-"""Acting as somebody else: the ``Impersonate-…`` headers (apiserver's filters/impersonation).
+"""User impersonation through the ``Impersonate-*`` headers, including constrained impersonation (KEP-5284).
 
-What the impersonated user, group, uid or extra is called must be allowed by the verb ``impersonate``, each on its own. From 1.35 on a server
-asks for constrained rights first: to act as such a user in what the request does, and to be that user.
+See https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from typing import Final, NamedTuple
+from dataclasses import fields, replace
+from typing import Final
 from urllib.parse import unquote
 
 from crdkit.auth.attributes import RequestAttributes, ResourceAttributes
-from crdkit.auth.authorization import Authorizer, forbidden_error
-from crdkit.auth.user import ANONYMOUS, AUTHENTICATED, UNAUTHENTICATED, User
+from crdkit.auth.authorization import Authorizer, Decision, forbidden_error, require
+from crdkit.auth.user import (
+    ANONYMOUS,
+    AUTHENTICATED,
+    MASTERS,
+    UNAUTHENTICATED,
+    User,
+    service_account_user,
+    split_service_account,
+)
 from crdkit.gocompat import fmt
+from crdkit.meta import errors, names
 from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request
 from crdkit.meta.version import KubeVersion
 
-USER: Final = "impersonate-user"
-GROUP: Final = "impersonate-group"
-UID: Final = "impersonate-uid"
-EXTRA: Final = "impersonate-extra-"
-SERVICE_ACCOUNT: Final = "system:serviceaccount:"
-NODE: Final = "system:node:"
+_EXTRA_PREFIX: Final = "impersonate-extra-"
+_NODE_PREFIX: Final = "system:node:"
+_NODE_NAME_KEY: Final = "authentication.kubernetes.io/node-name"
 _AUTHENTICATION: Final = "authentication.k8s.io"
-
-
-class _Way(NamedTuple):
-    """A way of impersonating: the verb that is asked for on each name, and the group of users and groups."""
-
-    verb: str
-    group: str
-    mode: str = ""
-    """What rights on the request itself are called after; empty for the old way, which needs none."""
-
-
-_OLD: Final = _Way("impersonate", "")
+_EXTRA_KEY_PATH: Final = re.compile(r"[A-Za-z0-9/\-._~%!$&'()*+,;=:]+")
+_WILDCARD_THRESHOLD: Final = 4
+"""With this many groups or extra values, constrained impersonation also accepts a permission on the name ``*``."""
 
 
 def impersonate(
-    user: User, headers: Sequence[tuple[str, str]], action: RequestAttributes, authorizer: Authorizer, kube: KubeVersion
+    user: User,
+    headers: Sequence[tuple[str, str]],
+    request: RequestAttributes,
+    authorizer: Authorizer,
+    kube: KubeVersion,
 ) -> User:
-    """The user whom the headers (names in lower case) ask to act as. Raises `StatusError` or `PlainTextError` where that is not allowed."""
-    wanted = _wanted(headers)
-    if not wanted.name:
-        if wanted == User():
-            return user
-        raise _without_user(wanted, action, kube)
-    told: StatusError | None = None
-    for way in _ways(wanted, kube):
+    """Return the user to act as, given the request's headers with lower-case names.
+
+    Raises `StatusError` (403) if ``user`` may not impersonate that user, and `StatusError` or `PlainTextError` if the
+    headers lack a user name.
+    """
+    target = _parse_headers(headers)
+    if target == User():
+        return user
+    if not target.name:
+        raise _missing_username_error(target, request, kube)
+    denials = []
+    for mode in _constrained_modes(user, target) if kube.has(Feature.CONSTRAINED_IMPERSONATION) else ():
         try:
-            return _by(way, user, wanted, action, authorizer)
-        except StatusError as refusal:
-            told = told or refusal
-    assert told is not None
-    raise told
+            _authorize_constrained(authorizer, user, target, request, mode)
+        except StatusError as error:
+            denials.append(error)
+        else:
+            return _add_implied_groups(replace(target, groups=("system:nodes",)) if _node_name(target) else target)
+    try:
+        _authorize_legacy(authorizer, user, target)
+    except StatusError as error:
+        raise (denials[0] if denials else error) from None
+    return _add_implied_groups(target)
 
 
-def _wanted(headers: Sequence[tuple[str, str]]) -> User:
-    """The user as the headers describe him, and no more."""
-    extra: dict[str, tuple[str, ...]] = {}
-    for key, value in headers:
-        if key.startswith(EXTRA):
-            name = unquote(key.removeprefix(EXTRA))
-            extra[name] = (*extra.get(name, ()), value)
-    name = next((value for key, value in headers if key == USER), "")
-    uid = next((value for key, value in headers if key == UID), "")
-    return User(name, tuple(value for key, value in headers if key == GROUP), uid, extra)
+def _parse_headers(headers: Sequence[tuple[str, str]]) -> User:
+    values: dict[str, list[str]] = {}
+    extra: dict[str, list[str]] = {}
+    for header, value in headers:
+        if header.startswith(_EXTRA_PREFIX):
+            extra.setdefault(unquote(header.removeprefix(_EXTRA_PREFIX)), []).append(value)
+        else:
+            values.setdefault(header, []).append(value)
+    return User(
+        name=values.get("impersonate-user", [""])[0],
+        groups=tuple(values.get("impersonate-group", ())),
+        uid=values.get("impersonate-uid", [""])[0],
+        extra={key: tuple(items) for key, items in extra.items()},
+    )
 
 
-def _ways(wanted: User, kube: KubeVersion) -> Iterator[_Way]:
-    """The ways that a user can be impersonated in, in the order in which they are tried."""
+def _constrained_modes(user: User, target: User) -> Sequence[str]:
+    """Return the constrained modes that can apply. Nodes and service accounts may be impersonated by name only."""
+    node = _node_name(target)
+    if not node and not split_service_account(target.name):
+        return ("user-info",)
+    if target != User(target.name):
+        return ()
+    if not node:
+        return ("serviceaccount",)
+    runs_on_node = split_service_account(user.name) and user.extra.get(_NODE_NAME_KEY) == (node,)
+    return ("associated-node", "arbitrary-node") if runs_on_node else ("arbitrary-node",)
+
+
+def _node_name(user: User) -> str:
+    name = user.name.removeprefix(_NODE_PREFIX)
+    return name if name != user.name and not names.dns1123_subdomain(name) else ""
+
+
+def _identity_checks(target: User, verb: str, api_group: str) -> dict[str, list[ResourceAttributes]]:
+    """Return the permissions needed to assume each part of an identity, by resource."""
+    account = split_service_account(target.name)
+    resource, (namespace, name) = ("serviceaccounts", account) if account else ("users", ("", target.name))
+    return {
+        resource: [ResourceAttributes(verb, api_group, resource, namespace, name)],
+        "uids": [ResourceAttributes(verb, _AUTHENTICATION, "uids", name=target.uid)] if target.uid else [],
+        "groups": [ResourceAttributes(verb, api_group, "groups", name=group) for group in target.groups],
+        "userextras": [
+            ResourceAttributes(verb, _AUTHENTICATION, "userextras", name=value, subresource=key)
+            for key, values in target.extra.items()
+            for value in values
+        ],
+    }
+
+
+def _authorize_legacy(authorizer: Authorizer, user: User, target: User) -> None:
+    checks = _identity_checks(target, "impersonate", "")
+    for resource in sorted(checks, key=lambda resource: resource == "uids"):  # the UID is checked last
+        for check in dict.fromkeys(checks[resource]):
+            require(authorizer, user, check)
+
+
+def _authorize_constrained(
+    authorizer: Authorizer, user: User, target: User, request: RequestAttributes, mode: str
+) -> None:
+    """Require permission both to make this request while impersonating and to assume the target's identity."""
+    copy = ResourceAttributes(*(getattr(request, field.name) for field in fields(ResourceAttributes)))
+    require(authorizer, user, replace(copy, verb=f"impersonate-on:{mode}:{request.verb}"))
+    verb = f"impersonate:{mode}"
+    if node := _node_name(target):
+        name = "*" if mode == "associated-node" else node
+        require(authorizer, user, ResourceAttributes(verb, _AUTHENTICATION, "nodes", name=name))
+        return
+    for resource, checks in _identity_checks(target, verb, _AUTHENTICATION).items():
+        base = ResourceAttributes(verb, _AUTHENTICATION, resource)
+        for name, reason in _prohibited_values(target, resource):
+            raise forbidden_error(user, replace(base, name=name), Decision(False, f"impersonating {reason}"))
+        wildcard = replace(base, name="*", subresource="*" if resource == "userextras" else "")
+        if len(checks) < _WILDCARD_THRESHOLD or not authorizer.authorize(user, wildcard).allowed:
+            for check in dict.fromkeys(checks):
+                require(authorizer, user, check)
+
+
+def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]:
+    """Yield a resource name and a reason for each group or extra that no constrained permission can allow."""
+    if resource == "groups":
+        for group in ("", MASTERS):
+            if group in target.groups:
+                yield group, f"the {group or 'empty string'} group is not allowed"
+    elif resource == "userextras":
+        for key, values in target.extra.items():
+            if not key:
+                yield "", "the empty string key in extra is not allowed"
+            elif key_errors := list(_validate_extra_key(key)):
+                yield "", f"an invalid key in extra is not allowed: {errors.aggregate(key_errors)}"
+            elif key != key.lower():
+                yield "", f"a non-lowercase key in extra is not allowed: {fmt.quote(key)}"
+            elif "" in values:
+                yield "", "the empty string value in extra is not allowed"
+
+
+def _validate_extra_key(key: str) -> Iterator[errors.FieldError]:
+    domain, _, path = key.partition("/")
+    if not domain or not path:
+        yield errors.invalid("extra.key", key, 'must be a domain-prefixed path (such as "acme.io/foo")')
+        return
+    yield from (errors.invalid("extra.key", domain, message) for message in names.dns1123_subdomain(domain))
+    if not _EXTRA_KEY_PATH.fullmatch(path):
+        detail = f"Invalid path (regex used for validation is '{_EXTRA_KEY_PATH.pattern}')"
+        yield errors.invalid("extra.key", path, detail)
+
+
+def _add_implied_groups(target: User) -> User:
+    groups = target.groups
+    if not groups and (account := split_service_account(target.name)):
+        groups = service_account_user(*account).groups
+    is_anonymous = target.name == ANONYMOUS.name or UNAUTHENTICATED in groups
+    return replace(target, groups=groups).with_group(UNAUTHENTICATED if is_anonymous else AUTHENTICATED)
+
+
+def _missing_username_error(
+    target: User, request: RequestAttributes, kube: KubeVersion
+) -> StatusError | PlainTextError:
+    """Build the error for impersonation headers without a user name, which prints them in Go syntax."""
     if kube.has(Feature.CONSTRAINED_IMPERSONATION):
-        alone = not wanted.groups and not wanted.uid and not wanted.extra
-        node, account = wanted.name.startswith(NODE), _service_account(wanted.name) is not None
-        if alone and node:
-            yield _constrained("arbitrary-node")
-        if alone and account:
-            yield _constrained("serviceaccount")
-        if not node and not account:
-            yield _constrained("user-info")
-    yield _OLD
-
-
-def _constrained(mode: str) -> _Way:
-    return _Way(f"impersonate:{mode}", _AUTHENTICATION, mode)
-
-
-def _by(way: _Way, user: User, wanted: User, action: RequestAttributes, authorizer: Authorizer) -> User:
-    """Become a user in one way. Raises a `StatusError` for the first right that lacks."""
-    if way.mode:
-        _require(authorizer, user, _Constrained(action, f"impersonate-on:{way.mode}:{action.verb}"))
-    for asked in _asked(way, wanted):
-        _require(authorizer, user, asked)
-    groups = wanted.groups
-    if not groups and (account := _service_account(wanted.name)):
-        groups = ("system:serviceaccounts", f"system:serviceaccounts:{account[0]}")
-    elif way.mode == "arbitrary-node":
-        groups = ("system:nodes",)
-    if wanted.name == ANONYMOUS.name:
-        groups += () if UNAUTHENTICATED in groups else (UNAUTHENTICATED,)
-    elif not {AUTHENTICATED, UNAUTHENTICATED} & set(groups):
-        groups += (AUTHENTICATED,)
-    return replace(wanted, groups=groups)
-
-
-def _require(authorizer: Authorizer, user: User, action: RequestAttributes) -> None:
-    decision = authorizer.authorize(user, action)
-    if not decision.allowed:
-        raise forbidden_error(user, action, decision)
-
-
-def _asked(way: _Way, wanted: User) -> Iterator[ResourceAttributes]:
-    """The use of each name, as an action to authorize."""
-    if account := _service_account(wanted.name):
-        yield ResourceAttributes(way.verb, way.group, "serviceaccounts", *account)
-    elif way.mode == "arbitrary-node":
-        yield ResourceAttributes(way.verb, way.group, "nodes", name=wanted.name.removeprefix(NODE))
-    else:
-        yield ResourceAttributes(way.verb, way.group, "users", name=wanted.name)
-    if wanted.uid:
-        yield ResourceAttributes(way.verb, _AUTHENTICATION, "uids", name=wanted.uid)
-    for group in wanted.groups:
-        yield ResourceAttributes(way.verb, way.group, "groups", name=group)
-    for key, values in wanted.extra.items():
-        yield from (
-            ResourceAttributes(way.verb, _AUTHENTICATION, "userextras", name=value, subresource=key) for value in values
-        )
-
-
-def _service_account(name: str) -> tuple[str, str] | None:
-    if not name.startswith(SERVICE_ACCOUNT):
-        return None
-    namespace, colon, account = name.removeprefix(SERVICE_ACCOUNT).partition(":")
-    return (namespace, account) if colon and namespace and account and ":" not in account else None
-
-
-def _without_user(wanted: User, action: RequestAttributes, kube: KubeVersion) -> StatusError | PlainTextError:
-    """The words for headers that name no user: Go values as Go prints them."""
-    if kube.has(Feature.CONSTRAINED_IMPERSONATION):
-        groups = fmt.strings(list(wanted.groups) or None).go
+        groups = fmt.strings(list(target.groups) or None).go
         extra = ", ".join(
-            f"{fmt.quote(key)}:{fmt.strings(list(values)).go}" for key, values in sorted(wanted.extra.items())
+            f"{fmt.quote(key)}:{fmt.strings(list(values)).go}" for key, values in sorted(target.extra.items())
         )
-        shown_extra = "map[string][]string" + (f"{{{extra.replace('[]string', '')}}}" if extra else "(nil)")
-        shown = f'&user.DefaultInfo{{Name:"", UID:{fmt.quote(wanted.uid)}, Groups:{groups}, Extra:{shown_extra}}}'
-        return bad_request(f"requested {shown} without impersonating a user name")
-    references = [f"{{Group  {group}    }}" for group in wanted.groups]
+        extra_map = "map[string][]string" + (f"{{{extra.replace('[]string', '')}}}" if extra else "(nil)")
+        user_info = f'&user.DefaultInfo{{Name:"", UID:{fmt.quote(target.uid)}, Groups:{groups}, Extra:{extra_map}}}'
+        return bad_request(f"requested {user_info} without impersonating a user name")
+    references = [f"{{Group  {group}    }}" for group in target.groups]
     references += [
         f"{{UserExtra  {value}  {_AUTHENTICATION}/v1  {key}}}"
-        for key, values in wanted.extra.items()
+        for key, values in target.extra.items()
         for value in values
     ]
-    references += [f"{{UID  {wanted.uid}  {_AUTHENTICATION}/v1  }}"] if wanted.uid else []
-    why = f"requested [{' '.join(references)}] without impersonating a user"
-    return PlainTextError(500, f"Internal Server Error: {fmt.quote(action.path)}: {why}\n")
-
-
-class _Constrained:
-    """An action under another verb."""
-
-    def __init__(self, action: RequestAttributes, verb: str) -> None:
-        self.verb = verb
-        self.path, self.is_resource = action.path, action.is_resource
-        self.group, self.version, self.resource = action.group, action.version, action.resource
-        self.subresource, self.namespace, self.name = action.subresource, action.namespace, action.name
+    references += [f"{{UID  {target.uid}  {_AUTHENTICATION}/v1  }}"] if target.uid else []
+    reason = f"requested [{' '.join(references)}] without impersonating a user"
+    return PlainTextError(500, f"Internal Server Error: {fmt.quote(request.path)}: {reason}\n")

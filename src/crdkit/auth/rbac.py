@@ -1,29 +1,32 @@
-"""Role-based access control: what roles and their bindings allow (kube-apiserver's ``--authorization-mode RBAC``)."""
+"""The RBAC authorizer. See https://kubernetes.io/docs/reference/access-authn-authz/rbac/."""
 
 from __future__ import annotations
 
 from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import ALLOWED, NO_OPINION, Decision, Permissions
 from crdkit.auth.rule_resolver import RuleResolver
+from crdkit.auth.rules import allows
 from crdkit.auth.user import MASTERS, User
 
 
 class RbacAuthorizer:
-    """Asks the roles that are bound to a user. Members of ``system:masters`` are not asked for any."""
+    """Authorizes requests by the roles bound to the user."""
 
-    def __init__(self, roles: RuleResolver) -> None:
-        self._roles = roles
+    def __init__(self, resolver: RuleResolver) -> None:
+        self._resolver = resolver
 
-    def authorize(self, user: User, action: RequestAttributes) -> Decision:
+    def authorize(self, user: User, request: RequestAttributes) -> Decision:
+        """Allow the request if the user is in ``system:masters`` or has a rule that matches it."""
         if MASTERS in user.groups:
             return ALLOWED
-        grants = self._roles.grants(user, action.namespace)
-        grant = grants.allowing(action)
-        if grant is not None:
-            return Decision(allowed=True, reason=f"RBAC: allowed by {grant.source}")
-        return Decision(allowed=False, reason=f"RBAC: {grants.problem}") if grants.problems else NO_OPINION
+        grants, error = self._resolver.grants(user, request.namespace)
+        for grant in grants:
+            for rule in grant.rules:
+                if allows(rule, request):
+                    return Decision(allowed=True, reason=f"RBAC: allowed by {grant.source}")
+        return Decision(allowed=False, reason=f"RBAC: {error}") if error else NO_OPINION
 
     def permissions(self, user: User, namespace: str) -> Permissions:
-        """What roles give: membership in ``system:masters`` is none."""
-        grants = self._roles.grants(user, namespace)
-        return Permissions([grant.rule for grant in grants.rules], grants.problem)
+        """Return the rules bound to a user in a namespace. The ``system:masters`` bypass is not a rule."""
+        grants, error = self._resolver.grants(user, namespace)
+        return Permissions([rule for grant in grants for rule in grant.rules], error)

@@ -1,26 +1,46 @@
-"""Who asks: the users that authentication finds and everything else speaks of."""
+"""User identities and the well-known users and groups."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from typing import Final
 
+from crdkit.meta import names
 from crdkit.meta.records import record
 
 MASTERS: Final = "system:masters"
 AUTHENTICATED: Final = "system:authenticated"
 UNAUTHENTICATED: Final = "system:unauthenticated"
+_SERVICE_ACCOUNT_PREFIX: Final = "system:serviceaccount:"
 
 
 @record
 class User:
-    """A name, the groups it is in, and what else the way it was authenticated tells."""
+    """An identity established by authentication, like Kubernetes' UserInfo."""
 
     name: str = ""
     groups: tuple[str, ...] = ()
     uid: str = ""
     extra: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
+    def with_group(self, group: str) -> User:
+        """Return this user as a member of one more group."""
+        return self if group in self.groups else replace(self, groups=(*self.groups, group))
+
 
 ANONYMOUS: Final = User("system:anonymous", (UNAUTHENTICATED,))
+
+
+def service_account_user(namespace: str, name: str) -> User:
+    """Return the user of a ServiceAccount, without the ``system:authenticated`` group."""
+    groups = ("system:serviceaccounts", f"system:serviceaccounts:{namespace}")
+    return User(f"{_SERVICE_ACCOUNT_PREFIX}{namespace}:{name}", groups)
+
+
+def split_service_account(username: str) -> tuple[str, str] | None:
+    """Return the namespace and name in a ServiceAccount's user name, or None for any other user."""
+    if not username.startswith(_SERVICE_ACCOUNT_PREFIX):
+        return None
+    namespace, _, name = username.removeprefix(_SERVICE_ACCOUNT_PREFIX).partition(":")
+    return None if names.dns1123_label(namespace) or names.dns1123_subdomain(name) else (namespace, name)
