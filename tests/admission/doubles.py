@@ -22,18 +22,18 @@ KILNS = {"apiGroups": [GROUP], "apiVersions": ["v1"], "operations": ["*"], "reso
 
 @dataclass
 class Hooks:
-    """Webhooks by the path of their URL. ``asked`` has the reviews, ``seconds`` how long each was given."""
+    """Webhooks by the path of their URL. ``asked`` has the reviews, ``timeout_seconds`` how long each was given."""
 
     responses: dict[str, Respond] = field(default_factory=dict)
     asked: list[Json] = field(default_factory=list)
     paths: list[str] = field(default_factory=list)
-    seconds: list[float] = field(default_factory=list)
+    timeout_seconds: list[float] = field(default_factory=list)
 
-    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
+    async def post(self, address: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         review = json.loads(body)
         self.asked.append(review)
         self.paths.append(address.path)
-        self.seconds.append(seconds)
+        self.timeout_seconds.append(timeout_seconds)
         response = self.responses[address.path](review["request"])
         if isinstance(response, CallFailed):
             raise response

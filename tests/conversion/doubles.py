@@ -63,7 +63,7 @@ class FakeWebhook:
     at_once: int = 0
     most_at_once: int = 0
 
-    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
+    async def post(self, address: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         review = json.loads(body)
         self.asked.append(review)
         self.at_once += 1

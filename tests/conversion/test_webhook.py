@@ -345,7 +345,7 @@ async def test_without_a_webhook_only_the_version_changes():
 
 
 async def test_a_long_answer_is_read_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
-    threads = threads_of(monkeypatch, review_room, "read_document")
+    threads = threads_of(monkeypatch, review_room, "decode_document")
     for text in ("a", "a" * SMALL_JSON):
         obj = ferry(hostPort=f"{text}:1")
         assert await converter(FakeWebhook()).convert([obj], V1) == [ferry(version=V1, host=text, port="1")]

@@ -13,7 +13,7 @@ from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
-from crdkit.webhooks import pool
+from crdkit.webhooks import transport
 from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln, until
@@ -354,7 +354,7 @@ async def test_objects_of_a_version_that_is_gone_are_not_shown(api):
 
 async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_other_readers(tmp_path, monkeypatch):
     """More readers wait for it than there may be connections to one webhook."""
-    monkeypatch.setattr(pool, "MOST_CONNECTIONS", 20)
+    monkeypatch.setattr(transport, "MAX_CONNECTIONS_PER_WEBHOOK", 20)
     authority, held = CertificateAuthority(), asyncio.Event()
 
     async def hang(_: ReceivedRequest) -> bytes:
@@ -432,4 +432,4 @@ async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
             await asyncio.gather(*(client(api, f"client{number}") for number in range(32)))
             assert len((await api.ask("list")).body["items"]) == 96
         await caller.close()
-    assert running.connections < len(running.posted) / 2
+    assert running.connections < len(running.requests) / 2

@@ -1,6 +1,8 @@
 from __future__ import annotations
 
+import ssl
 from collections.abc import AsyncIterator
+from pathlib import Path
 
 import pytest
 
@@ -18,3 +20,8 @@ async def caller() -> AsyncIterator[HttpCaller]:
     caller = HttpCaller()
     yield caller
     await caller.close()
+
+
+@pytest.fixture
+def context(authority: CertificateAuthority, tmp_path: Path) -> ssl.SSLContext:
+    return authority.issue(tmp_path)

@@ -1,4 +1,4 @@
-"""A webhook over HTTPS, on the loop of the test, and certificates to try it with."""
+"""An HTTPS webhook server that runs on the test's event loop, and certificates for it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PEM = serialization.Encoding.PEM
 
 
 class CertificateAuthority:
-    """An authority, and the certificates it signs."""
+    """A CA that issues server certificates."""
 
     def __init__(self, name: str = "hooks-ca") -> None:
         self.name = name
@@ -57,12 +57,12 @@ class CertificateAuthority:
         begin: int = 0,
         end: int = 1,
     ) -> ssl.SSLContext:
-        """A server's context, with a certificate for these names (None: it has only its common name)."""
+        """Return a server TLS context for these SANs, valid from day ``begin`` to day ``end``."""
         key = ec.generate_private_key(ec.SECP256R1())
         builder = self._builder(common, key, begin, end)
         if names is not None:
             builder = builder.add_extension(
-                x509.SubjectAlternativeName([_general(name) for name in names]), critical=False
+                x509.SubjectAlternativeName([_general_name(name) for name in names]), critical=False
             )
         private = key.private_bytes(PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
         path = directory / "server.pem"
@@ -72,7 +72,7 @@ class CertificateAuthority:
         return context
 
 
-def _general(name: str) -> x509.GeneralName:
+def _general_name(name: str) -> x509.GeneralName:
     try:
         return x509.IPAddress(ipaddress.ip_address(name))
     except ValueError:
@@ -81,7 +81,7 @@ def _general(name: str) -> x509.GeneralName:
 
 @dataclass
 class ReceivedRequest:
-    """One request as it came."""
+    """A request as the server received it."""
 
     path: str
     headers: dict[str, str]
@@ -89,11 +89,11 @@ class ReceivedRequest:
     method: str = "POST"
 
 
-Answering = Callable[[ReceivedRequest], Awaitable[bytes]]
+Handler = Callable[[ReceivedRequest], Awaitable[bytes]]
 
 
 def http_response(body: bytes = b"", status: str = "200 OK", **headers: str) -> bytes:
-    """An answer as it goes over the wire."""
+    """Return a serialized HTTP response."""
     fields = {"Content-Type": "application/json", "Content-Length": str(len(body))}
     fields |= {name.replace("_", "-"): value for name, value in headers.items()}
     head = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
@@ -102,14 +102,13 @@ def http_response(body: bytes = b"", status: str = "200 OK", **headers: str) -> 
 
 @dataclass
 class WebhookServer:
-    """A webhook that runs. An empty answer hangs up."""
+    """A running webhook. It closes the connection if its handler returns no bytes."""
 
-    answer: Answering
+    handler: Handler
     host: str = ""
-    posted: list[ReceivedRequest] = field(default_factory=list)
+    requests: list[ReceivedRequest] = field(default_factory=list)
     connections: int = 0
     at_once: int = 0
-    most_at_once: int = 0
     _writers: set[asyncio.StreamWriter] = field(default_factory=set)
 
     @property
@@ -124,15 +123,15 @@ class WebhookServer:
                 first, *lines = head.split("\r\n")[:-2]
                 headers = {name.lower(): value for name, _, value in (line.partition(": ") for line in lines)}
                 method, path, _ = first.split(" ")
-                posted = ReceivedRequest(
+                request = ReceivedRequest(
                     path, headers, await reader.readexactly(int(headers.get("content-length", 0))), method
                 )
-                self.posted.append(posted)
-                if not (answer := await self._counted(posted)):
+                self.requests.append(request)
+                if not (response := await self._handle(request)):
                     return
-                writer.write(answer)
+                writer.write(response)
                 await writer.drain()
-                if b"Connection: close" in answer:
+                if b"Connection: close" in response:
                     return
         except (OSError, asyncio.IncompleteReadError):
             pass
@@ -140,38 +139,38 @@ class WebhookServer:
             self._writers.discard(writer)
             writer.close()
 
-    def hang_up(self) -> None:
+    async def hang_up(self) -> None:
         """Close all connections."""
-        for writer in self._writers:
+        for writer in list(self._writers):
             writer.close()
+            await writer.wait_closed()
 
-    async def _counted(self, posted: ReceivedRequest) -> bytes:
+    async def _handle(self, request: ReceivedRequest) -> bytes:
         self.at_once += 1
-        self.most_at_once = max(self.most_at_once, self.at_once)
         try:
-            return await self.answer(posted)
+            return await self.handler(request)
         finally:
             self.at_once -= 1
 
 
 @asynccontextmanager
-async def webhook_server(answer: Answering | bytes, context: ssl.SSLContext | None) -> AsyncIterator[WebhookServer]:
+async def webhook_server(handler: Handler | bytes, context: ssl.SSLContext | None) -> AsyncIterator[WebhookServer]:
     """Run a webhook."""
 
     async def always(_: ReceivedRequest) -> bytes:
-        return answer
+        return handler
 
-    running = WebhookServer(answer if callable(answer) else always)
+    webhook = WebhookServer(handler if callable(handler) else always)
     tasks: set[asyncio.Task[None]] = set()
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         tasks.add(asyncio.current_task())
-        await running.serve(reader, writer)
+        await webhook.serve(reader, writer)
 
     server = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=context)
-    running.host = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+    webhook.host = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
     try:
-        yield running
+        yield webhook
     finally:
         server.close()
         for task in tasks:

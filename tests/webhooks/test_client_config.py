@@ -1,4 +1,4 @@
-"""Addresses as configurations give them."""
+"""Parsing clientConfig objects and service mappings."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from crdkit.webhooks.services import ServiceError, ServiceResolver
         ),
     ],
 )
-def test_the_url_that_is_called(config, url):
+def test_request_url(config, url):
     assert ClientConfig.parse(config).url(30) == url
 
 
-def test_a_bundle_of_blanks_is_none():
+def test_blank_ca_bundle_is_empty():
     assert ClientConfig.parse({"url": "https://a", "caBundle": base64.b64encode(b" \n").decode()}).ca_bundle == b""
 
 
@@ -40,9 +40,9 @@ def test_services_are_found_by_name_and_namespace():
 
 
 @pytest.mark.parametrize(
-    "text",
+    "mapping",
     ["", "hooks", "hooks=a:1", "hooks.prod", "hooks.prod=a", "hooks.prod=a:x", "hooks.prod=a:70000", ".prod=a:1"],
 )
-def test_a_place_that_is_none(text):
+def test_malformed_service_mapping(mapping):
     with pytest.raises(ServiceError, match=r"is not of the form name\.namespace=host:port"):
-        ServiceResolver.parse([text])
+        ServiceResolver.parse([mapping])

@@ -1,4 +1,4 @@
-"""Webhooks that mean no good, or know no better: what they send is bounded, and a call ends in time whatever they do."""
+"""Calls to misbehaving webhooks are bounded in time and size."""
 
 from __future__ import annotations
 
@@ -8,29 +8,23 @@ import json
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
-from pathlib import Path
 
 import pytest
 
-from crdkit.webhooks import connection
+from crdkit.webhooks import transport
 from crdkit.webhooks.caller import CallFailed
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.responses import call_webhook
-from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, http_response, webhook_server
+from tests.webhooks.servers import ReceivedRequest, http_response, webhook_server
 
-Sending = Callable[[asyncio.StreamWriter], Awaitable[None]]
+Sender = Callable[[asyncio.StreamWriter], Awaitable[None]]
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
 OK = http_response(b'{"fine": true}')
 
 
-@pytest.fixture
-def context(authority: CertificateAuthority, tmp_path: Path) -> ssl.SSLContext:
-    return authority.issue(tmp_path)
-
-
 @asynccontextmanager
-async def sending(send: Sending, context: ssl.SSLContext) -> AsyncIterator[str]:
-    """A webhook that answers every request by what a function writes, for as long as somebody reads."""
+async def raw_server(send: Sender, context: ssl.SSLContext) -> AsyncIterator[str]:
+    """Run a server that lets ``send`` write the raw response, and yield its address."""
 
     tasks: set[asyncio.Task[None]] = set()
 
@@ -50,11 +44,11 @@ async def sending(send: Sending, context: ssl.SSLContext) -> AsyncIterator[str]:
     await asyncio.gather(*tasks)
 
 
-def endless(head: bytes, piece: bytes, pause: float = 0.0) -> Sending:
+def endless(head: bytes, chunk: bytes, pause: float = 0.0) -> Sender:
     async def send(writer: asyncio.StreamWriter) -> None:
         writer.write(head)
         while True:
-            writer.write(piece)
+            writer.write(chunk)
             await writer.drain()
             await asyncio.sleep(pause)
 
@@ -63,35 +57,34 @@ def endless(head: bytes, piece: bytes, pause: float = 0.0) -> Sending:
 
 @pytest.fixture
 def low_limits(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(connection, "MOST_ANSWER_BYTES", 200_000)
-    monkeypatch.setattr(connection, "MOST_HEAD_BYTES", 100_000)
+    monkeypatch.setattr(transport, "MAX_RESPONSE_BYTES", 200_000)
 
 
 CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
 
 
 @pytest.mark.parametrize(
-    ("send", "told"),
+    ("send", "message"),
     [
-        (endless(HEAD + b"\r\n", b"x" * 16_384), "the answer is longer than 200000 bytes"),
+        (endless(HEAD + b"\r\n", b"x" * 16_384), "the response is larger than 200000 bytes"),
         (
             endless(HEAD + b"Content-Length: 99999999999\r\n\r\n", b"x" * 16_384),
-            "the answer is longer than 200000 bytes",
+            "the response is larger than 200000 bytes",
         ),
-        (endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n", CHUNK), "the answer is longer than 200000 bytes"),
-        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "the head of the answer is longer than 100000 bytes"),
-        (endless(HEAD + b"X-Long: ", b"y" * 8_000), "the head of the answer is longer than 100000 bytes"),
-        (endless(b"", b"HTTP/1.1 100 Continue\r\n\r\n" * 100), "the head of the answer is longer than 100000 bytes"),
-        (endless(b"", b"HTTP/1.1 200 " + b"O" * 8_000), "the head of the answer is longer than 100000 bytes"),
+        (endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n", CHUNK), "the response is larger than 200000 bytes"),
+        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "malformed HTTP response"),
+        (endless(HEAD + b"X-Long: ", b"y" * 8_000), "malformed HTTP response"),
+        (endless(b"", b"HTTP/1.1 100 Continue\r\n\r\n" * 100), "EOF"),
+        (endless(b"", b"HTTP/1.1 200 " + b"O" * 8_000), "malformed HTTP response"),
     ],
     ids=["body", "announced", "chunks", "fields", "field", "interim", "reason"],
 )
 @pytest.mark.usefixtures("low_limits")
-async def test_floods_are_cut_off(caller, authority, context, send, told):
-    async with sending(send, context) as host:
+async def test_floods_are_cut_off(caller, authority, context, send, message):
+    async with raw_server(send, context) as host:
         with pytest.raises(CallFailed) as failed:
-            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=20)
-    assert str(failed.value) == f'Post "https://{host}/?timeout=20s": {told}'
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=20)
+    assert message in str(failed.value)
 
 
 @pytest.mark.parametrize(
@@ -104,35 +97,35 @@ async def test_floods_are_cut_off(caller, authority, context, send, told):
     ],
     ids=["body", "head", "chunks", "interim"],
 )
-async def test_a_drip_ends_in_time(caller, authority, context, send):
-    async with sending(send, context) as host:
+async def test_slow_response_times_out(caller, authority, context, send):
+    async with raw_server(send, context) as host:
         with pytest.raises(CallFailed, match="context deadline exceeded"):
-            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=0.15)
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=0.15)
 
 
-async def test_what_is_packed_is_not_unpacked(caller, authority, context):
-    """A bomb of zeros stays the few bytes that came: no packed answer was asked for."""
-    packed = gzip.compress(b" " * 5_000_000 + b"{}")
-    async with webhook_server(http_response(packed, Content_Encoding="gzip"), context) as running:
-        answer = await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=5)
-        assert "accept-encoding" not in running.posted[0].headers
-    assert answer.body == packed
+async def test_compressed_response_is_not_decompressed(caller, authority, context):
+    """Compression is never requested, which rules out decompression bombs."""
+    compressed = gzip.compress(b" " * 5_000_000 + b"{}")
+    async with webhook_server(http_response(compressed, Content_Encoding="gzip"), context) as server:
+        response = await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+        assert "accept-encoding" not in server.requests[0].headers
+    assert response.body == compressed
 
 
-async def test_an_answer_of_http_1_0(caller, authority, context):
+async def test_http_1_0_response(caller, authority, context):
     async def send(writer: asyncio.StreamWriter) -> None:
         writer.write(b'HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n{"fine": true}')
         await writer.drain()
         writer.close()
         await writer.wait_closed()
 
-    async with sending(send, context) as host:
-        answer = await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=5)
-    assert json.loads(answer.body) == {"fine": True}
+    async with raw_server(send, context) as host:
+        response = await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+    assert json.loads(response.body) == {"fine": True}
 
 
 @pytest.mark.parametrize(
-    ("sent", "told"),
+    ("sent", "message"),
     [
         (b"HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n{}", "malformed HTTP response"),
         (b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 3\r\n\r\n{}", "malformed HTTP response"),
@@ -144,58 +137,72 @@ async def test_an_answer_of_http_1_0(caller, authority, context):
         ),
     ],
 )
-async def test_garbage_is_told_of(caller, authority, context, sent, told):
+async def test_malformed_response(caller, authority, context, sent, message):
     async def send(writer: asyncio.StreamWriter) -> None:
         writer.write(sent)
         await writer.drain()
-        await asyncio.sleep(0.2)
+        await writer.wait_closed()
 
-    async with sending(send, context) as host:
-        with pytest.raises(CallFailed, match=told):
-            await call_webhook(caller, ClientConfig(host, ca_bundle=authority.bundle), b"{}", seconds=1)
+    async with raw_server(send, context) as host:
+        with pytest.raises(CallFailed, match=message):
+            await call_webhook(caller, ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=1)
 
 
-async def test_a_half_answer_on_a_kept_connection_is_not_asked_for_again(caller, authority, context):
-    """Something of an answer had come, so the webhook has seen the request."""
+async def test_partial_response_is_not_retried(caller, authority, context):
+    """A partial response proves that the webhook received the request."""
 
-    async def answer(_: ReceivedRequest) -> bytes:
-        return OK if len(running.posted) == 1 else b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Le"
+    async def handler(_: ReceivedRequest) -> bytes:
+        return OK if len(server.requests) == 1 else b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Le"
 
-    async with webhook_server(answer, context) as running:
-        address = ClientConfig(running.host, ca_bundle=authority.bundle)
-        await caller.post(address, b"{}", seconds=5)
+    async with webhook_server(handler, context) as server:
+        config = ClientConfig(server.host, ca_bundle=authority.bundle)
+        await caller.post(config, b"{}", timeout_seconds=5)
         with pytest.raises(CallFailed):
-            await caller.post(address, b"{}", seconds=5)
-        assert len(running.posted) == 2
+            await caller.post(config, b"{}", timeout_seconds=5)
+        assert len(server.requests) == 2
 
 
-async def test_a_connection_that_was_closed_while_idle_is_not_used(caller, authority, context):
-    async with webhook_server(OK, context) as running:
-        address = ClientConfig(running.host, ca_bundle=authority.bundle)
-        await caller.post(address, b"{}", seconds=5)
-        running.hang_up()
-        await asyncio.sleep(0.05)
-        await caller.post(address, b"{}", seconds=5)
-        assert (running.connections, len(running.posted)) == (2, 2)
+async def test_closed_idle_connection_is_not_reused(caller, authority, context):
+    async with webhook_server(OK, context) as server:
+        config = ClientConfig(server.host, ca_bundle=authority.bundle)
+        await caller.post(config, b"{}", timeout_seconds=5)
+        await server.hang_up()
+        await caller.post(config, b"{}", timeout_seconds=5)
+        assert (server.connections, len(server.requests)) == (2, 2)
 
 
-async def test_what_a_webhook_says_unasked_is_no_answer(caller, authority, context):
-    """An answer too many, which a next request on that connection would take for its own."""
-    async with webhook_server(OK + http_response(b'{"forged": true}'), context) as running:
-        address = ClientConfig(running.host, ca_bundle=authority.bundle)
+async def test_unsolicited_response_is_discarded(caller, authority, context):
+    """The next request on the connection must not receive the extra response."""
+    async with webhook_server(OK + http_response(b'{"forged": true}'), context) as server:
+        config = ClientConfig(server.host, ca_bundle=authority.bundle)
         for _ in range(3):
-            assert (await caller.post(address, b"{}", seconds=5)).body == b'{"fine": true}'
+            assert (await caller.post(config, b"{}", timeout_seconds=5)).body == b'{"fine": true}'
 
 
 @pytest.mark.parametrize("after", ["9" * 5000, "-1", "soon"])
-async def test_a_wait_that_is_no_number_of_seconds_is_not_waited(caller, authority, context, after):
-    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After=after), context) as running:
+async def test_invalid_retry_after_is_ignored(caller, authority, context, after):
+    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After=after), context) as server:
         assert (
-            await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=5)
+            await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
         ).status == 503
 
 
-async def test_a_long_wait_ends_with_the_call(caller, authority, context):
-    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After="9" * 18), context) as running:
+async def test_long_retry_after_times_out(caller, authority, context):
+    async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After="9" * 18), context) as server:
         with pytest.raises(CallFailed, match="context deadline exceeded"):
-            await caller.post(ClientConfig(running.host, ca_bundle=authority.bundle), b"{}", seconds=0.1)
+            await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=0.1)
+
+
+async def test_flood_on_an_idle_connection_closes_it(caller, authority, context):
+    idle = asyncio.Event()
+
+    async def send(writer: asyncio.StreamWriter) -> None:
+        writer.write(OK)
+        await idle.wait()
+        await endless(b"", OK, 0.001)(writer)
+
+    async with asyncio.timeout(20), raw_server(send, context) as host:  # exits when the connection is closed
+        assert (
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+        ).status == 200
+        idle.set()

@@ -1,4 +1,4 @@
-"""Answers that are refusals, and the words for them."""
+"""Error messages for unsuccessful webhook responses."""
 
 from __future__ import annotations
 
@@ -12,27 +12,30 @@ from crdkit.webhooks.responses import call_webhook
 from tests.threads import threads_of
 
 
-class Double:
-    def __init__(self, answer: WebhookResponse) -> None:
-        self.answer = answer
+class FakeCaller:
+    def __init__(self, response: WebhookResponse) -> None:
+        self.response = response
 
-    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
-        return self.answer
+    async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
+        return self.response
 
 
-async def words(answer: WebhookResponse) -> str:
+async def error_message(response: WebhookResponse) -> str:
     with pytest.raises(CallFailed) as failed:
-        await call_webhook(Double(answer), ClientConfig("h"), b"{}", seconds=1)
+        await call_webhook(FakeCaller(response), ClientConfig("h"), b"{}", timeout_seconds=1)
     return str(failed.value)
 
 
 @pytest.mark.parametrize("status", [200, 201, 204, 206])
-async def test_all_that_is_success(status):
-    assert await call_webhook(Double(WebhookResponse(b"x", status)), ClientConfig("h"), b"{}", seconds=1) == b"x"
+async def test_success_codes(status):
+    assert (
+        await call_webhook(FakeCaller(WebhookResponse(b"x", status)), ClientConfig("h"), b"{}", timeout_seconds=1)
+        == b"x"
+    )
 
 
 @pytest.mark.parametrize(
-    ("status", "told"),
+    ("status", "expected"),
     [
         (302, "the server responded with the status code 302 but did not return more information"),
         (400, "the server rejected our request for an unknown reason"),
@@ -53,12 +56,12 @@ async def test_all_that_is_success(status):
         ),
     ],
 )
-async def test_a_status_code_alone(status, told):
-    assert await words(WebhookResponse(b"{}", status)) == told
+async def test_message_for_status_code(status, expected):
+    assert await error_message(WebhookResponse(b"{}", status)) == expected
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"),
+    ("response", "expected"),
     [
         (
             WebhookResponse(b" oh no\n", 500, "text/plain"),
@@ -94,16 +97,16 @@ async def test_a_status_code_alone(status, told):
         (WebhookResponse(b"", 200, "text/html"), "0-length response with status code: 200 and content type: text/html"),
     ],
 )
-async def test_what_a_body_adds(answer, told):
-    assert await words(answer) == told
+async def test_message_from_body(response, expected):
+    assert await error_message(response) == expected
 
 
-async def test_a_long_refusal_is_read_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
-    threads = threads_of(monkeypatch, responses, "read_document")
-    for size, told in (
+async def test_large_error_is_decoded_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
+    threads = threads_of(monkeypatch, responses, "decode_document")
+    for size, expected in (
         (SMALL_JSON, '{"kind":"Status","message":"%s","status":"Failure"}'),
         (SMALL_YAML, "kind: Status\nstatus: Failure\nmessage: %s"),
     ):
         for message in ("short", "x" * size):
-            assert await words(WebhookResponse((told % message).encode(), 500)) == message
+            assert await error_message(WebhookResponse((expected % message).encode(), 500)) == message
     assert threads == [True, False, True, False]

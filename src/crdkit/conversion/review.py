@@ -54,7 +54,7 @@ class Answered:
     @property
     def nulls(self) -> bool:
         """Whether there may be a null anywhere."""
-        return _NULL in self._document.text
+        return _NULL in self._document.raw
 
     def objects(self, uid: str) -> list[Json]:
         """The converted objects, of whatever form. Raises `BadReview` unless the review with that uid succeeded."""
@@ -72,7 +72,7 @@ class Answered:
 
     def text(self, index: int) -> str:
         """An object as it stood in the answer."""
-        return _element_text(self._document.text.decode(errors="replace"), ("response", "convertedObjects"), index)
+        return _element_text(self._document.raw.decode(errors="replace"), ("response", "convertedObjects"), index)
 
 
 def read(data: bytes, version: str, kube: KubeVersion, sent: Sequence[Text] = ()) -> Answered:
@@ -97,7 +97,7 @@ def _check_read(document: Document, version: str, kube: KubeVersion) -> None:
     other = document.api_version.removeprefix(f"{GROUP}/")
     if document.kind == KIND and other != version and other in KNOWN:
         decode(f"apiextensions.{other}.{KIND}", document.value, kube=kube)
-    check_kind(document, GROUP, version, KIND, others=_OTHERS)
+    check_kind(document, GROUP, version, KIND, known_kinds=_OTHERS)
 
 
 def _read_short(data: bytes, version: str, sent: Sequence[Text]) -> Answered | None:
@@ -114,7 +114,7 @@ def _read_short(data: bytes, version: str, sent: Sequence[Text]) -> Answered | N
         or sum(map(marks_of_owners, document.value["response"]["convertedObjects"])) != shortened.marks
     ):
         return None
-    return Answered(document.value, document._replace(text=data), version)
+    return Answered(document.value, document._replace(raw=data), version)
 
 
 def _is_plain(document: Document, version: str) -> bool:

@@ -75,7 +75,7 @@ class WebhookConverter:
         failure = CALL_FAILED
         try:
             asked = review.request(version, uid, [text.data for text in texts], wanted)
-            answer = await call_webhook(self._caller, self._address, asked, seconds=SECONDS)
+            answer = await call_webhook(self._caller, self._address, asked, timeout_seconds=SECONDS)
             answered = await run_in_thread_if(
                 is_large_document(answer), review.read, answer, version, self._kube, sent=texts
             )

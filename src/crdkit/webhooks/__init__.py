@@ -1,1 +1,1 @@
-"""Calling webhooks: what conversion and admission share. Knows no definition and no review of theirs."""
+"""The HTTP client and response decoding shared by admission and conversion webhooks."""

@@ -1,4 +1,4 @@
-"""The one thing that is asked of whoever calls webhooks."""
+"""The interface through which webhooks are called."""
 
 from __future__ import annotations
 
@@ -11,22 +11,23 @@ JSON: Final = "application/json"
 
 
 class CallFailed(Exception):
-    """A webhook gave no usable answer; ``str()`` is the real server's text."""
+    """A webhook call produced no usable response. The message matches kube-apiserver's."""
 
 
 @record
 class WebhookResponse:
-    """What a webhook answered, whatever it is."""
+    """An HTTP response with any status code. Headers that were not sent are empty strings."""
 
     body: bytes
     status: int = 200
     content_type: str = JSON
-    """Empty where the webhook did not tell."""
+    location: str = ""
+    retry_after: str = ""
 
 
 class Caller(Protocol):
-    """Posts to webhooks."""
+    """Sends requests to webhooks."""
 
-    async def post(self, address: ClientConfig, body: bytes, *, seconds: float) -> WebhookResponse:
-        """Post a JSON body and wait for the answer so long at most. Raises `CallFailed` where none comes."""
+    async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
+        """Post a JSON body to a webhook. Raises `CallFailed` if no complete response arrives in time."""
         ...

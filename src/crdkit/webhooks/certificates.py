@@ -1,4 +1,4 @@
-"""Why a webhook's certificate is not trusted, as Go's crypto/x509 tells it: found out by another handshake, which sends nothing."""
+"""Explain a failed certificate verification with the messages of Go's crypto/x509 package."""
 
 from __future__ import annotations
 
@@ -13,20 +13,25 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.x509.oid import NameOID
 
-_UNKNOWN: Final = "x509: certificate signed by unknown authority"
-_SECONDS: Final = 5.0
+_UNKNOWN_AUTHORITY: Final = "x509: certificate signed by unknown authority"
+_TIMEOUT_SECONDS: Final = 5.0
 
 
-async def explain(host: str, port: int, name: str, bundle: bytes) -> str:
-    """What is wrong with the certificate shown there, for whoever wants one that is valid for ``name``."""
+async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: bytes) -> str:
+    """Return why the certificate at ``host:port`` is not valid for ``name``.
+
+    Python does not expose a rejected certificate, so it is fetched in a second handshake that sends no request.
+    """
     try:
-        certificate = await asyncio.wait_for(_shown(host, port, name), _SECONDS)
-    except (OSError, TimeoutError, ValueError):
-        return _UNKNOWN
-    return _expired(certificate) or _wrong_name(certificate, name) or _unknown(certificate, bundle)
+        certificate = await asyncio.wait_for(_fetch_certificate(host, port, name), _TIMEOUT_SECONDS)
+        return (
+            _validity_error(certificate) or _hostname_error(certificate, name) or _issuer_error(certificate, ca_bundle)
+        )
+    except (OSError, ValueError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+        return _UNKNOWN_AUTHORITY
 
 
-async def _shown(host: str, port: int, name: str) -> x509.Certificate:
+async def _fetch_certificate(host: str, port: int, name: str) -> x509.Certificate:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -37,20 +42,21 @@ async def _shown(host: str, port: int, name: str) -> x509.Certificate:
         writer.transport.abort()
 
 
-def _expired(certificate: x509.Certificate) -> str:
+def _validity_error(certificate: x509.Certificate) -> str:
     now = datetime.now(UTC)
-    begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
-    if begin <= now <= end:
+    not_before, not_after = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    if not_before <= now <= not_after:
         return ""
-    order, limit = ("before", begin) if now < begin else ("after", end)
-    return f"x509: certificate has expired or is not yet valid: current time {_time(now)} is {order} {_time(limit)}"
+    order, limit = ("before", not_before) if now < not_before else ("after", not_after)
+    detail = f"current time {_format_time(now)} is {order} {_format_time(limit)}"
+    return f"x509: certificate has expired or is not yet valid: {detail}"
 
 
-def _time(when: datetime) -> str:
+def _format_time(when: datetime) -> str:
     return when.strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def _wrong_name(certificate: x509.Certificate, name: str) -> str:
+def _hostname_error(certificate: x509.Certificate, name: str) -> str:
     names = _alternative_names(certificate)
     if names is None:
         if _common_name(certificate.subject) == name:
@@ -60,7 +66,7 @@ def _wrong_name(certificate: x509.Certificate, name: str) -> str:
     else:
         dns = names.get_values_for_type(x509.DNSName)
         addresses = [str(address) for address in names.get_values_for_type(x509.IPAddress)]
-    address = _address(name)
+    address = _parse_ip(name)
     valid = dns if address is None else addresses
     if (address or name.lower()) in valid or (address is None and _matches_wildcard(name, dns)):
         return ""
@@ -78,7 +84,7 @@ def _alternative_names(certificate: x509.Certificate) -> x509.SubjectAlternative
         return None
 
 
-def _address(name: str) -> str | None:
+def _parse_ip(name: str) -> str | None:
     try:
         return str(ipaddress.ip_address(name))
     except ValueError:
@@ -86,25 +92,27 @@ def _address(name: str) -> str | None:
 
 
 def _matches_wildcard(name: str, patterns: Sequence[str]) -> bool:
-    """A star stands for the first label."""
+    """Return whether a name matches a pattern whose first label is ``*``."""
     first, _, rest = name.lower().partition(".")
     return bool(first) and f"*.{rest}" in (pattern.lower() for pattern in patterns)
 
 
-def _unknown(certificate: x509.Certificate, bundle: bytes) -> str:
-    """An authority of the issuer's name that did not sign it is told of: most often it has been made anew."""
-    if not bundle:
-        return _UNKNOWN
-    for authority in x509.load_pem_x509_certificates(bundle):
-        if authority.subject == certificate.issuer:
-            named = _common_name(authority.subject) or f"serial:{authority.serial_number}"
-            why = f'possibly because of "{_mismatch(authority)}" while trying to verify candidate authority certificate "{named}"'
-            return f"{_UNKNOWN} ({why})"
-    return _UNKNOWN
+def _issuer_error(certificate: x509.Certificate, ca_bundle: bytes) -> str:
+    """Describe an untrusted issuer, pointing out a CA of the same name: usually one that was regenerated."""
+    if not ca_bundle:
+        return _UNKNOWN_AUTHORITY
+    for ca in x509.load_pem_x509_certificates(ca_bundle):
+        if ca.subject == certificate.issuer:
+            ca_name = _common_name(ca.subject) or f"serial:{ca.serial_number}"
+            return (
+                f'{_UNKNOWN_AUTHORITY} (possibly because of "{_signature_error(ca)}" '
+                f'while trying to verify candidate authority certificate "{ca_name}")'
+            )
+    return _UNKNOWN_AUTHORITY
 
 
-def _mismatch(authority: x509.Certificate) -> str:
-    match authority.public_key():
+def _signature_error(ca: x509.Certificate) -> str:
+    match ca.public_key():
         case rsa.RSAPublicKey():
             return "crypto/rsa: verification error"
         case ec.EllipticCurvePublicKey():
@@ -115,5 +123,5 @@ def _mismatch(authority: x509.Certificate) -> str:
 
 
 def _common_name(name: x509.Name) -> str:
-    found = name.get_attributes_for_oid(NameOID.COMMON_NAME)
-    return str(found[0].value) if found else ""
+    attributes = name.get_attributes_for_oid(NameOID.COMMON_NAME)
+    return str(attributes[0].value) if attributes else ""

@@ -1,4 +1,4 @@
-"""Where a webhook is, and whom to trust there."""
+"""A webhook's clientConfig: its location and CA bundle."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ DEFAULT_PORT: Final = 443
 
 @record
 class Service:
-    """A service of the cluster, which has no network here: a `ServiceResolver` tells where it really is."""
+    """A reference to a Service. There is no cluster network, so a `ServiceResolver` supplies its address."""
 
     namespace: str
     name: str
@@ -23,13 +23,13 @@ class Service:
 
     @property
     def host(self) -> str:
-        """The name that its certificate must be valid for."""
+        """The DNS name that the Service's certificate must be valid for."""
         return f"{self.name}.{self.namespace}.svc"
 
 
 @record
 class ClientConfig:
-    """A webhook as a configuration names it: ``host`` may have a port. Without a bundle the system's authorities are trusted."""
+    """How to reach a webhook. ``host`` may include a port. An empty ``ca_bundle`` means the system's CAs."""
 
     host: str
     path: str = "/"
@@ -38,20 +38,20 @@ class ClientConfig:
 
     @classmethod
     def parse(cls, client_config: JsonObject) -> ClientConfig:
-        """The address in a ``clientConfig`` that has been validated."""
+        """Parse a validated ``clientConfig`` object."""
         bundle = base64.b64decode(client_config.get("caBundle") or "")
         bundle = bundle if bundle.strip() else b""
-        if (named := client_config.get("service")) is not None:
-            service = Service(named["namespace"], named["name"], named.get("port") or DEFAULT_PORT)
-            return cls(f"{service.host}:{service.port}", _clean(named.get("path") or ""), service, bundle)
+        if (reference := client_config.get("service")) is not None:
+            service = Service(reference["namespace"], reference["name"], reference.get("port") or DEFAULT_PORT)
+            return cls(f"{service.host}:{service.port}", _clean_path(reference.get("path") or ""), service, bundle)
         url = net_url.parse(client_config["url"])
-        return cls(url.host, _clean(net_url.Url(path=url.path).escaped_path), None, bundle)
+        return cls(url.host, _clean_path(net_url.Url(path=url.path).escaped_path), None, bundle)
 
-    def url(self, seconds: float) -> str:
-        """The URL of a call that may take so long, which the webhook is told."""
-        return f"https://{self.host}{self.path}?timeout={seconds:g}s"
+    def url(self, timeout_seconds: float) -> str:
+        """Return the request URL, which passes the timeout to the webhook."""
+        return f"https://{self.host}{self.path}?timeout={timeout_seconds:g}s"
 
 
-def _clean(path: str) -> str:
-    """A path without empty and dotted segments and without a slash at its end."""
+def _clean_path(path: str) -> str:
+    """Remove empty and dot segments and any trailing slash. envtest registers paths such as ``//mutate``."""
     return posixpath.normpath("/" + path.lstrip("/"))

@@ -1,7 +1,8 @@
-"""Documents that webhooks answer: JSON, or else YAML, with a kind and a version (apimachinery's runtime/serializer)."""
+"""Decode the JSON or YAML body of a webhook response and check its apiVersion and kind."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.gocompat import fmt, json, yaml
@@ -11,46 +12,49 @@ from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import Json, JsonObject
 from crdkit.scheme.decode_errors import json_type_name
 
-_BLANKS: Final = b" \t\r\n"
-_TYPE: Final = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
+REVIEW_VERSIONS: Final = ("v1", "v1beta1")
+_WHITESPACE: Final = b" \t\r\n"
+_TYPE_META_STRUCT: Final = (
+    'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
+)
 _INTERNAL: Final = "__internal"
-UNVERSIONED: Final = frozenset({"Status", "APIVersions", "APIGroupList", "APIGroup", "APIResourceList"})
-"""Kinds that are known whatever group and version they are said to be of."""
+_UNVERSIONED: Final = frozenset({"Status", "APIVersions", "APIGroupList", "APIGroup", "APIResourceList"})
+"""Kinds that are recognized under any apiVersion."""
 _OPTIONS: Final = frozenset(
     {"WatchEvent", "ListOptions", "GetOptions", "DeleteOptions", "CreateOptions", "UpdateOptions", "PatchOptions"},
 )
-"""Kinds that every version of every group has."""
-SCHEME: Final = "k8s.io/apiserver/pkg/util/webhook/client.go:71"
-"""Where the kinds that a real server reads from webhooks are registered, as its errors tell."""
+"""Kinds that are registered in every group version."""
+_SCHEME: Final = "k8s.io/apiserver/pkg/util/webhook/client.go:71"
+"""The name of kube-apiserver's webhook scheme, which appears in error messages."""
 
 
 class DocumentError(ValueError):
-    """The bytes are no document of the kind wanted; ``str()`` is the real server's text."""
+    """A body is undecodable or of the wrong kind. The message matches kube-apiserver's."""
 
 
 class Document(NamedTuple):
-    """A decoded document. ``text`` is its JSON."""
+    """A decoded body. ``raw`` holds its JSON bytes, converted from YAML if necessary."""
 
     value: JsonObject
     api_version: str
     kind: str
-    text: bytes
+    raw: bytes
 
 
 def is_large_document(data: bytes) -> bool:
-    """Whether it takes long to decode a document, so that it is done in a worker thread."""
+    """Return whether a body is too large to decode on the event loop."""
     return len(data) > (SMALL_JSON if data.startswith(b"{") else SMALL_YAML)
 
 
 def decode_document(data: bytes) -> Document:
-    """Decode a document of whatever kind. Raises `DocumentError`."""
-    text = data
+    """Decode a JSON or YAML object of any kind. Raises `DocumentError`."""
+    raw = data
     try:
-        if data.lstrip(_BLANKS).startswith(b"{"):
+        if data.lstrip(_WHITESPACE).startswith(b"{"):
             value = json.decode(data)
         else:
             value = yaml.decode(data)[0]
-            text = json.encode(value, sort=True)
+            raw = json.encode(value, sort=True)
     except JsonError as error:
         raise DocumentError(f"couldn't get version/kind; json parse error: {error}") from error
     except YamlError as error:
@@ -58,53 +62,73 @@ def decode_document(data: bytes) -> Document:
     if value is None:
         value = {}
     if type(value) is not dict:
-        raise DocumentError(_mismatch(value, f"value of type {_TYPE}"))
-    return Document(value, _string(value, "apiVersion"), _string(value, "kind"), text)
+        raise DocumentError(_type_error(value, f"value of type {_TYPE_META_STRUCT}"))
+    return Document(value, _string_field(value, "apiVersion"), _string_field(value, "kind"), raw)
 
 
-def _string(value: JsonObject, field: str) -> str:
-    found = value.get(field)
-    if found is None:
+def _string_field(value: JsonObject, field: str) -> str:
+    member = value.get(field)
+    if member is None:
         return ""
-    if not isinstance(found, str):
-        raise DocumentError(_mismatch(found, f"struct field .{field} of type string"))
-    return found
+    if not isinstance(member, str):
+        raise DocumentError(_type_error(member, f"struct field .{field} of type string"))
+    return member
 
 
-def _mismatch(value: Json, into: str) -> str:
-    return f"couldn't get version/kind; json parse error: json: cannot unmarshal {json_type_name(value)} into Go {into}"
+def _type_error(value: Json, go_target: str) -> str:
+    detail = f"cannot unmarshal {json_type_name(value)} into Go {go_target}"
+    return f"couldn't get version/kind; json parse error: json: {detail}"
 
 
-def check_kind(document: Document, group: str, version: str, kind: str, *, others: frozenset[tuple[str, str]]) -> None:
-    """A document must be of the kind wanted, where it tells what it is. Raises `DocumentError`.
+def check_kind(
+    document: Document, group: str, version: str, kind: str, *, known_kinds: frozenset[tuple[str, str]]
+) -> None:
+    """Raise `DocumentError` if a document declares another type. It may omit its apiVersion and kind.
 
-    ``others`` are the group's kinds and versions that a real server knows beside it: one of these it can read, but not take for the other.
+    ``known_kinds`` holds the (apiVersion, kind) pairs registered in the group, which get a different message.
     """
-    wanted = f"{group}/{version}"
-    found_version, found_kind = _api_version(document, wanted), document.kind or kind
-    if (found_version, found_kind) == (wanted, kind):
+    expected = f"{group}/{version}"
+    actual_version, actual_kind = _api_version(document, expected), document.kind or kind
+    if (actual_version, actual_kind) == (expected, kind):
         return
-    if found_kind in UNVERSIONED or (found_kind in _OPTIONS and found_version in {known for known, _ in others}):
-        raise DocumentError(f"converting (v1.{found_kind}) to ({version}.{kind}): unknown conversion")
-    if (found_version, found_kind) in others:
-        short = found_version.rpartition("/")[2]
-        raise DocumentError(f"converting ({short}.{found_kind}) to ({version}.{kind}): unknown conversion")
-    raise DocumentError(f'no kind "{found_kind}" is registered for {_words_of(found_version)} in scheme "{SCHEME}"')
+    if actual_kind in _UNVERSIONED or (
+        actual_kind in _OPTIONS and actual_version in {known for known, _ in known_kinds}
+    ):
+        raise DocumentError(f"converting (v1.{actual_kind}) to ({version}.{kind}): unknown conversion")
+    if (actual_version, actual_kind) in known_kinds:
+        short = actual_version.rpartition("/")[2]
+        raise DocumentError(f"converting ({short}.{actual_kind}) to ({version}.{kind}): unknown conversion")
+    raise DocumentError(
+        f'no kind "{actual_kind}" is registered for {_describe_version(actual_version)} in scheme "{_SCHEME}"'
+    )
 
 
-def _api_version(document: Document, wanted: str) -> str:
-    """The version that a document is of, by what it tells of it."""
-    told = document.api_version
-    if told.count("/") > 1:
-        raise DocumentError(f"unexpected GroupVersion string: {told}")
-    group, slash, version = told.rpartition("/")
+def _api_version(document: Document, expected: str) -> str:
+    """Return a document's apiVersion, defaulting an omitted version to the expected one."""
+    declared = document.api_version
+    if declared.count("/") > 1:
+        raise DocumentError(f"unexpected GroupVersion string: {declared}")
+    group, slash, version = declared.rpartition("/")
     if version:
-        return told if group else version
-    if not slash or group == wanted.partition("/")[0]:
-        return wanted
-    raise DocumentError(f"Object 'apiVersion' is missing in '{document.text.decode(errors='replace')}'")
+        return declared if group else version
+    if not slash or group == expected.partition("/")[0]:
+        return expected
+    raise DocumentError(f"Object 'apiVersion' is missing in '{document.raw.decode(errors='replace')}'")
 
 
-def _words_of(api_version: str) -> str:
+def _describe_version(api_version: str) -> str:
     group, _, version = api_version.rpartition("/")
     return f"the internal version of group {fmt.quote(group)}" if version == _INTERNAL else f'version "{api_version}"'
+
+
+def select_review_version(accepted: Sequence[str]) -> str | None:
+    """Return the first supported review version that a webhook accepts, or None."""
+    return next((version for version in accepted if version in REVIEW_VERSIONS), None)
+
+
+def type_meta_error(document: Document, api_version: str, kind: str) -> str:
+    """Return an error message unless a review states exactly this apiVersion and kind, as v1 reviews must."""
+    if (document.api_version, document.kind) == (api_version, kind):
+        return ""
+    group, _, version = document.api_version.rpartition("/")
+    return f"expected webhook response of {api_version}, Kind={kind}, got {group}/{version}, Kind={document.kind}"

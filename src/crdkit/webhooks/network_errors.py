@@ -1,4 +1,4 @@
-"""What is told of calls that came to nothing, as Go's network packages tell it."""
+"""Describe network failures with the messages of Go's net, net/http and crypto/tls packages."""
 
 from __future__ import annotations
 
@@ -10,22 +10,19 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta.offload import run_in_thread
 from crdkit.webhooks.caller import CallFailed
 
-TIMED_OUT: Final = "context deadline exceeded"
-
-_ERRNO: Final = {
+_ERRNO_MESSAGES: Final = {
     errno.ECONNREFUSED: "connection refused",
     errno.ENETUNREACH: "network is unreachable",
     errno.EHOSTUNREACH: "no route to host",
     errno.EADDRNOTAVAIL: "cannot assign requested address",
     errno.ETIMEDOUT: "connection timed out",
 }
-_RESOLVER: Final = Path("/etc/resolv.conf")
-_SERVER: Final = re.compile(r"^nameserver\s+(\S+)", re.MULTILINE)
-_NUMBER: Final = re.compile(r"Errno (\d+)")
-_TLS: Final = (
+_RESOLV_CONF: Final = Path("/etc/resolv.conf")
+_NAMESERVER: Final = re.compile(r"^nameserver[ \t]++(\S+)", re.MULTILINE)
+_ERRNO_PATTERN: Final = re.compile(r"Errno (\d+)")
+_TLS_MESSAGES: Final = (
     ("WRONG_VERSION_NUMBER", "http: server gave HTTP response to HTTPS client"),
     ("HTTP_REQUEST", "http: server gave HTTP response to HTTPS client"),
     ("RECORD_LAYER_FAILURE", "http: server gave HTTP response to HTTPS client"),
@@ -40,40 +37,41 @@ _TLS: Final = (
 )
 
 
-def post_failed(url: str, why: str) -> CallFailed:
-    return CallFailed(f"Post {fmt.quote(url)}: {why}")
+def post_failed(url: str, reason: str) -> CallFailed:
+    """Build the error for a failed request, in the format of Go's url.Error."""
+    return CallFailed(f"Post {fmt.quote(url)}: {reason}")
 
 
-async def words_of(error: OSError, host: str, port: int, name: str, bundle: bytes) -> str:
-    """Why no connection was made. ``name`` is the name verified there, ``bundle`` the authorities trusted."""
-    if isinstance(error, ssl.SSLCertVerificationError):
-        from crdkit.webhooks.certificates import explain  # noqa: PLC0415 (certificates take long to load)
-
-        return f"tls: failed to verify certificate: {await explain(host, port, name, bundle)}"
+def describe_connect_error(error: OSError, host: str, port: int) -> str:
+    """Return Go's message for a failed DNS lookup, TCP connection or TLS handshake."""
     if isinstance(error, ssl.SSLError):
-        reason = error.reason or ""
-        return next((words for part, words in _TLS if part in reason), f"tls: {reason.lower().replace('_', ' ')}")
+        return _tls_message(error) or f"tls: {(error.reason or 'error').lower().replace('_', ' ')}"
     if isinstance(error, socket.gaierror):
-        return f"dial tcp: lookup {host} on {await run_in_thread(_name_server)}: no such host"
-    if "handshake is taking longer" in str(error):
-        return "net/http: TLS handshake timeout"
-    if error.errno == errno.ECONNRESET or isinstance(error, ConnectionAbortedError):
+        return f"dial tcp: lookup {host} on {_name_server()}: no such host"
+    if isinstance(error, ConnectionResetError | ConnectionAbortedError):
         return "EOF"
-    return _dial_words(error, host, port)
+    # For a host with several addresses, the error numbers may appear only in the combined message.
+    code = error.errno or next(map(int, _ERRNO_PATTERN.findall(str(error))), 0)
+    address = "127.0.0.1" if host == "localhost" else f"[{host}]" if ":" in host else host
+    return f"dial tcp {address}:{port}: connect: {_ERRNO_MESSAGES.get(code) or str(error).lower()}"
+
+
+def describe_read_error(error: Exception) -> str:
+    """Return Go's message for a connection that ended before the response headers arrived."""
+    if isinstance(error, OSError) and error.errno == errno.ECONNRESET:
+        return "read tcp: read: connection reset by peer"
+    return _tls_message(error) or "EOF"
+
+
+def _tls_message(error: Exception) -> str:
+    return next((message for reason, message in _TLS_MESSAGES if reason in str(error)), "")
 
 
 def _name_server() -> str:
-    """Whom Go asks for names, as it tells: the first server that the system is configured with."""
+    """Return the address of the system's first DNS server, which Go names in lookup errors."""
     try:
-        found = _SERVER.search(_RESOLVER.read_text())
+        match = _NAMESERVER.search(_RESOLV_CONF.read_text())
     except (OSError, UnicodeError):
-        found = None
-    server = found[1] if found else "127.0.0.1"
+        match = None
+    server = match[1] if match else "127.0.0.1"
     return f"[{server}]:53" if ":" in server else f"{server}:53"
-
-
-def _dial_words(error: OSError, host: str, port: int) -> str:
-    """Go names the address that it dialled. A host of several addresses may have several errors, told in one text."""
-    code = error.errno or next((int(digits) for digits in _NUMBER.findall(str(error))), 0)
-    address = "127.0.0.1" if host == "localhost" else f"[{host}]" if ":" in host else host
-    return f"dial tcp {address}:{port}: connect: {_ERRNO.get(code) or str(error).lower()}"

@@ -1,4 +1,4 @@
-"""From an answer to its body, or to the words for an answer that is none (client-go's rest/request.go and api/errors)."""
+"""Turn unsuccessful webhook responses into the error messages of Kubernetes' Go client."""
 
 from __future__ import annotations
 
@@ -11,10 +11,9 @@ from crdkit.webhooks.caller import JSON, Caller, CallFailed, WebhookResponse
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.documents import DocumentError, decode_document, is_large_document
 
-_TOLD_BYTES: Final = 2048
-"""No more of a text is told on."""
+_MAX_EXCERPT_BYTES: Final = 2048
 _UNKNOWN: Final = "unknown"
-_FIXED: Final = {
+_MESSAGES: Final = {
     400: "the server rejected our request for an unknown reason",
     401: "the server has asked for the client to provide credentials",
     404: "the server could not find the requested resource",
@@ -25,24 +24,24 @@ _FIXED: Final = {
     503: "the server is currently unable to handle the request",
     504: "the server was unable to return a response in the time allotted, but may still be processing the request",
 }
-_CONTENT: Final = "the server was unable to respond with a content type that the client supports"
+_NOT_ACCEPTABLE: Final = "the server was unable to respond with a content type that the client supports"
 
 
-async def call_webhook(caller: Caller, address: ClientConfig, body: bytes, *, seconds: float) -> bytes:
-    """Post a body and give that of the answer, which is not empty. Raises `CallFailed`."""
-    answer = await caller.post(address, body, seconds=seconds)
-    if not 200 <= answer.status <= 206:
-        message = await run_in_thread_if(is_large_document(answer.body), _status_message, answer.body)
-        raise CallFailed(_generic(answer) if message is None else message)
-    if not answer.body:
+async def call_webhook(caller: Caller, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> bytes:
+    """Post to a webhook and return the body of its successful, non-empty response. Raises `CallFailed`."""
+    response = await caller.post(config, body, timeout_seconds=timeout_seconds)
+    if not 200 <= response.status <= 206:
+        message = await run_in_thread_if(is_large_document(response.body), _status_message, response.body)
+        raise CallFailed(_generic_message(response) if message is None else message)
+    if not response.body:
         raise CallFailed(
-            f"0-length response with status code: {answer.status} and content type: {answer.content_type or JSON}"
+            f"0-length response with status code: {response.status} and content type: {response.content_type or JSON}"
         )
-    return answer.body
+    return response.body
 
 
 def _status_message(body: bytes) -> str | None:
-    """The message of a Status of failure, if the body is one."""
+    """Return the message if the body is a failure Status, otherwise None."""
     if not body:
         return None
     try:
@@ -57,22 +56,22 @@ def _status_message(body: bytes) -> str | None:
     return message
 
 
-def _generic(answer: WebhookResponse) -> str:
-    code, told = answer.status, _told(answer)
-    if code in _FIXED:
-        return _FIXED[code]
+def _generic_message(response: WebhookResponse) -> str:
+    code, excerpt = response.status, _body_excerpt(response)
+    if code in _MESSAGES:
+        return _MESSAGES[code]
     if code in (403, 415):
-        return told
+        return excerpt
     if code == 406:
-        return _CONTENT if told in ("", _UNKNOWN) else told
+        return _NOT_ACCEPTABLE if excerpt in ("", _UNKNOWN) else excerpt
     if code >= 500:
-        return f"an error on the server ({fmt.quote(told)}) has prevented the request from succeeding"
+        return f"an error on the server ({fmt.quote(excerpt)}) has prevented the request from succeeding"
     return f"the server responded with the status code {code} but did not return more information"
 
 
-def _told(answer: WebhookResponse) -> str:
-    """What a plain text tells."""
-    media = answer.content_type.partition(";")[0].strip().lower()
-    if media and not media.startswith("text/"):
+def _body_excerpt(response: WebhookResponse) -> str:
+    """Return the start of a ``text/*`` body, or "unknown" for other media types."""
+    media_type = response.content_type.partition(";")[0].strip().lower()
+    if media_type and not media_type.startswith("text/"):
         return _UNKNOWN
-    return answer.body[:_TOLD_BYTES].decode(errors="replace").strip()
+    return response.body[:_MAX_EXCERPT_BYTES].decode(errors="replace").strip()

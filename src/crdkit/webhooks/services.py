@@ -1,4 +1,4 @@
-"""Services of a cluster that does not exist: where each of them really listens."""
+"""Static addresses for the Services that webhooks refer to (``--service-resolver``)."""
 
 from __future__ import annotations
 
@@ -10,29 +10,29 @@ from crdkit.webhooks.client_config import Service
 
 
 class ServiceError(ValueError):
-    """The text does not tell where a service is."""
+    """A service mapping is malformed."""
 
 
 @record
 class ServiceResolver:
-    """Finds services by ``name.namespace``."""
+    """Maps ``name.namespace`` to ``host:port``."""
 
     addresses: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
-    def parse(cls, texts: Iterable[str]) -> ServiceResolver:
-        """From texts like ``hooks.default=127.0.0.1:9443``. Raises `ServiceError`."""
-        return cls(dict(_place(text) for text in texts))
+    def parse(cls, mappings: Iterable[str]) -> ServiceResolver:
+        """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ServiceError`."""
+        return cls(dict(_parse_mapping(mapping) for mapping in mappings))
 
     def find(self, service: Service) -> str | None:
-        """The ``host:port`` of a service; None if it is not known."""
+        """Return the ``host:port`` of a Service, or None if it is unknown."""
         return self.addresses.get(f"{service.name}.{service.namespace}")
 
 
-def _place(text: str) -> tuple[str, str]:
-    service, _, place = text.partition("=")
+def _parse_mapping(mapping: str) -> tuple[str, str]:
+    service, _, address = mapping.partition("=")
     name, _, namespace = service.partition(".")
-    host, _, port = place.rpartition(":")
+    host, _, port = address.rpartition(":")
     if not (name and namespace and host and port.isdecimal() and 0 < int(port) <= 65535):
-        raise ServiceError(f"{text!r} is not of the form name.namespace=host:port")
-    return service, place
+        raise ServiceError(f"{mapping!r} is not of the form name.namespace=host:port")
+    return service, address

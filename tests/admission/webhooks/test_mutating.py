@@ -243,7 +243,10 @@ async def test_managers_that_a_webhook_spoils_become_what_they_were(api: Admitti
 
 
 async def test_a_long_answer_is_read_and_done_in_a_thread(api: Admitting, monkeypatch: pytest.MonkeyPatch) -> None:
-    reviews, patches = threads_of(monkeypatch, review, "read_document"), threads_of(monkeypatch, json_patch, "patched")
+    reviews, patches = (
+        threads_of(monkeypatch, review, "decode_document"),
+        threads_of(monkeypatch, json_patch, "patched"),
+    )
     for name, glaze in (("a", "red"), ("b", "r" * SMALL_JSON)):
         api.hooks.responses["/check"] = patch(add("/spec", {"glaze": glaze}))
         if name == "a":

@@ -36,7 +36,7 @@ async def test_a_create_is_told_with_the_object_as_it_will_be_stored(api: Admitt
         "object": {"apiVersion": "example.com/v1", "kind": "Kiln", "spec": {"heat": 1, "lid": "on"}},
         "oldObject": None,
     }
-    assert api.hooks.seconds == [10]
+    assert api.hooks.timeout_seconds == [10]
 
 
 async def test_a_mutating_webhook_sees_the_object_before_the_server_sets_anything(api: Admitting) -> None:
@@ -145,4 +145,4 @@ async def test_a_namespace_stands_in_itself(api: Admitting) -> None:
 async def test_a_webhook_has_its_time(api: Admitting, wanted: int | None, given: int) -> None:
     await api.hook(allow, **({} if wanted is None else {"timeoutSeconds": wanted}))
     await api.create()
-    assert api.hooks.seconds == [given]
+    assert api.hooks.timeout_seconds == [given]

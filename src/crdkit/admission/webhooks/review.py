@@ -94,7 +94,7 @@ def verdict(data: bytes, version: str, uid: str, kube: KubeVersion, *, mutating:
     """What is taken from an answer. Raises `UnreadableReview` or `InvalidReview`."""
     try:
         document = decode_document(data)
-        check_kind(document, GROUP, version, KIND, others=_OTHERS)
+        check_kind(document, GROUP, version, KIND, known_kinds=_OTHERS)
         review: JsonObject = decode(f"admission.{version}.{KIND}", document.value, kube=kube).value
     except (DocumentError, DecodeError) as error:
         raise UnreadableReview(str(error)) from error

@@ -96,7 +96,7 @@ class Webhook:
             raise WebhookError(self.name, why)
         body = review.request(version, uid, told, obj, old)
         try:
-            answer = await call_webhook(caller, self._address, body, seconds=self.raw["timeoutSeconds"])
+            answer = await call_webhook(caller, self._address, body, timeout_seconds=self.raw["timeoutSeconds"])
             return await run_in_thread_if(
                 is_large_document(answer), review.verdict, answer, version, uid, self.kube, mutating=self.mutating
             )
