@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Coroutine, Sequence
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
 import pytest
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.managedfields import entries, kinds
 from crdkit.managedfields.fieldpath import sets
-from crdkit.managedfields.manager import FieldManager, ignore_timestamp_changes, without_managed_fields
-from crdkit.managedfields.typed.validate import conforms
-from crdkit.meta.changes import Changed, Changes
+from crdkit.managedfields.manager import FieldManager, ignore_timestamp_changes
 from crdkit.meta.status import StatusError
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.comparison import changes_between
 
 Json = Any
 
@@ -78,7 +75,7 @@ class Story:
         unserved: Collection[str] = (),
     ) -> None:
         self.kube = kube
-        self.convert: kinds.Convert = kinds.relabel
+        self.convert: kinds.Convert = kinds.set_api_version
         self.object: Json = None
         self._status = status
         self._unserved = unserved
@@ -125,26 +122,15 @@ class Story:
         live = self._seen(version)
         manager, config = self.manager(version, subresource), self._body(spec, version, more)
 
-        def applied(*, sound: bool) -> Changed:
-            return cast("Changed", run(manager.apply(live, config, who, force=force, now=self.now, sound=sound)))
-
-        ways = (False, True) if live is not None and conforms(manager._type, without_managed_fields(live)) else (False,)
-        if conflicts:
-            for sound in ways:
-                with pytest.raises(StatusError) as refused:
-                    applied(sound=sound)
-                causes = refused.value.status["details"]["causes"]
-                assert [(cause["message"], cause["field"]) for cause in causes] == [
-                    (f"conflict with {conflict.owner}", f".spec{conflict.path}") for conflict in conflicts
-                ]
+        applying = manager.apply(live, config, who, force=force, now=self.now)
+        if not conflicts:
+            self._store(run(applying), live)
             return
-        outcomes = [applied(sound=sound) for sound in ways]
-        assert all(outcome.new == outcomes[0].new for outcome in outcomes)
-        assert all(
-            outcome.changes is None or _covers(outcome.changes, changes_between(outcome.new, live))
-            for outcome in outcomes
-        )
-        self._store(outcomes[0].new, live)
+        with pytest.raises(StatusError) as raised:
+            run(applying)
+        assert [(cause["message"], cause["field"]) for cause in raised.value.status["details"]["causes"]] == [
+            (f"conflict with {conflict.owner}", f".spec{conflict.path}") for conflict in conflicts
+        ]
 
     def update(
         self, who: str, spec: Json = None, *, version: str = "v1", subresource: str = "", more: Json = None
@@ -191,7 +177,7 @@ class Story:
         """What each owner owns in the spec, which itself is ``.``; owners of the same name count as one."""
         found: dict[str, set[str]] = {}
         for entry in self.entries:
-            paths = [sets.shown_path(path) for path in sets.paths(entry["fieldsV1"])]
+            paths = [sets.format_path(path) for path in sets.paths(entry["fieldsV1"])]
             found.setdefault(entry["manager"], set()).update(path.removeprefix(".spec") or "." for path in paths)
         return found
 
@@ -254,12 +240,3 @@ LISTENERS = obj(
     }
 )
 FREE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-
-
-def _covers(told: Changes, real: Changes) -> bool:
-    """Whether all that differs is told."""
-    return all(
-        name in told
-        and (not isinstance(known := told[name], dict) or (isinstance(below, dict) and _covers(known, below)))
-        for name, below in real.items()
-    )

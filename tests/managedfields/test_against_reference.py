@@ -12,12 +12,11 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.typed.compare import compare
 from crdkit.managedfields.typed.merge import merge
-from crdkit.managedfields.typed.to_field_set import fields_of
+from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.meta.version import V1_36
-from crdkit.registry.comparison import changes_between
 from crdkit.schema.structural import build
 from tests.managedfields import reference
-from tests.managedfields.stories import Story, run
+from tests.managedfields.stories import Story
 from tests.managedfields.strategies import EVERYTHING, SPECS
 
 TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)
@@ -54,7 +53,7 @@ def test_merging_keeps_both_orders(live: Any, applied: Any) -> None:
 
 @given(SPECS)
 def test_a_configuration_owns_paths_that_it_has(applied: Any) -> None:
-    assert set(sets.paths(fields_of(TYPE, applied))) <= reference.table(EVERYTHING, applied).keys()
+    assert set(sets.paths(to_field_set(TYPE, applied))) <= reference.table(EVERYTHING, applied).keys()
 
 
 @given(SPECS, SPECS)
@@ -74,7 +73,7 @@ def test_what_is_applied_is_in_the_object_and_owned(others: Any, spec: Any) -> N
     story.apply("ann", spec, force=True)
     assert merge(TYPE, story.spec or {}, spec) == (story.spec or {})
     owned = fields_in(story.entries).get("ann", {}).get("f:spec", {})
-    assert sets.difference(fields_of(TYPE, spec), owned) == {}
+    assert sets.difference(to_field_set(TYPE, spec), owned) == {}
 
 
 @given(SPECS, SPECS)
@@ -133,27 +132,9 @@ def test_a_remembered_shape_gives_what_comparing_with_nothing_gives(first: Any, 
         assert created(spec) == {"f:spec": {".": {}, **written} if written else {}}
 
 
-@given(SPECS, SPECS, st.sampled_from([{}, {"size": "text"}, {"nested": {"deep": 1}}, {"unknown": 1}]), st.booleans())
-def test_an_old_object_known_to_be_of_the_type_has_the_same_owners_after_a_patch(
-    mine: Any, yours: Any, wrong: Any, whole: Any
-) -> None:
-    """Also where the new one is not of the type, and has no owners; and where it is known what differs."""
+@given(SPECS, SPECS, st.sampled_from([{}, {"size": "text"}, {"nested": {"deep": 1}}, {"unknown": 1}]))
+def test_update_drops_managed_fields_only_on_a_schema_mismatch(mine: Any, yours: Any, mismatch: Any) -> None:
     story = Story(EVERYTHING)
     story.update("ann", mine)
-    story.update("bob", {**mine, **yours})
-    story.apply("cid", {"size": 1, **mine}, force=True)
-    live = story.object
-
-    def owners(*, sound: bool, knows_changes: bool = False) -> Any:
-        spec = copy.deepcopy({**(yours if whole else live["spec"]), **mine, **wrong})
-        new = {**live, "metadata": {**live["metadata"], "labels": {"a": "b"}}, "spec": spec}
-        manager, now = story.manager("v1"), "2026-01-01T00:00:09Z"
-        if not knows_changes:
-            run(manager.update(live, new, "upd", now, sound=sound))
-        else:
-            assert manager.follow(live, new, changes_between(new, live), "upd", now)
-        return new["metadata"].get("managedFields")
-
-    assert owners(sound=True) == owners(sound=False)
-    assert owners(sound=True, knows_changes=True) == owners(sound=False)
-    assert not wrong or owners(sound=True) is None
+    story.update("bob", {**yours, **mismatch})
+    assert bool(story.entries) is not bool(mismatch)

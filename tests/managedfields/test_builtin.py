@@ -8,16 +8,16 @@ import pytest
 
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds as builtin_kinds
 from tests.managedfields.stories import refused, run
 
 NOW = "2026-01-01T00:00:00Z"
 
 
-def manager(kind: str, kube: KubeVersion = V1_36, *, subresource: str = "", empty: Any = None) -> FieldManager:
-    found = next(each for each in builtin_kinds(kube) if each.kind == kind)
-    return kinds.builtin(found, kube, subresource=subresource, empty=empty)
+def manager(kind: str, **options: Any) -> FieldManager:
+    found = next(each for each in builtin_kinds(V1_36) if each.kind == kind)
+    return kinds.builtin(found, V1_36, **options)
 
 
 def config(**more: Any) -> Any:
@@ -47,7 +47,7 @@ def test_owner_references_have_one_owner_each() -> None:
     work = manager("ConfigMap").apply(
         None, config(metadata={"name": "a", "ownerReferences": [reference]}), "ann", force=False, now=NOW
     )
-    assert fields(run(work).new) == [{"f:metadata": {"f:ownerReferences": {'k:{"uid":"u"}': {}}}}]
+    assert fields(run(work)) == [{"f:metadata": {"f:ownerReferences": {'k:{"uid":"u"}': {}}}}]
 
 
 def test_what_go_always_writes_is_nobodys() -> None:
@@ -62,11 +62,11 @@ def test_what_go_always_writes_is_nobodys() -> None:
     assert fields(made) == [{"f:spec": {"f:finalizers": {}}}]
 
 
-@pytest.mark.parametrize(("kube", "tracked"), [(V1_36, True), (V1_33, False)])
-def test_labels_of_a_definition_sent_to_its_status(kube: KubeVersion, tracked: bool) -> None:
+@pytest.mark.parametrize(("reset", "tracked"), [(["spec"], True), (["spec", "metadata"], False)])
+def test_labels_of_a_definition_sent_to_its_status(reset: list[str], tracked: bool) -> None:
     live: Any = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "a"}}
     new = {**live, "metadata": {"name": "a", "labels": {"a": "b"}}, "status": {"storedVersions": ["v1"]}}
-    run(manager("CustomResourceDefinition", kube, subresource="status").update(live, new, "upd", NOW))
+    run(manager("CustomResourceDefinition", subresource="status", reset=reset).update(live, new, "upd", NOW))
     assert ("f:metadata" in fields(new)[0]) is tracked
 
 

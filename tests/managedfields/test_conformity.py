@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.managedfields import type_converter
-from crdkit.managedfields.typed.validate import ValidationErrors, conforms, find_errors, require_beside
+from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.structural import build
 from tests.managedfields.stories import FREE, INTEGER, LISTENERS, PORTS, TAGS, TEXT, obj
@@ -20,7 +20,6 @@ def told(schema: Any, value: Any, kube: KubeVersion = V1_36, *, duplicates: bool
     type_ = type_converter.from_structural(build(obj(s=schema)), kube).map
     assert type_ is not None
     found = [str(mismatch) for mismatch in find_errors(type_.fields["s"], value, duplicates=duplicates)]
-    assert conforms(type_.fields["s"], value) == (not [text for text in found if "duplicate" not in text])
     return found
 
 
@@ -101,6 +100,6 @@ def test_live_objects_may_have_duplicates() -> None:
 
 def test_a_null_that_was_not_there_is_looked_at() -> None:
     type_ = type_converter.from_structural(build(obj(s=TEXT)), V1_36)
-    require_beside(type_, {"s": None}, {})
+    validate(type_, {"s": None}, duplicates=True)
     with pytest.raises(ValidationErrors):
-        require_beside(type_, {"t": None}, {})
+        validate(type_, {"t": None}, duplicates=True)

@@ -44,6 +44,7 @@ def test_what_is_unusable_is_overlooked(story: Story, given: Any) -> None:
         entry("eve", {"k:{": {}}),
         entry("eve", {"v:": {}}),
         entry("eve", {"i:x": {}}),
+        entry("eve", {"i:" + "1" * 5000: {}}),
         entry("eve", {"k:1": {}}),
         entry("eve", {"f": {}}),
     ],

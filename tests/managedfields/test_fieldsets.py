@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import pytest
@@ -17,7 +18,7 @@ PATH_SETS = st.sets(PATHS, max_size=8)
 
 
 def made(paths: Any) -> Any:
-    return sets.of(*paths)
+    return sets.from_paths(*paths)
 
 
 def read(fields: Any) -> set[Any]:
@@ -49,14 +50,14 @@ def test_sets_join_meet_and_differ_as_their_paths_do(one: Any, other: Any) -> No
 @given(PATH_SETS, PATH_SETS)
 def test_a_tree_goes_with_its_root(one: Any, other: Any) -> None:
     rest = {path for path in one if not any(path[:length] in other for length in range(1, len(path) + 1))}
-    assert read(sets.without_trees(made(one), made(other))) == rest
+    assert read(sets.difference(made(one), made(other), recursive=True)) == rest
 
 
 @given(PATH_SETS, PATH_SETS)
 def test_nobody_changes_a_set(one: Any, other: Any) -> None:
     first, second = made(one), made(other)
     before = json.encode([first, second])
-    for operation in (sets.union, sets.intersection, sets.difference, sets.without_trees):
+    for operation in (sets.union, sets.intersection, sets.difference, partial(sets.difference, recursive=True)):
         operation(first, second)
     assert json.encode([first, second]) == before
 
@@ -75,7 +76,7 @@ def test_at_each_level_fields_that_end_there_come_first() -> None:
             ("v:3",),
         ]
     )
-    shown = [sets.shown_path(path) for path in sets.paths(fields)]
+    shown = [sets.format_path(path) for path in sets.paths(fields)]
     assert shown == [".b", ".c", "[n=9]", "[n=10]", "[=3]", '[="a"]', "[=true]", ".a.x", ".c.y"]
 
 
@@ -109,7 +110,7 @@ def test_values_are_written_as_go_writes_them(item: Any, element: str) -> None:
     ],
 )
 def test_elements_as_errors_show_them(element: str, shown: str) -> None:
-    assert elements.shown(element) == shown
+    assert elements.format_element(element) == shown
 
 
 @pytest.mark.parametrize("text", ["", "f", "\u00e9", "\u00e9:a"])

@@ -73,11 +73,11 @@ def test_a_configuration_that_says_nothing_new_leaves_the_object_itself() -> Non
 
 @pytest.mark.parametrize(("kube", "left"), [(V1_36, {"nested": {}}), (V1_33, {"nested": None})])
 def test_an_object_whose_fields_are_all_removed(kube: KubeVersion, left: Any) -> None:
-    gone = sets.of(("f:nested", "f:a"), ("f:nested", "f:b"))
+    gone = sets.from_paths(("f:nested", "f:a"), ("f:nested", "f:b"))
     assert remove(type_of(SIZES), {"nested": {"a": "x", "b": "y"}}, gone, kube) == left
 
 
 @pytest.mark.parametrize(("kube", "left"), [(V1_36, {}), (V1_33, None)])
 def test_an_item_whose_fields_are_all_removed(kube: KubeVersion, left: Any) -> None:
-    gone = sets.of(("f:ports", 'k:{"name":"a"}', "f:name"))
+    gone = sets.from_paths(("f:ports", 'k:{"name":"a"}', "f:name"))
     assert remove(type_of(PORTS), {"ports": [{"name": "a"}]}, gone, kube) == {"ports": [left]}

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from tests.managedfields.stories import SIZES, Story, definition, entry, refused, run
+from tests.managedfields.stories import SIZES, Story, entry, refused, run
 
 STATUS: Any = {"status": {"phase": "x"}}
 
@@ -77,9 +77,7 @@ REPLICAS: Any = {"f:spec": {"f:replicas": {}}}
 
 @pytest.fixture
 def owners() -> ScaleHandler:
-    version = definition({"v1": SIZES, "v2": SIZES}, scale=".spec.replicas").version("v1")
-    assert version is not None
-    return ScaleHandler(version)
+    return ScaleHandler("g/v1", {"g/v1": ".spec.replicas", "g/v2": ".spec.replicas"})
 
 
 def scale(replicas: int, managed: Any = None) -> Any:
@@ -116,7 +114,7 @@ def test_applying_a_scale_works_only_where_it_changes_nothing(owners: ScaleHandl
     manager = ScaleFieldManager(V1_36)
 
     def apply(replicas: int, live: Any = live) -> Any:
-        return run(manager.apply(live, scale(replicas), "hpa", force=True, now="2026-01-01T00:00:00Z")).new
+        return run(manager.apply(live, scale(replicas), "hpa", force=True, now="2026-01-01T00:00:00Z"))
 
     assert [entry["manager"] for entry in apply(2)["metadata"]["managedFields"]] == ["ann", "hpa"]
     unconverted = "request to convert CR to an invalid group/version: autoscaling/v1"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 from typing import Final
 
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.types import Json
 
 _MOST_DIGITS: Final = 40
@@ -45,3 +46,14 @@ def canonical(value: Json) -> Json:
     if type(value) is dict:
         return {key: canonical(item) for key, item in value.items()}
     return value
+
+
+def atoi(string: str) -> int:
+    """Parse a decimal int64 as strconv.Atoi does. Raises `ValueError` with Go's message."""
+    digits = string[1:] if string.startswith(("+", "-")) else string
+    if not (digits.isascii() and digits.isdigit()):
+        raise ValueError(f"strconv.Atoi: parsing {quote(string)}: invalid syntax")
+    number = parse_decimal(string)
+    if not -(1 << 63) <= number < 1 << 63:
+        raise ValueError(f"strconv.Atoi: parsing {quote(string)}: value out of range")
+    return number

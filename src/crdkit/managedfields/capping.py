@@ -1,37 +1,33 @@
-"""The bound on how many updaters an object remembers: the oldest are joined into one."""
+"""The limit on the number of Update entries in managedFields."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from crdkit.managedfields.entries import UPDATE, Identity, Managers, Owned, identity
+from crdkit.managedfields.entries import UPDATE, ManagedFields, ManagerId
 from crdkit.managedfields.fieldpath import sets
 
-MOST_UPDATERS: Final = 10
-ANCIENT: Final = "ancient-changes"
+MAX_UPDATE_MANAGERS: Final = 10
 
 
-def cap(managers: Managers) -> None:
-    """Join, in place, the oldest updaters of each version into its ``ancient-changes``, until no more than ten are left."""
-    if len(managers) <= MOST_UPDATERS:
+def cap_update_managers(managed: ManagedFields) -> None:
+    """Merge the oldest Update entries into one ``ancient-changes`` entry per API version until ten remain."""
+    updaters = [manager for manager in managed if manager.operation == UPDATE]
+    excess = len(updaters) - MAX_UPDATE_MANAGERS
+    if excess <= 0:
         return
-    updaters = [key for key in managers if key.operation == UPDATE]
-    if len(updaters) <= MOST_UPDATERS:
-        return
-    updaters.sort(key=lambda key: (managers[key].time, key.text))
-    left = len(updaters)
-    firsts: dict[str, Identity] = {}
-    for key in updaters:
-        if left <= MOST_UPDATERS:
-            return
-        owned = managers[key]
-        first = firsts.setdefault(owned.api_version, key)
-        if first is key:
+    oldest: dict[str, ManagerId] = {}
+    for manager in sorted(updaters, key=lambda manager: (managed[manager].time, manager.sort_key())):
+        owned = managed[manager]
+        first = oldest.setdefault(owned.api_version, manager)
+        if first is manager:
             continue
-        bucket = identity(ANCIENT, UPDATE, owned.api_version, "")
-        if bucket not in managers:
-            managers[bucket] = managers.pop(first)
-        joined = sets.ordered(sets.union(owned.fields, managers[bucket].fields))
-        managers[bucket] = Owned(joined, owned.api_version, owned.time)
-        del managers[key]  # also where that is the bucket itself, as in a real server
-        left -= 1
+        bucket = ManagerId("ancient-changes", UPDATE, owned.api_version, "")
+        merged = managed.get(bucket) or managed.pop(first, owned)
+        managed[bucket] = owned._replace(fields=sets.union(merged.fields, owned.fields))
+        del managed[manager]  # even if it is the bucket itself, as in kube-apiserver
+        excess -= 1
+        if not excess:
+            break
+    for manager, owned in managed.items():
+        managed[manager] = owned._replace(fields=sets.ordered(owned.fields))

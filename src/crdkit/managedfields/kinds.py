@@ -1,18 +1,18 @@
-"""Field managers for the kinds there are: those of definitions, and those that are built in."""
+"""Construction of field managers for custom resources and built-in kinds."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
-from typing import Final, TypeAlias
+from collections.abc import Awaitable, Callable, Iterable
+from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.crd.model import CRD, CRDVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.versions import ConversionFailed, UnknownVersion
+from crdkit.managedfields.versions import ConversionFailed
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -21,121 +21,102 @@ from crdkit.scheme.kinds import BuiltinKind
 Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
 """Converts an object to an apiVersion. Raises `ConversionFailed`."""
 
-_STATUS: Final = sets.of(("f:status",))
-_SPEC: Final = sets.of(("f:spec",))
-_SPEC_AND_METADATA: Final = sets.of(("f:spec",), ("f:metadata",))
+INVALID_VERSION: Final = "request to convert CR to an invalid group/version: {}"
 
 
-async def relabel(obj: JsonObject, api_version: str) -> JsonObject:
-    """The conversion of definitions that have none of their own: only the version that an object names changes."""
+async def set_api_version(obj: JsonObject, api_version: str) -> JsonObject:
+    """Convert an object with the ``None`` strategy, which changes only its apiVersion."""
     return {**obj, "apiVersion": api_version}
 
 
-class CustomVersions:
-    """The versions of a definition, served or not. Between two of them an object is converted by way of a third, ``hub``."""
+class CRDVersions:
+    """All versions of a CRD, served or not. Conversions go through ``hub``, the version of the request."""
 
-    def __init__(self, definition: CRD, convert: Convert, hub: str) -> None:
-        self._definition = definition
+    def __init__(self, hub: CRDVersion, convert: Convert) -> None:
+        self._crd = hub.crd
+        self._hub = hub.api_version
         self._convert = convert
-        self._hub = hub
+        self._versions = {version.api_version: version for version in hub.crd.versions}
         self._types: dict[str, Type] = {}
 
-    def type_in(self, api_version: str) -> Type:
-        found = self._types.get(api_version)
-        if found is None:
-            schema = self._version(api_version).compiled.structural
-            found = self._types[api_version] = type_converter.from_structural(schema, self._definition.kube)
-        return found
+    def merge_type(self, api_version: str) -> Type:
+        """Return the merge schema of a version, building it on first use."""
+        if api_version not in self._types:
+            schema = self._versions[api_version].compiled.structural
+            self._types[api_version] = type_converter.from_structural(schema, self._crd.kube)
+        return self._types[api_version]
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
-        if api_version.rpartition("/")[0] != self._definition.group:
-            raise ConversionFailed(_OTHER_GROUP.format(obj["apiVersion"], obj["kind"], fmt.quote(api_version)))
-        self._version(api_version)
+        """Convert a custom resource. Raises `ConversionFailed`, also for a version that the CRD no longer has."""
+        if api_version.rpartition("/")[0] != self._crd.group:
+            raise ConversionFailed(
+                f"{obj['apiVersion']}, Kind={obj['kind']} is unstructured "
+                f"and is not suitable for converting to {fmt.quote(api_version)}"
+            )
+        if api_version not in self._versions:
+            raise ConversionFailed(INVALID_VERSION.format(api_version))
         if self._hub not in (obj["apiVersion"], api_version):
             obj = await self._convert(obj, self._hub)
         return await self._convert(obj, api_version)
 
-    def _version(self, api_version: str) -> CRDVersion:
-        group, _, name = api_version.rpartition("/")
-        version = self._definition.version(name) if group == self._definition.group else None
-        if version is None:
-            raise ConversionFailed(INVALID_VERSION.format(api_version))
-        return version
+
+class SingleVersion(NamedTuple):
+    """The only version of a built-in kind."""
+
+    type: Type
+
+    def merge_type(self, api_version: str) -> Type:
+        """Return the kind's merge schema."""
+        return self.type
+
+    async def convert(self, obj: JsonObject, api_version: str) -> None:
+        """Return None, since every other version is obsolete."""
 
 
-_OTHER_GROUP: Final = "{}, Kind={} is unstructured and is not suitable for converting to {}"
-INVALID_VERSION: Final = "request to convert CR to an invalid group/version: {}"
-
-
-class BuiltinVersions:
-    """A built-in kind has one version."""
-
-    def __init__(self, api_version: str, name: str, kube: KubeVersion) -> None:
-        self._api_version = api_version
-        self._name = name
-        self._kube = kube
-
-    def type_in(self, api_version: str) -> Type:
-        if api_version != self._api_version:
-            raise UnknownVersion(api_version)
-        return type_converter.from_builtin(self._name, self._kube)
-
-    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
-        del obj
-        raise UnknownVersion(api_version)
-
-
-def custom(version: CRDVersion, convert: Convert = relabel, *, subresource: str = "") -> FieldManager:
-    """The manager of a definition's version: of its objects (``""``), or of their ``status``. For their scale see `scaling`."""
-    definition = version.crd
+def custom(version: CRDVersion, convert: Convert = set_api_version, *, subresource: str = "") -> FieldManager:
+    """Return the field manager for a CRD version, or for its ``status`` subresource."""
     return FieldManager(
         api_version=version.api_version,
-        kind=definition.names.kind,
-        versions=CustomVersions(definition, convert, version.api_version),
-        kube=definition.kube,
+        kind=version.crd.names.kind,
+        versions=CRDVersions(version, convert),
+        kube=version.crd.kube,
         subresource=subresource,
-        reset=_reset_through_status(version) if subresource else _reset_in_main(version),
+        reset=_custom_reset_fields(version, subresource),
     )
 
 
-def _reset_in_main(version: CRDVersion) -> Mapping[str, FieldSet]:
-    return {version.api_version: _STATUS} if version.has_status else {}
-
-
-def _reset_through_status(version: CRDVersion) -> Mapping[str, FieldSet]:
-    """Owners in words of versions that are neither served nor stored lose what requests only seem to change."""
-    definition = version.crd
-    fields = _SPEC_AND_METADATA if definition.kube.has(Feature.STATUS_RESETS_METADATA) else _SPEC
-    if not definition.kube.has(Feature.STATUS_RESETS_ALL_VERSIONS):
+def _custom_reset_fields(version: CRDVersion, subresource: str) -> dict[str, FieldSet]:
+    if not subresource:
+        return {version.api_version: _top_level(["status"])} if version.has_status else {}
+    crd = version.crd
+    fields = _top_level(["spec", "metadata"] if crd.kube.has(Feature.STATUS_RESETS_METADATA) else ["spec"])
+    if not crd.kube.has(Feature.STATUS_RESETS_ALL_VERSIONS):
         return {version.api_version: fields}
-    others = (other for other in definition.versions if other.served or other.storage)
-    return {other.api_version: fields for other in others if other.has_status}
+    return {other.api_version: fields for other in crd.versions if other.has_status and (other.served or other.storage)}
 
 
 def builtin(
-    kind: BuiltinKind, kube: KubeVersion, *, subresource: str = "", empty: JsonObject | None = None
+    kind: BuiltinKind,
+    kube: KubeVersion,
+    *,
+    subresource: str = "",
+    reset: Iterable[str] = (),
+    empty: JsonObject | None = None,
 ) -> FieldManager:
-    """The manager of a built-in kind, or of a subresource. ``empty`` is what Go writes of an object in which nothing is set."""
-    has_status = any(part.name == "status" for part in kind.subresources)
-    fields = _beside_builtin_status(kind, kube) if subresource == "status" else _STATUS if has_status else sets.EMPTY
+    """Return the field manager for a built-in kind or one of its subresources.
 
+    ``reset`` names the top-level fields that the endpoint ignores; ``empty`` is the JSON of the kind's Go zero value.
+    """
     return FieldManager(
         api_version=kind.api_version,
         kind=kind.kind,
-        versions=BuiltinVersions(kind.api_version, kind.openapi_name, kube),
+        versions=SingleVersion(type_converter.from_builtin(kind.openapi_name, kube)),
         kube=kube,
         subresource=subresource,
-        reset={kind.api_version: fields},
+        reset={kind.api_version: _top_level(reset)},
         empty=empty,
     )
 
 
-def _beside_builtin_status(kind: BuiltinKind, kube: KubeVersion) -> FieldSet:
-    """What cannot be set through the status of a built-in kind: mostly all else, but some real strategies leave metadata out."""
-    if kind.kind == "CustomResourceDefinition" and kube.has(Feature.CRD_STATUS_TRACKS_METADATA):
-        return _SPEC
-    return _SPEC if kind.kind == "Namespace" else _SPEC_AND_METADATA
-
-
-def scale_versions(kube: KubeVersion) -> BuiltinVersions:
-    return BuiltinVersions("autoscaling/v1", "io.k8s.api.autoscaling.v1.Scale", kube)
+def _top_level(names: Iterable[str]) -> FieldSet:
+    return sets.from_paths(*((f"f:{name}",) for name in names))

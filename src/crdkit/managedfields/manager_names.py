@@ -1,34 +1,25 @@
-"""What a request's owner is called."""
+"""The name of a request's field manager."""
 
 from __future__ import annotations
 
-import functools
 import re
 from typing import Final
 
 from crdkit.gocompat import fmt
+from crdkit.gocompat.lru import cache_short_strings
 
 UNKNOWN: Final = "unknown"
-_LIMIT: Final = 128
-_CACHED_AGENTS: Final = 256
-_surrogates = re.compile("[\ud800-\udfff]")
+_MAX_BYTES: Final = 128
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
 
 
 def manager_name(field_manager: str, user_agent: str) -> str:
-    """The name that a request gives itself, or else the program's from its User-Agent; ``unknown`` if there is neither."""
-    return field_manager or _program(user_agent) or UNKNOWN
+    """Return the ``fieldManager`` parameter, or else the program named by the User-Agent header, or ``unknown``."""
+    return field_manager or _program_name(user_agent) or UNKNOWN
 
 
-@functools.lru_cache(maxsize=_CACHED_AGENTS)
-def _program(user_agent: str) -> str:
-    """What stands before the first slash: what can be printed of it, cut to 128 bytes between characters."""
-    name = ""
-    size = 0
-    for char in _surrogates.sub("\ufffd", user_agent.partition("/")[0]):
-        if not fmt.is_print(char):
-            continue
-        size += len(char.encode())
-        if size > _LIMIT:
-            break
-        name += char
-    return name
+@cache_short_strings
+def _program_name(user_agent: str) -> str:
+    """Return the printable characters before the first slash, truncated to 128 bytes."""
+    printable = "".join(filter(fmt.is_print, _SURROGATE.sub("\ufffd", user_agent.partition("/")[0])))
+    return printable.encode()[:_MAX_BYTES].decode(errors="ignore")

@@ -1,95 +1,63 @@
-"""What an applier named the last time and names no longer: it is removed from the object unless somebody else owns it."""
+"""Removing the fields that an applier no longer specifies, unless another manager owns them."""
 
 from __future__ import annotations
 
-from typing import Final
+from typing import NamedTuple
 
-from crdkit.managedfields.entries import Identity, Managers, Owned
+from crdkit.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import EMPTY, FieldSet
 from crdkit.managedfields.typed.remove import remove, with_named_fields
-from crdkit.managedfields.typed.to_field_set import fields_of
-from crdkit.managedfields.versioned import Typed, convert
-from crdkit.managedfields.versions import ConversionFailed, UnknownVersion, Versions
+from crdkit.managedfields.typed.to_field_set import to_field_set
+from crdkit.managedfields.versions import TypedObject, Versions
 from crdkit.meta.version import KubeVersion
 
-_DANGLING: Final = "failed add back dangling items: failed to convert pruned object to last applied version: "
 
+class Pruner(NamedTuple):
+    """Prunes the objects of one kind after an apply."""
 
-async def prune(
-    merged: Typed, managers: Managers, owner: Identity, last: Owned | None, *, versions: Versions, kube: KubeVersion
-) -> Typed:
-    """The merged object without what ``owner`` gave up. ``managers`` have its new set already, ``last`` is the one before."""
-    if last is None or not last.fields:
-        return merged
-    if last.api_version == merged.api_version and sets.is_subset(last.fields, managers[owner].fields):
-        return merged  # nothing was given up
-    pruning = _Pruning(versions, kube)
-    whole = await pruning.converted(
-        merged, last.api_version, "failed to convert merged object to last applied version: "
-    )
-    if whole is None:
-        return merged
-    given_up = with_named_fields(whole.type, last.fields)
-    pruned = await pruning.with_owned(whole, pruning.without(whole, given_up), managers)
-    pruned = await pruning.with_never_named(whole, pruned, given_up)
-    back = await pruning.converted(pruned, merged.api_version, "")
-    assert back is not None
-    return back
+    versions: Versions
+    kube: KubeVersion
 
+    async def prune(self, merged: TypedObject, managed: ManagedFields, last: VersionedSet) -> TypedObject:
+        """Remove the fields of the applier's ``last`` set that nobody in ``managed`` owns. Raises `ConversionFailed`."""
+        context = "failed to convert merged object to last applied version: "
+        full = await self._convert(merged, last.api_version, context)
+        if full is None:
+            return merged
+        last_fields = with_named_fields(full.type, last.fields)
+        pruned = await self._add_back_owned(full, self._remove(full, last_fields), managed)
+        pruned = await self._add_back_dangling(full, pruned, last_fields)
+        return await self._convert(pruned, merged.api_version, "") or merged
 
-class _Pruning:
-    def __init__(self, versions: Versions, kube: KubeVersion) -> None:
-        self._versions = versions
-        self._kube = kube
-        self._known: list[tuple[Typed, FieldSet]] = []
-
-    async def converted(self, obj: Typed, api_version: str, words: str) -> Typed | None:
-        """The object in another version; None if there is no such version. ``words`` stand before what is told of a failure."""
-        try:
-            return await convert(obj, api_version, self._versions)
-        except UnknownVersion:
-            return None
-        except (ConversionFailed, ValueError) as error:
-            msg = f"failed to prune fields: {words}{error}"
-            raise ConversionFailed(msg) from error
-
-    def without(self, obj: Typed, fields: FieldSet) -> Typed:
-        return obj.with_value(remove(obj.type, obj.value, fields, self._kube)) if fields else obj
-
-    async def with_owned(self, merged: Typed, pruned: Typed, managers: Managers) -> Typed:
-        """Add back what anybody owns, version by version; that of the objects comes first, since conversions may need it."""
-        for api_version, fields in _owned_by_version(managers, pruned.api_version).items():
-            words = "failed add back owned items: failed to convert"
-            whole = await self.converted(merged, api_version, f"{words} merged object at version {api_version}: ")
-            part = await self.converted(pruned, api_version, f"{words} pruned object at version {api_version}: ")
-            if whole is None or part is None:
-                continue
-            merged = whole
-            kept = sets.union(self._fields_of(part), with_named_fields(whole.type, fields))
-            pruned = self.without(whole, sets.difference(self._fields_of(whole), kept))
+    async def _add_back_owned(self, merged: TypedObject, pruned: TypedObject, managed: ManagedFields) -> TypedObject:
+        """Restore every field that has a manager. The objects' own version is first, since conversion may need it."""
+        by_version: dict[str, FieldSet] = {}
+        for owned in sorted(managed.values(), key=lambda owned: owned.api_version != merged.api_version):
+            by_version[owned.api_version] = sets.union(by_version.get(owned.api_version, EMPTY), owned.fields)
+        context = "failed add back owned items: failed to convert {} object at version {}: "
+        for api_version, fields in by_version.items():
+            full = await self._convert(merged, api_version, context.format("merged", api_version))
+            partial = await self._convert(pruned, api_version, context.format("pruned", api_version))
+            if full and partial:
+                kept = sets.union(_all_fields(partial), with_named_fields(full.type, fields))
+                merged, pruned = full, self._remove(full, sets.difference(_all_fields(full), kept))
         return pruned
 
-    async def with_never_named(self, merged: Typed, pruned: Typed, given_up: FieldSet) -> Typed:
-        """Add back what the owner did not name the last time either."""
-        part = await self.converted(pruned, merged.api_version, _DANGLING)
-        if part is None:
+    async def _add_back_dangling(self, merged: TypedObject, pruned: TypedObject, last: FieldSet) -> TypedObject:
+        """Restore the unowned fields, such as defaults, that the applier did not specify last time either."""
+        context = "failed add back dangling items: failed to convert pruned object to last applied version: "
+        partial = await self._convert(pruned, merged.api_version, context)
+        if partial is None:
             return merged
-        candidates = sets.intersection(given_up, self._fields_of(merged))
-        return self.without(merged, sets.difference(candidates, self._fields_of(part)))
+        return self._remove(merged, sets.intersection(last, sets.difference(_all_fields(merged), _all_fields(partial))))
 
-    def _fields_of(self, obj: Typed) -> FieldSet:
-        """All fields of an object, those that its type names among them; remembered, since the whole object is asked for repeatedly."""
-        for known, fields in self._known:
-            if known is obj:
-                return fields
-        fields = with_named_fields(obj.type, fields_of(obj.type, obj.value))
-        self._known.append((obj, fields))
-        return fields
+    async def _convert(self, obj: TypedObject, api_version: str, context: str) -> TypedObject | None:
+        return await obj.convert(api_version, self.versions, f"failed to prune fields: {context}")
+
+    def _remove(self, obj: TypedObject, fields: FieldSet) -> TypedObject:
+        return obj.with_value(remove(obj.type, obj.value, fields, self.kube) or {}) if fields else obj
 
 
-def _owned_by_version(managers: Managers, first: str) -> dict[str, FieldSet]:
-    owned: dict[str, FieldSet] = {}
-    for held in sorted(managers.values(), key=lambda held: held.api_version != first):
-        owned[held.api_version] = sets.union(owned.get(held.api_version, EMPTY), held.fields)
-    return owned
+def _all_fields(obj: TypedObject) -> FieldSet:
+    return with_named_fields(obj.type, to_field_set(obj.type, obj.value))

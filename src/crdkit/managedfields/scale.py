@@ -1,100 +1,102 @@
-"""Owners of a count of replicas, as the scale subresource of a custom object sees them and leaves them."""
+"""Field management for the scale subresource."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Final
 
-from crdkit.crd.model import CRDVersion
-from crdkit.managedfields import entries
-from crdkit.managedfields.entries import Managers, Owned
+from typing_extensions import override
+
+from crdkit.managedfields import entries, type_converter
+from crdkit.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import Path
-from crdkit.managedfields.kinds import INVALID_VERSION, scale_versions
+from crdkit.managedfields.kinds import INVALID_VERSION, SingleVersion
 from crdkit.managedfields.manager import FieldManager, without_managed_fields
-from crdkit.managedfields.typed.compare import same
-from crdkit.meta.changes import Changed
+from crdkit.managedfields.value import equals
 from crdkit.meta.status import unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 _API_VERSION: Final = "autoscaling/v1"
-_KIND: Final = "Scale"
 _REPLICAS: Final[Path] = ("f:spec", "f:replicas")
-_REPLICAS_ONLY: Final = sets.of(_REPLICAS)
-_UNCONVERTED: Final = INVALID_VERSION.format(_API_VERSION)
 
 
 class ScaleFieldManager(FieldManager):
-    """Follows changes of a Scale. Applies succeed only where they change nothing: a real server fails to convert what they make."""
+    """The field manager for the Scale of a custom resource.
+
+    An apply succeeds only if it changes nothing, because kube-apiserver passes the Scale to the CRD's converter.
+    """
 
     def __init__(self, kube: KubeVersion) -> None:
-        super().__init__(
-            api_version=_API_VERSION, kind=_KIND, versions=scale_versions(kube), kube=kube, subresource="scale"
-        )
+        versions = SingleVersion(type_converter.from_builtin("io.k8s.api.autoscaling.v1.Scale", kube))
+        super().__init__(api_version=_API_VERSION, kind="Scale", versions=versions, kube=kube, subresource="scale")
 
-    async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str, *, sound: bool = False) -> None:
-        """A Scale that does not tell its version has no owners any more: a real server does not find out what to compare it as."""
+    @override
+    async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
         if new.get("apiVersion"):
-            await super().update(live, new, manager, now, sound=sound)
-        else:
+            await super().update(live, new, manager, now)
+        else:  # kube-apiserver cannot find the type of such a Scale
             new["metadata"].pop("managedFields", None)
 
-    async def _before_first_apply(self, live: JsonObject, now: str) -> Managers:
-        told = f"failed to convert live object (/; {_API_VERSION}, Kind={_KIND}) to proper version: {_UNCONVERTED}"
-        msg = f"failed to create manager for existing fields: {told}"
-        raise unknown(msg)
-
+    @override
     async def apply(
-        self, live: JsonObject | None, config: JsonObject, manager: str, *, force: bool, now: str, sound: bool = False
-    ) -> Changed:
-        applied = await super().apply(live, config, manager, force=force, now=now, sound=sound)
-        if live is not None and not same(without_managed_fields(applied.new), without_managed_fields(live)):
-            msg = f"failed to convert new object ({self.shown(config)}) to proper version: {_UNCONVERTED}"
-            raise unknown(msg)
-        return Changed(applied.new)
+        self, live: JsonObject | None, config: JsonObject, manager: str, *, force: bool, now: str
+    ) -> JsonObject:
+        new = await super().apply(live, config, manager, force=force, now=now)
+        if live is not None and not equals(without_managed_fields(new), without_managed_fields(live)):
+            raise unknown(self._conversion_error("new", config))
+        return new
+
+    @override
+    def _before_first_apply(self, live: JsonObject, now: str) -> ManagedFields:
+        raise unknown(f"failed to create manager for existing fields: {self._conversion_error('live', {})}")
+
+    def _conversion_error(self, which: str, obj: JsonObject) -> str:
+        reason = INVALID_VERSION.format(_API_VERSION)
+        return f"failed to convert {which} object ({self.describe(obj)}) to proper version: {reason}"
 
 
 class ScaleHandler:
-    """Carries owners over between an object of a definition and its Scale, which is told of those of the replicas only."""
+    """Translates ownership of the replica count between an object in ``api_version`` and its Scale.
 
-    def __init__(self, version: CRDVersion) -> None:
-        self._api_version = version.api_version
-        self._paths: Mapping[str, Path | None] = {
-            other.api_version: _path(other.scale.spec_path) if other.scale is not None else None
-            for other in version.crd.versions
+    ``replica_paths`` maps every API version of the kind to a path such as ``.spec.replicas``, or None if it has none.
+    """
+
+    def __init__(self, api_version: str, replica_paths: Mapping[str, str | None]) -> None:
+        self._api_version = api_version
+        self._paths = {
+            version: tuple(f"f:{name}" for name in path.removeprefix(".").split(".")) if path else ()
+            for version, path in replica_paths.items()
         }
 
     def to_subresource(self, parent: list[JsonObject]) -> list[JsonObject]:
-        """The owners that the Scale of an object with these has."""
-        found: Managers = {}
-        for key, owned in entries.read(parent).items():
-            path = self._paths.get(owned.api_version)
-            if path and sets.has(owned.fields, path):
-                found[key] = Owned(_REPLICAS_ONLY, _API_VERSION, owned.time)
-        return entries.encode(found)
+        """Return the managedFields of the Scale, given those of the parent object."""
+        return entries.encode(
+            {
+                manager: VersionedSet(sets.from_paths(_REPLICAS), _API_VERSION, owned.time)
+                for manager, owned in entries.read(parent).items()
+                if self._owns_replicas(owned)
+            }
+        )
 
     def to_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
-        """The owners of an object after a change of its Scale, which has left these."""
-        left = entries.read(scale)
-        before = entries.read(parent)
-        found: Managers = {}
-        for key, owned in before.items():
+        """Return the managedFields of the parent object, updated from those of its modified Scale."""
+        parent_entries, scale_entries = entries.read(parent), entries.read(scale)
+        result: ManagedFields = {}
+        for manager, owned in parent_entries.items():
             if owned.api_version not in self._paths:
                 continue
-            path = self._paths[owned.api_version]
-            if not path or not sets.has(owned.fields, path) or left.pop(key, None) is not None:
-                found[key] = owned
-            elif fields := sets.difference(owned.fields, sets.of(path)):
-                found[key] = owned._replace(fields=fields)
-        own = self._paths[self._api_version]
-        assert own
-        for key, owned in left.items():
+            if not self._owns_replicas(owned) or scale_entries.pop(manager, None):
+                result[manager] = owned
+            elif fields := sets.difference(owned.fields, sets.from_paths(self._paths[owned.api_version])):
+                result[manager] = owned._replace(fields=fields)
+        for manager, owned in scale_entries.items():
             if sets.has(owned.fields, _REPLICAS):
-                time = before[key].time if key in before else ""
-                found[key] = Owned(sets.of(own), self._api_version, time)
-        return entries.encode(found)
+                time = parent_entries[manager].time if manager in parent_entries else ""
+                result[manager] = VersionedSet(sets.from_paths(self._paths[self._api_version]), self._api_version, time)
+        return entries.encode(result)
 
-
-def _path(text: str) -> Path:
-    return tuple(f"f:{name}" for name in text.removeprefix(".").split("."))
+    def _owns_replicas(self, owned: VersionedSet) -> bool:
+        path = self._paths.get(owned.api_version)
+        return bool(path and sets.has(owned.fields, path))

@@ -1,4 +1,4 @@
-"""Who owns what after a change: the core of ownership, which knows sets of fields and versions, but neither names nor times of owners."""
+"""The rules by which updates and applies transfer fields between managers (structured-merge-diff's Updater)."""
 
 from __future__ import annotations
 
@@ -6,154 +6,144 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from crdkit.managedfields.conflicts import Conflicts
-from crdkit.managedfields.entries import Identity, Managers, Owned
+from crdkit.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import EMPTY, FieldSet
-from crdkit.managedfields.pruning import prune
-from crdkit.managedfields.typed.compare import Comparison, compare, same
+from crdkit.managedfields.pruning import Pruner
+from crdkit.managedfields.typed.compare import Comparison, compare
 from crdkit.managedfields.typed.merge import merge
 from crdkit.managedfields.typed.reconcile import reconcile
-from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.typed.to_field_set import fields_of
-from crdkit.managedfields.versioned import Typed, convert
-from crdkit.managedfields.versions import ConversionFailed, UnknownVersion, Versions
+from crdkit.managedfields.typed.to_field_set import to_field_set
+from crdkit.managedfields.value import equals
+from crdkit.managedfields.versions import TypedObject, Versions
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
+_SYSTEM_METADATA: Final = (
+    "name", "namespace", "creationTimestamp", "selfLink", "uid", "clusterName", "generation", "managedFields",
+    "resourceVersion",
+)  # fmt: skip
+_NEVER_OWNED: Final = sets.from_paths(
+    ("f:apiVersion",), ("f:kind",), ("f:metadata",), *(("f:metadata", f"f:{name}") for name in _SYSTEM_METADATA)
+)
+_NO_ENTRY: Final = VersionedSet(EMPTY, "")
 
-class Change(NamedTuple):
-    """The fields that a change wrote, and those that it removed."""
+
+class _Change(NamedTuple):
+    """The fields that a request wrote and removed, in one API version."""
 
     written: FieldSet
     removed: FieldSet
 
 
-_NO_CHANGE: Final = Change(EMPTY, EMPTY)
+class Updater(NamedTuple):
+    """Computes managedFields for one endpoint. Its methods leave their arguments unchanged.
 
-
-class Tracking(NamedTuple):
-    """Changes of one kind's objects, whatever the version they are made in. ``reset``: what they cannot set, by version."""
+    ``reset`` has, by API version, the fields whose changes the endpoint discards, such as ``status``.
+    """
 
     versions: Versions
     reset: Mapping[str, FieldSet]
     kube: KubeVersion
 
-    def settable(self, fields: FieldSet, api_version: str) -> FieldSet:
-        """What of these fields a change can set at all."""
-        return sets.without_trees(fields, self.reset.get(api_version, EMPTY))
+    def create(self, empty: TypedObject, new: JsonObject, manager: ManagerId, now: str) -> ManagedFields:
+        """Assign to the manager every field in which a new object differs from an empty one."""
+        change = self._change(compare(empty.type, empty.value, new), empty.api_version)
+        return _drop_empty({manager: _updated_entry(_NO_ENTRY, change, empty.api_version, now)})
 
-    async def reconciled(self, live: Typed, managers: Managers) -> Managers:
-        """The owners' sets under the schemas as they are now; owners in versions that are gone are left out."""
-        found: Managers = {}
-        known: dict[str, Type | None] = {live.api_version: live.type}
-        for key, owned in managers.items():
-            if owned.api_version not in known:
-                known[owned.api_version] = await self._type_in(owned.api_version, live)
-            type_ = known[owned.api_version]
-            if type_ is not None:
-                fields = reconcile(type_, owned.fields)
-                found[key] = owned if fields is owned.fields else owned._replace(fields=fields)
-        return found
-
-    def reconciled_here(self, type_: Type, managers: Managers) -> Managers:
-        """The same where all owners speak in words of one version; gives owners that the caller may change."""
-        found = dict(managers)
-        for key, owned in managers.items():
-            fields = reconcile(type_, owned.fields)
-            if fields is not owned.fields:
-                found[key] = owned._replace(fields=fields)
-        return found
-
-    async def _type_in(self, api_version: str, live: Typed) -> Type | None:
-        try:
-            return (await convert(live, api_version, self.versions)).type
-        except UnknownVersion:
-            return None
-
-    async def update(self, live: Typed, new: Typed, managers: Managers, owner: Identity) -> Change:
-        """Follow a change that was made: take from all other ``managers`` than its ``owner``, in place, what it wrote or removed."""
-        changes = compare(live.type, live.value, new.value)
-        if changes.is_same:
-            return _NO_CHANGE
-        change = self.change_in(live.api_version, changes)
-        await self._take(live, new, change, managers, owner, force=True)
-        return change
+    async def update(
+        self, live: TypedObject, new: JsonObject, managed: ManagedFields, manager: ManagerId, now: str
+    ) -> ManagedFields:
+        """Make the manager the sole owner of the fields that it changed. Raises `ConversionFailed`."""
+        managed = await self._reconcile(live, managed)
+        comparison = compare(live.type, live.value, new)
+        if not comparison.is_same:
+            change = self._change(comparison, live.api_version)
+            await self._take_from_others(live, live.with_value(new), change, managed, manager)
+            managed[manager] = _updated_entry(managed.get(manager, _NO_ENTRY), change, live.api_version, now)
+        return _drop_empty(managed)
 
     async def apply(
-        self, live: Typed, config: JsonObject, managers: Managers, owner: Identity, *, force: bool
-    ) -> JsonObject | None:
-        """Merge a configuration into an object and remove what its owner names no longer; ``managers`` change in place.
+        self, live: TypedObject, config: JsonObject, managed: ManagedFields, manager: ManagerId, now: str
+    ) -> tuple[JsonObject, ManagedFields, Conflicts]:
+        """Merge a configuration into an object, and prune the fields that the manager no longer specifies.
 
-        None if the object stays as it is. Raises `Conflicts`, unless forced.
+        Returns the object and managedFields of a forced apply, and the conflicts that it overrides.
+        Raises `ConversionFailed` and `InvalidListItem`.
         """
-        merged = live.with_value(merge(live.type, live.value, config))
-        last = managers.get(owner)
-        fields = self.settable(fields_of(live.type, config), live.api_version)
-        managers[owner] = Owned(fields, live.api_version, last.time if last else "")
-        new = await prune(merged, managers, owner, last, versions=self.versions, kube=self.kube)
-        changes = compare(live.type, live.value, new.value)
-        await self._take(live, new, self.change_in(live.api_version, changes), managers, owner, force=force)
-        if not managers[owner].fields:
-            del managers[owner]
-        return None if changes.is_same and same(live.value, new.value) else new.value
+        managed = await self._reconcile(live, managed)
+        last = managed.get(manager, _NO_ENTRY)
+        specified = self._without_reset(to_field_set(live.type, config), live.api_version)
+        owned = sets.difference(specified, _NEVER_OWNED)
+        managed[manager] = VersionedSet(specified, live.api_version)
 
-    async def _take(
-        self, old: Typed, new: Typed, change: Change, managers: Managers, owner: Identity, *, force: bool
-    ) -> None:
-        """Take from all but ``owner`` what was changed or removed."""
+        new = live.with_value(merge(live.type, live.value, config))
+        if last.fields and not (last.api_version == live.api_version and sets.is_subset(last.fields, owned)):
+            new = await Pruner(self.versions, self.kube).prune(new, managed, last)
+        comparison = compare(live.type, live.value, new.value)
+        change = self._change(comparison, live.api_version)
+        conflicts = await self._take_from_others(live, new, change, managed, manager)
+
+        if comparison.is_same and equals(live.value, new.value):
+            new, now = live, last.time
+        owned = last.fields if owned == last.fields else sets.ordered(owned)
+        managed[manager] = VersionedSet(owned, live.api_version, now)
+        return new.value, _drop_empty(managed), conflicts
+
+    async def _reconcile(self, live: TypedObject, managed: ManagedFields) -> ManagedFields:
+        """Return the entries adjusted to the current schemas, without those of obsolete versions."""
+        result: ManagedFields = {}
+        by_version: dict[str, TypedObject | None] = {live.api_version: live}
+        for manager, (fields, api_version, time) in managed.items():
+            if api_version not in by_version:
+                by_version[api_version] = await live.convert(api_version, self.versions)
+            if converted := by_version[api_version]:
+                result[manager] = VersionedSet(reconcile(converted.type, fields), api_version, time)
+        return result
+
+    async def _take_from_others(
+        self, old: TypedObject, new: TypedObject, change: _Change, managed: ManagedFields, writer: ManagerId
+    ) -> Conflicts:
+        """Remove the changed fields from the other entries of ``managed``, and return those that were overwritten."""
         by_version = {old.api_version: change}
-        conflicts: dict[Identity, FieldSet] = {}
-        others = [key for key in managers if key != owner]
-        for key in others:
-            version = managers[key].api_version
-            if version not in by_version:
-                found = await self._compared_in(version, old, new)
-                if found is None:
-                    del managers[key]
-                    continue
-                by_version[version] = found
-            if taken := sets.intersection(managers[key].fields, by_version[version].written):
-                conflicts[key] = taken
-        if conflicts and not force:
-            raise Conflicts.of(conflicts)
-        for key in others:
-            if key in managers:
-                _shrink(managers, key, conflicts.get(key, EMPTY), by_version[managers[key].api_version].removed)
+        conflicts: Conflicts = {}
+        for manager, (fields, api_version, time) in managed.items():
+            if manager == writer:
+                continue
+            if api_version not in by_version:
+                by_version[api_version] = await self._change_in_version(old, new, api_version)
+            written, removed = by_version[api_version]
+            if taken := sets.intersection(fields, written):
+                conflicts[manager] = taken
+            if taken or removed:
+                managed[manager] = VersionedSet(sets.difference(fields, sets.union(taken, removed)), api_version, time)
+        return conflicts
 
-    async def _compared_in(self, api_version: str, old: Typed, new: Typed) -> Change | None:
-        """The change as that version sees it; None if it is gone."""
-        versioned = []
-        for which, obj in (("old", old), ("new", new)):
-            try:
-                versioned.append(await convert(obj, api_version, self.versions))
-            except UnknownVersion:
-                return None
-            except (ConversionFailed, ValueError) as error:
-                msg = f"failed to convert {which} object: {error}"
-                raise ConversionFailed(msg) from error
-        before, after = versioned
-        return self.change_in(api_version, compare(before.type, before.value, after.value))
+    async def _change_in_version(self, old: TypedObject, new: TypedObject, api_version: str) -> _Change:
+        before = await old.convert(api_version, self.versions, "failed to convert old object: ")
+        after = await new.convert(api_version, self.versions, "failed to convert new object: ")
+        assert before is not None  # _reconcile has dropped the obsolete versions
+        assert after is not None
+        return self._change(compare(before.type, before.value, after.value), api_version)
 
-    def is_free(self, change: Change, managers: Managers, owner: Identity) -> bool:
-        """Whether nobody but ``owner`` owns what a change writes."""
-        return not any(
-            sets.intersection(owned.fields, change.written) for key, owned in managers.items() if key != owner
+    def _change(self, comparison: Comparison, api_version: str) -> _Change:
+        return _Change(
+            self._without_reset(comparison.written, api_version), self._without_reset(comparison.removed, api_version)
         )
 
-    def take_here(self, change: Change, managers: Managers, owner: Identity) -> None:
-        """Take, in place, from all but ``owner`` what a change writes or removes. All of them speak in words of one version."""
-        for key in [key for key in managers if key != owner]:
-            _shrink(managers, key, change.written, change.removed)
-
-    def change_in(self, api_version: str, changes: Comparison) -> Change:
-        """What of a change matters to owners, who speak in words of that version."""
-        return Change(self.settable(changes.written, api_version), self.settable(changes.removed, api_version))
+    def _without_reset(self, fields: FieldSet, api_version: str) -> FieldSet:
+        return sets.difference(fields, self.reset.get(api_version, EMPTY), recursive=True)
 
 
-def _shrink(managers: Managers, key: Identity, taken: FieldSet, removed: FieldSet) -> None:
-    owned = managers[key]
-    fields = sets.difference(sets.difference(owned.fields, taken), removed)
-    if not fields:
-        del managers[key]
-    elif fields is not owned.fields:
-        managers[key] = owned._replace(fields=fields)
+def _updated_entry(entry: VersionedSet, change: _Change, api_version: str, now: str) -> VersionedSet:
+    """Return the entry of an updater after its own change. The time advances only if it wrote a field."""
+    kept = sets.difference(entry.fields, change.removed)
+    if kept:
+        kept = sets.difference(kept, sets.intersection(change.written, _NEVER_OWNED))
+    if written := sets.difference(change.written, _NEVER_OWNED):
+        return VersionedSet(sets.ordered(sets.union(kept, written), entry.fields), api_version, now)
+    return entry._replace(fields=kept)
+
+
+def _drop_empty(managed: ManagedFields) -> ManagedFields:
+    return {manager: owned for manager, owned in managed.items() if owned.fields}

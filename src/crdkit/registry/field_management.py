@@ -61,11 +61,11 @@ class Owners:
         ``sound`` tells that the view of what is there is sound; it may be told what differs from it then.
         """
         live = None if old is None else self.seen(old)
-        return (await self._manager.apply(live, config, owner, force=force, now=time.now())).new
+        return await self._manager.apply(live, config, owner, force=force, now=time.now())
 
     def unconverted(self, config: JsonObject, why: Undecodable) -> str:
         """The text where a configuration is of the type, and yet no object of the kind can be made of it."""
-        shown = self._manager.shown(config)
+        shown = self._manager.describe(config)
         kind = shown.partition("; ")[2]
         told = f"unable to convert unstructured object to {kind}: {why.in_converter}"
         return f"failed to convert new object ({shown}) to proper version: {told}"

@@ -1,0 +1,1 @@
+"""Field paths and sets of them, in the FieldsV1 format."""

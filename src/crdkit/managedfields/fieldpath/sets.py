@@ -1,8 +1,7 @@
-"""Sets of fields, in the form that fieldsV1 has: a tree of path elements.
+"""Sets of field paths, represented as FieldsV1 trees.
 
-An empty node is a field that the set holds; a node with a ``"."`` is held too, and so are the fields below it that are listed;
-a node without is only on the way to what is below. ``{"f:spec": {".": {}, "f:size": {}}}`` holds ``.spec`` and ``.spec.size``.
-Nobody changes a set: what is made of sets shares their nodes.
+A path is a member if its node is empty or has the key ``"."``. For example, ``{"f:spec": {".": {}, "f:size": {}}}``
+contains ``.spec`` and ``.spec.size``. Sets are never modified, so results share nodes with the operands.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final, TypeAlias
 
 from crdkit.managedfields.fieldpath import elements
-from crdkit.managedfields.fieldpath.elements import Element, InvalidElement, UnknownElement
+from crdkit.managedfields.fieldpath.elements import Element, InvalidElement
 from crdkit.meta.types import Json
 
 FieldSet: TypeAlias = dict[str, Any]
@@ -20,228 +19,151 @@ Path: TypeAlias = tuple[Element, ...]
 SELF: Final = "."
 LEAF: Final[FieldSet] = {}
 EMPTY: Final[FieldSet] = {}
-_MARK: Final[FieldSet] = {}
 
 
-class InvalidFields(ValueError):
-    """A text that is no set of fields."""
-
-
-def of(*paths: Sequence[Element]) -> FieldSet:
-    """The set of these paths."""
-    found: FieldSet = {}
+def from_paths(*paths: Sequence[Element]) -> FieldSet:
+    """Return the set that contains the given paths."""
+    fields = EMPTY
     for path in paths:
-        node: FieldSet = LEAF
+        node = LEAF
         for element in reversed(path):
             node = {element: node}
-        found = union(found, node)
-    return found
+        fields = union(fields, node)
+    return fields
 
 
 def is_member(node: FieldSet) -> bool:
-    """Whether the node of an element makes that element itself part of the set."""
+    """Return whether the path leading to a node is itself in the set."""
     return not node or SELF in node
 
 
-def node_of(below: FieldSet, *, member: bool) -> FieldSet | None:
-    """The node of an element which has ``below`` below it; None if there is nothing to say of it."""
-    if not below:
+def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
+    """Return a node with these children, or None if it has none and is not a member."""
+    if not children:
         return LEAF if member else None
-    return {SELF: _MARK, **below} if member else below
+    return {SELF: LEAF, **children} if member else children
 
 
-def below_of(node: FieldSet) -> FieldSet:
-    """What a node has below it."""
-    if SELF not in node:
-        return node
-    return {element: child for element, child in node.items() if element != SELF}
+def _children(node: FieldSet) -> FieldSet:
+    return {element: child for element, child in node.items() if element != SELF} if SELF in node else node
 
 
-def union(one: FieldSet, other: FieldSet) -> FieldSet:
-    """What is in either; ``one`` itself if there is no more than that."""
-    if not other or one is other:
-        return one
-    if not one:
-        return other
-    both: FieldSet | None = None
-    for element, node in other.items():
-        held = one.get(element)
-        if held is node or (held is not None and element == SELF):
-            continue
-        joined = node if held is None else _joined(held, node)
-        if joined is not held:
-            if both is None:
-                both = dict(one)
-            both[element] = joined
-    return one if both is None else both
+def union(left: FieldSet, right: FieldSet) -> FieldSet:
+    """Return the paths in either set; ``left`` itself if ``right`` adds nothing."""
+    if not right or left is right:
+        return left
+    if not left:
+        return right
+    changed: FieldSet = {}
+    for element, node in right.items():
+        existing = left.get(element)
+        merged = node if existing is None else _union_nodes(existing, node)
+        if merged is not existing:
+            changed[element] = merged
+    return left | changed if changed else left
 
 
-def _joined(one: FieldSet, other: FieldSet) -> FieldSet:
-    joined = union(one, other)
-    if joined and SELF not in joined and (not one or not other):
-        return {SELF: _MARK, **joined}
-    return joined
+def _union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
+    merged = union(left, right)
+    return merged if (left and right) or is_member(merged) else {SELF: LEAF, **merged}
 
 
-def intersection(one: FieldSet, other: FieldSet) -> FieldSet:
-    """What is in both."""
-    if len(one) > len(other):
-        one, other = other, one
-    both: FieldSet = {}
-    for element, node in one.items():
-        if element == SELF:
-            continue
-        held = other.get(element)
-        if held is None:
-            continue
-        found = node_of(intersection(node, held), member=is_member(node) and is_member(held))
-        if found is not None:
-            both[element] = found
-    return both
+def intersection(left: FieldSet, right: FieldSet) -> FieldSet:
+    """Return the paths in both sets."""
+    common: FieldSet = {}
+    for element in left.keys() & right.keys():
+        if element != SELF:
+            first, second = left[element], right[element]
+            node = make_node(intersection(first, second), member=is_member(first) and is_member(second))
+            if node is not None:
+                common[element] = node
+    return common
 
 
-def difference(one: FieldSet, other: FieldSet) -> FieldSet:
-    """What is in ``one`` and not in ``other``; a field stays if only its parent, or only its children, are in the other.
+def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> FieldSet:
+    """Return the paths in ``left`` but not in ``right``; ``left`` itself if nothing is removed.
 
-    ``one`` itself if nothing is taken from it.
+    With ``recursive``, a member of ``right`` also removes every path below it.
     """
-    if not one or not other:
-        return one
-    rest: FieldSet | None = None
-    for element in other if len(other) < len(one) else one:
-        node, held = one.get(element), other.get(element)
-        if node is None or held is None or element == SELF:
+    if not left or not right:
+        return left
+    result = left
+    for element in left.keys() & right.keys():
+        node = left[element]
+        remaining = node if element == SELF else _subtract_node(node, right[element], recursive)
+        if remaining is node:
             continue
-        left = _node_without(node, held)
-        if left is node:
-            continue
-        if rest is None:
-            rest = dict(one)
-        if left is None:
-            del rest[element]
+        if result is left:
+            result = dict(left)
+        if remaining is None:
+            del result[element]
         else:
-            rest[element] = left
-    return one if rest is None else rest
+            result[element] = remaining
+    return result
 
 
-def _node_without(node: FieldSet, held: FieldSet) -> FieldSet | None:
-    """What is left of the node of an element, from which that of another set is taken; None if nothing is."""
-    if not node:
-        return None if is_member(held) else node
-    rest = difference(node, held)
-    if SELF not in rest:
-        return rest or None
-    if is_member(held):
-        return below_of(rest) or None
-    return rest if len(rest) > 1 else LEAF
+def _subtract_node(node: FieldSet, other: FieldSet, recursive: bool) -> FieldSet | None:
+    if is_member(other):
+        return None if recursive else _children(difference(node, other)) or None
+    remaining = difference(node, other, recursive=recursive)
+    return node if remaining is node else make_node(_children(remaining), member=SELF in node)
 
 
-def is_subset(one: FieldSet, other: FieldSet) -> bool:
-    """Whether all that is in ``one`` is in ``other``."""
-    for element, node in one.items():
-        if element == SELF:
-            continue
-        held = other.get(element)
-        if held is None or (is_member(node) and not is_member(held)):
-            return False
-        if node != held and not is_subset(node, held):
-            return False
-    return True
-
-
-def without_trees(one: FieldSet, other: FieldSet) -> FieldSet:
-    """What is in ``one`` and neither in ``other`` nor below a field in it; ``one`` itself if nothing is taken from it."""
-    if not one or not other:
-        return one
-    rest: FieldSet | None = None
-    for element, held in other.items():
-        node = one.get(element)
-        if node is None or element == SELF:
-            continue
-        left = None if is_member(held) else _trimmed(node, without_trees(node, held))
-        if left is node:
-            continue
-        if rest is None:
-            rest = dict(one)
-        if left is None:
-            del rest[element]
-        else:
-            rest[element] = left
-    return one if rest is None else rest
-
-
-def _trimmed(node: FieldSet, rest: FieldSet) -> FieldSet | None:
-    """The node of an element of which ``rest`` is left; None if nothing is, not even the element itself."""
-    if rest is node or len(rest) > 1 or (rest and SELF not in rest):
-        return rest
-    return LEAF if rest else None
+def is_subset(left: FieldSet, right: FieldSet) -> bool:
+    """Return whether every path in ``left`` is in ``right``."""
+    return left == right or not difference(left, right)
 
 
 def has(fields: FieldSet, path: Sequence[Element]) -> bool:
-    """Whether a path is in the set."""
-    node: FieldSet | None = fields
+    """Return whether a path is in the set."""
     for element in path:
-        if node is None:
+        if element not in fields:
             return False
-        node = node.get(element)
-    return node is not None and is_member(node)
+        fields = fields[element]
+    return is_member(fields)
 
 
-def paths(fields: FieldSet) -> Iterator[Path]:
-    """All paths of a set: at each level those that end there come first, each group in the order of its elements."""
-    ordered = sorted((element for element in fields if element != SELF), key=elements.rank)
-    for element in ordered:
-        if is_member(fields[element]):
-            yield (element,)
-    for element in ordered:
-        for path in paths(fields[element]):
-            yield (element, *path)
+def paths(fields: FieldSet, prefix: Path = ()) -> Iterator[Path]:
+    """Yield the paths of a set in the order of conflict messages: at each level, members and then descendants."""
+    children = sorted(_children(fields), key=elements.sort_key)
+    yield from ((*prefix, element) for element in children if is_member(fields[element]))
+    for element in children:
+        yield from paths(fields[element], (*prefix, element))
 
 
-def shown_path(path: Path) -> str:
-    """A path as error texts show it."""
-    return "".join([elements.shown(element) for element in path])
+def format_path(path: Path) -> str:
+    """Format a path for an error message, such as ``.spec.ports[name="web"]``."""
+    return "".join(map(elements.format_element, path))
 
 
-def ordered(fields: FieldSet, known: FieldSet = EMPTY) -> FieldSet:
-    """The same set in the order in which it is written: that of its texts. What is shared with ``known`` is in that order already."""
-    if fields is known:
+def ordered(fields: FieldSet, previous: FieldSet = EMPTY) -> FieldSet:
+    """Return the set with its keys sorted for serialization, reusing nodes shared with the sorted set ``previous``."""
+    if fields is previous:
         return fields
-    found: FieldSet = {}
+    result: FieldSet = {}
     for element in sorted(fields):
-        node, held = fields[element], known.get(element)
-        if not node:
-            found[element] = LEAF
-        else:
-            found[element] = node if node is held else ordered(node, held or EMPTY)
-    return found
+        node = fields[element]
+        result[element] = node and ordered(node, previous.get(element, EMPTY))
+    return result
 
 
 def decode(fields: Json) -> FieldSet:
-    """Read a set that a client wrote. Elements of unknown kinds are left out. Raises `InvalidFields`."""
-    if fields is None:
-        return EMPTY
-    if not isinstance(fields, dict):
-        msg = f"expect {{ or n, but found {fields!r}"
-        raise InvalidFields(msg)
-    return below_of(_decode_node(fields))
+    """Parse a set from a client, skipping element types that a later release may add. Raises `InvalidElement`."""
+    return _children(_decode_node(fields))
 
 
-def _decode_node(fields: FieldSet) -> FieldSet:
-    found: FieldSet = {}
-    for text, below in fields.items():
-        if text == SELF:
-            found[SELF] = _MARK
-            continue
-        try:
-            element = elements.canonical(text)
-        except UnknownElement:
-            continue
-        except InvalidElement as error:
-            raise InvalidFields(str(error)) from error
-        if below is not None and not isinstance(below, dict):
-            msg = f"expect {{ or n, but found {below!r}"
-            raise InvalidFields(msg)
-        node = _decode_node(below or {})
-        found[element] = _joined(found[element], node) if element in found else node
-    return found if found.keys() - {SELF} else LEAF
+def _decode_node(fields: Json) -> FieldSet:
+    if fields is not None and not isinstance(fields, dict):
+        raise InvalidElement(f"expect {{ or n, but found {fields!r}")
+    spellings: dict[Element, list[FieldSet]] = {}
+    for key, child in (fields or {}).items():
+        if key != SELF and (element := elements.canonical(key)):
+            spellings.setdefault(element, []).append(_decode_node(child))
+    children = {element: _union_all(nodes) for element, nodes in spellings.items()}
+    return make_node(children, member=SELF in (fields or ())) or LEAF
+
+
+def _union_all(nodes: list[FieldSet]) -> FieldSet:
+    """Merge nodes by halves; merging them one by one would take quadratic time."""
+    middle = len(nodes) // 2
+    return _union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]

@@ -1,30 +1,28 @@
-"""What server-side apply needs to know of a type: which maps and lists are one value, what the items of the others are named by.
-
-A type has up to three facets, of which a value has one: an untyped one may be a scalar, a list or a map.
-"""
+"""Merge schemas: which maps and lists are atomic, and which keys identify the items of the other lists."""
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Callable
+from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Final, TypeAlias
 
 from crdkit.meta.types import Json
 
 
 class Scalar(enum.Enum):
-    """What a scalar may be. Null is always one."""
+    """A scalar type and the Python classes of its values. Null is valid for every type."""
 
-    NUMERIC = "numeric"
-    STRING = "string"
-    BOOLEAN = "boolean"
-    UNTYPED = "untyped"
+    NUMERIC = (int, float)
+    STRING = (str,)
+    BOOLEAN = (bool,)
+    UNTYPED = (str, int, float, bool)
 
 
 @dataclass(slots=True, eq=False)
 class MapType:
-    """A map, or an object with declared fields. ``values`` is the type of the fields that are not declared; None allows no others."""
+    """A struct or map. ``values`` is the type of undeclared fields, or None if they are not allowed."""
 
     fields: dict[str, Type] = field(default_factory=dict)
     defaults: dict[str, Json] = field(default_factory=dict)
@@ -34,86 +32,74 @@ class MapType:
 
 @dataclass(slots=True, eq=False)
 class ListType:
-    """A list. One that is not atomic names its items by ``keys``; without keys it is a set of scalars.
-
-    ``needs_all_keys`` tells whether an item must have every key, if not by default, or just one of them.
-    """
+    """A list. Unless it is atomic, it is a map list if it has ``keys`` and a set of scalars otherwise."""
 
     items: Type
     keys: tuple[str, ...] = ()
     atomic: bool = True
     needs_all_keys: bool = False
+    """Whether every key needs a value or a default, rather than at least one of them."""
 
 
-Facet: TypeAlias = MapType | ListType | Scalar
-Wholes: TypeAlias = tuple[dict[str, "Type | None"], "Type | None"]
-"""The types of the parts of a value that are one value, or have such a value in them: by their elements, and of all other parts."""
+Atom: TypeAlias = MapType | ListType | Scalar
 
 
-@dataclass(slots=True, eq=False)
+@dataclass(eq=False)
 class Type:
-    """A type, by its facets. It may be recursive, and does not change once it is built; the last five are worked out on first use."""
+    """A type that allows a scalar, a list, a map or several of these. It may be recursive and is fixed once built."""
 
     scalar: Scalar | None = None
     list: ListType | None = None
     map: MapType | None = None
-    conforms: Callable[[Json], bool] | None = None
-    conforms_strictly: Callable[[Json], bool] | None = None
-    loose: bool | None = None
-    has_wholes: bool | None = None
-    wholes: Wholes | None = None
 
-    def facet(self, value: Json) -> Facet:
-        """The facet that a value has. One that fits none, and null, has the first of map, scalar, list."""
-        kind = value.__class__
-        if kind is dict:
-            if self.map is not None:
-                return self.map
-        elif kind is list:
-            if self.list is not None:
-                return self.list
-        elif value is not None and self.scalar is not None:
-            return self.scalar
-        found = self.map or self.scalar or self.list
-        assert found is not None
-        return found
+    def atom(self, value: Json) -> Atom:
+        """Return the alternative that fits a value. For null or a mismatch, prefer map, then scalar, then list."""
+        kind = type(value)
+        fitting = self.map if kind is dict or value is None else self.list if kind is list else self.scalar
+        atom = fitting or self.map or self.scalar or self.list
+        assert atom is not None
+        return atom
 
+    @cached_property
+    def scalar_classes(self) -> tuple[type, ...]:
+        """The Python classes of the scalars that this type allows."""
+        return self.scalar.value if self.scalar else ()
 
-def _untyped_atomic() -> Type:
-    type_ = Type(scalar=Scalar.UNTYPED)
-    type_.list = ListType(type_)
-    type_.map = MapType(values=type_, atomic=True)
-    return type_
+    @cached_property
+    def is_atomic(self) -> bool:
+        """Whether this is an atomic map or an atomic list."""
+        if self.map is not None:
+            return self.map.atomic
+        return self.scalar is None and self.list is not None and self.list.atomic
 
+    @cached_property
+    def contains_atomic(self) -> bool:
+        """Whether this type or one inside it is an atomic map or list."""
+        return any(type_.is_atomic for type_ in self._walk())
 
-def _deduced() -> Type:
-    type_ = Type(scalar=Scalar.UNTYPED, list=ListType(UNTYPED_ATOMIC))
-    type_.map = MapType(values=type_)
-    return type_
+    @cached_property
+    def contains_untyped(self) -> bool:
+        """Whether some field allows both ``1`` and ``true``, which Python's ``==`` does not distinguish."""
+        return any(type_.scalar is Scalar.UNTYPED for type_ in self._walk())
 
-
-UNTYPED_ATOMIC: Final = _untyped_atomic()
-"""Anything, as one value."""
-DEDUCED: Final = _deduced()
-"""Anything: maps have owners for each field, lists are one value."""
-
-
-def is_loose(type_: Type) -> bool:
-    """Whether values of a type may differ though Python calls them equal (``True == 1``): somewhere within is an untyped scalar."""
-    if type_.loose is None:
-        type_.loose = (
-            True  # while it is not known: a recursive type that is not loose elsewhere costs no more than a look
-        )
-        type_.loose = _is_loose(type_)
-    return type_.loose
+    def _walk(self) -> Iterator[Type]:
+        """Yield this type and every type inside it, once each."""
+        seen, pending = {self}, [self]
+        while pending:
+            type_ = pending.pop()
+            yield type_
+            children = [*type_.map.fields.values(), type_.map.values] if type_.map else []
+            for child in (*children, type_.list.items if type_.list else None):
+                if child is not None and child not in seen:
+                    seen.add(child)
+                    pending.append(child)
 
 
-def _is_loose(type_: Type) -> bool:
-    if type_.scalar is Scalar.UNTYPED or sum(facet is not None for facet in (type_.scalar, type_.list, type_.map)) > 1:
-        return True
-    if type_.list is not None:
-        return is_loose(type_.list.items)
-    if type_.map is None:
-        return False
-    below = [*type_.map.fields.values(), *([type_.map.values] if type_.map.values else [])]
-    return any(is_loose(child) for child in below)
+UNTYPED_ATOMIC: Final = Type(scalar=Scalar.UNTYPED)
+"""Any value, owned as a whole."""
+UNTYPED_ATOMIC.list = ListType(UNTYPED_ATOMIC)
+UNTYPED_ATOMIC.map = MapType(values=UNTYPED_ATOMIC, atomic=True)
+
+DEDUCED: Final = Type(scalar=Scalar.UNTYPED, list=ListType(UNTYPED_ATOMIC))
+"""Any value; maps are granular and lists are atomic."""
+DEDUCED.map = MapType(values=DEDUCED)

@@ -1,61 +1,47 @@
-"""The fields that an applied configuration names: what its applier owns.
-
-Unlike what an update is found to have added, an object with declared fields and a list are not themselves part of the set,
-unless they are empty or null; fields that are not declared and items of lists are.
-"""
+"""The set of fields that an applied configuration specifies."""
 
 from __future__ import annotations
 
 from typing import Final
 
 from crdkit.managedfields.fieldpath import sets
-from crdkit.managedfields.fieldpath.elements import Element
 from crdkit.managedfields.fieldpath.sets import EMPTY, LEAF, FieldSet
-from crdkit.managedfields.typed import list_items
-from crdkit.managedfields.typed.schema import Facet, ListType, MapType, Scalar, Type
-from crdkit.meta.types import Json
+from crdkit.managedfields.typed.list_items import item_element
+from crdkit.managedfields.typed.schema import ListType, MapType, Scalar, Type
+from crdkit.meta.types import Json, JsonObject
 
-_NAMELESS: Final[Element] = "k:{}"
-"""A null in a list, which only removal leaves there, in place of an item that has lost all it had."""
-
-
-def fields_of(type_: Type, value: Json) -> FieldSet:
-    """The set of fields of a value that is of the type."""
-    return _of_facet(type_.facet(value), value)
+_NULL_ITEM: Final = "k:{}"
+"""The element for the null that pruning leaves in a list when it removes every field of an item."""
 
 
-def _of_facet(facet: Facet, value: Json) -> FieldSet:
-    if not value or isinstance(facet, Scalar) or facet.atomic:
+def to_field_set(type_: Type, value: Json) -> FieldSet:
+    """Return the fields of a validated value.
+
+    Leaves, empty maps, list items and undeclared fields are members. A declared granular map or list is not.
+    """
+    atom = type_.atom(value)
+    if not value or isinstance(atom, Scalar) or atom.atomic:
         return EMPTY
-    return _of_map(facet, value) if isinstance(facet, MapType) else _of_list(facet, value)
+    return _map_fields(atom, value) if isinstance(atom, MapType) else _list_fields(atom, value)
 
 
-def _of_map(map_: MapType, value: Json) -> FieldSet:
-    found: FieldSet = {}
-    fields, values = map_.fields, map_.values
+def _map_fields(map_: MapType, value: JsonObject) -> FieldSet:
+    fields: FieldSet = {}
     for name, child in value.items():
-        kind = child.__class__
-        if (kind is not dict and kind is not list) or child == {}:
-            found["f:" + name] = LEAF
-            continue
-        declared = fields.get(name)
-        type_ = declared or values
-        if type_ is not None:
-            facet = type_.facet(child)
-            member = declared is None or isinstance(facet, Scalar) or facet.atomic
-            node = sets.node_of(_of_facet(facet, child), member=member)
-            if node is not None:
-                found["f:" + name] = node
-    return found
+        if type(child) not in (dict, list) or child == {}:
+            fields["f:" + name] = LEAF
+        elif type_ := map_.fields.get(name, map_.values):
+            atom = type_.atom(child)
+            member = name not in map_.fields or isinstance(atom, Scalar) or atom.atomic
+            if (node := sets.make_node(to_field_set(type_, child), member=member)) is not None:
+                fields["f:" + name] = node
+    return fields
 
 
-def _of_list(list_: ListType, value: list[Json]) -> FieldSet:
-    """Of items with one name, which only a live object has, none is looked into."""
-    found: FieldSet = {}
+def _list_fields(list_: ListType, value: list[Json]) -> FieldSet:
+    """Return the fields of a list. Items with duplicate keys, which only live objects have, count as one leaf."""
+    fields: FieldSet = {}
     for item in value:
-        element = list_items.element_of(list_, item) if item is not None else _NAMELESS
-        if element in found:
-            found[element] = LEAF
-        else:
-            found[element] = sets.node_of(fields_of(list_.items, item), member=True) or LEAF
-    return found
+        element = _NULL_ITEM if item is None else item_element(list_, item)
+        fields[element] = LEAF if element in fields else sets.make_node(to_field_set(list_.items, item), member=True)
+    return fields

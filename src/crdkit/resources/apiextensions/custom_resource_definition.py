@@ -16,6 +16,7 @@ from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
@@ -302,6 +303,11 @@ class DefinitionEndpoint(Endpoint):
             CUSTOM_RESOURCE_DEFINITION,
             kube,
             subresource=self.subresource,
+            reset=["status"]
+            if not self.subresource
+            else ["spec"]
+            if kube.has(Feature.CRD_STATUS_TRACKS_METADATA)
+            else ["spec", "metadata"],
             empty=self.view(decoding.decode({}, kube=kube).value),
         )
 

@@ -98,8 +98,11 @@ class BuiltinEndpoint(Endpoint):
 
     def field_manager(self) -> FieldManager:
         resource = self.resource
+        reset = [part.name for part in resource.builtin_kind.subresources if part.name == "status"]
+        if self.subresource == "status":
+            reset = ["spec"] if resource.kind == "Namespace" else ["spec", "metadata"]
         return owned_kinds.builtin(
-            resource.builtin_kind, resource.kube, subresource=self.subresource, empty=resource.empty()
+            resource.builtin_kind, resource.kube, subresource=self.subresource, reset=reset, empty=resource.empty()
         )
 
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:

@@ -206,7 +206,10 @@ class ScaleEndpoint(Endpoint):
 
     @cached_property
     def _owners_between(self) -> ScaleHandler:
-        return ScaleHandler(self.resource.served)
+        served = self.resource.served
+        return ScaleHandler(
+            served.api_version, {v.api_version: v.scale.spec_path if v.scale else None for v in served.crd.versions}
+        )
 
     def field_manager(self) -> ScaleFieldManager:
         return ScaleFieldManager(self.resource.kube)
