@@ -16,6 +16,7 @@ COMMANDS: Final = {
     "cost": "crdkit.cli.cost",
     "lint": "crdkit.cli.lint",
     "migrate": "crdkit.cli.migrate",
+    "repair": "crdkit.cli.repair",
     "restore": "crdkit.cli.restore",
     "serve": "crdkit.cli.serve",
     "upgrade": "crdkit.cli.upgrade",

@@ -32,7 +32,7 @@ async def open_store(
         from crdkit.resources.stored_values import StoredValueDecoder  # noqa: PLC0415
         from crdkit.storage.etcd.driver import EtcdDriver  # noqa: PLC0415
 
-        return await EtcdDriver.open(etcd, forms=StoredValueDecoder(kube))
+        return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube))
     if directory is None:
         from crdkit.storage.memory import MemoryDriver  # noqa: PLC0415
 

@@ -1,6 +1,6 @@
-"""Backups: the objects of one state in one file, whichever store they are of, and from there into any store.
+"""Backup and restore between any two stores, and repair of a SQLite store.
 
-A backup is a store's file (SQLite), as it stands or made for the purpose. It can be taken while servers write.
+A backup is a SQLite store file. It holds one consistent state and can be taken while servers are writing.
 """
 
 from __future__ import annotations
@@ -18,80 +18,79 @@ from crdkit.storage.lock import DirectoryLock
 from crdkit.storage.sqlite import connections, queries
 from crdkit.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
 
-AHEAD: Final = 1_000_000
-"""A restored store goes on so many revisions later, so that no client takes its state for one it has seen already."""
+REVISION_BUMP: Final = 1_000_000
+"""A restored store skips this many revisions, so that every client gets 410 and lists again."""
 
-_AT_ONCE: Final = 50
-"""Writes under way at a time where a store is filled."""
+_CONCURRENT_WRITES: Final = 50
 
 
 class NotEmpty(StorageError):
-    """There are objects where a backup is to be restored, and nobody has said that they may go."""
+    """The restore target has objects, and replacing them was not requested."""
 
 
-# Taking a backup
+# Backup
 
 
 def back_up_directory(directory: Path, file: Path) -> int:
-    """Copy the store in a directory, which may be in use; tells how many objects there are. Raises `StorageError`."""
+    """Copy a SQLite store, which may be in use, to ``file`` and return the object count. Raises `StorageError`."""
     source = directory / connections.NAME
     if not source.exists():
         raise StorageError(f"there is no store in {directory}")
-    with _written_at_once(file) as unfinished, _created(unfinished) as copy, _opened(source) as connection:
-        # In one step, which reads one state: writers are not kept waiting, as they write to the log.
+    with _atomic_write(file) as temporary, _created(temporary) as copy, _opened(source) as connection:
+        # A single-step copy reads one snapshot. In WAL mode it does not block writers.
         connection.backup(copy)
         copy.execute("PRAGMA journal_mode = DELETE")
         _check(copy, source)
-        return len(queries.standing(copy))
+        return len(_current_entries(copy))
 
 
 async def back_up(driver: Driver, file: Path) -> int:
-    """Write all objects of a store, in one state, to a file; tells how many. Raises `StorageError`."""
+    """Write a snapshot of any store to ``file`` and return the object count. Raises `StorageError`."""
     page = await driver.read("")
     await asyncio.to_thread(_write, page.entries, page.revision, file)
     return len(page.entries)
 
 
 def _write(entries: list[Entry], newest: Revision, file: Path) -> None:
-    with _written_at_once(file) as unfinished, _created(unfinished) as connection:
-        queries.lay_out(connection)
+    with _atomic_write(file) as temporary, _created(temporary) as connection:
+        queries.migrate(connection)
         connection.execute("BEGIN")
-        for revision, entry in _numbered(entries):
-            connection.execute(queries.insertion(1), (revision, entry.key, ABSENT, False, entry.value))
+        for revision, entry in _with_unique_revisions(entries):
+            queries.insert(connection, [queries.make_row(revision, entry.key, ABSENT, entry.value)])
             newest = max(newest, revision)
         connection.execute("UPDATE compaction SET revision = ?", (max(newest, INITIAL_REVISION),))
         connection.execute("COMMIT")
 
 
-def _numbered(entries: list[Entry]) -> Iterator[tuple[Revision, Entry]]:
-    """Entries in the order in which they were written, each with a revision of its own."""
+def _with_unique_revisions(entries: list[Entry]) -> Iterator[tuple[Revision, Entry]]:
+    """Yield entries in write order with unique revisions; an etcd transaction can give several the same one."""
     last = 0
     for entry in sorted(entries, key=lambda entry: entry.revision):
         last = max(last + 1, entry.revision)
         yield Revision(last), entry
 
 
-# Restoring one
+# Restore
 
 
 def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
-    """Make a backup the store in a directory that nobody uses; tells how many objects it has. Raises `StorageError`."""
+    """Install a backup in a directory that is not in use and return the object count. Raises `StorageError`."""
     target = directory / connections.NAME
     with _opened_backup(file) as backup, _locked(directory):
         if target.exists() and not replace:
-            raise NotEmpty(f"there is a store in {directory} with objects already")
-        with _written_at_once(target) as unfinished, _created(unfinished) as copy:
+            raise NotEmpty(f"{directory} already contains a store")
+        with _atomic_write(target) as temporary, _created(temporary) as copy:
             backup.backup(copy)
-            newest = max(queries.newest(copy), _newest_of(target))
-            queries.compact(copy, Revision(newest + AHEAD))
-            count = len(queries.standing(copy))
-            _remove_logs(target)
+            count = len(_current_entries(copy))
+            newest = max(queries.newest(copy), _revision_of(target))
+            queries.compact(copy, Revision(newest + REVISION_BUMP))
+            _remove_wal(target)
         return count
 
 
 @contextlib.contextmanager
 def _locked(directory: Path) -> Iterator[None]:
-    """A directory, made if there is none, that nobody else uses meanwhile."""
+    """Create a store directory if needed and hold its lock."""
     with connections.translated(directory):
         connections.make_directory(directory)
         lock = DirectoryLock(directory)
@@ -101,8 +100,8 @@ def _locked(directory: Path) -> Iterator[None]:
         lock.release()
 
 
-def _newest_of(path: Path) -> Revision:
-    """Where the store that is replaced stands, if that can be told."""
+def _revision_of(path: Path) -> Revision:
+    """Return the revision of a store file, or the initial revision if it is missing or unreadable."""
     if not path.exists():
         return INITIAL_REVISION
     try:
@@ -112,77 +111,102 @@ def _newest_of(path: Path) -> Revision:
         return INITIAL_REVISION
 
 
-def _remove_logs(path: Path) -> None:
-    """What is still in the log of the store that is replaced must not be taken for the new one's."""
+def _remove_wal(path: Path) -> None:
+    """Delete the old store's write-ahead log, which SQLite would otherwise apply to the new file."""
     for suffix in ("-wal", "-shm"):
         path.with_name(path.name + suffix).unlink(missing_ok=True)
 
 
 async def restore(file: Path, driver: Driver, *, replace: bool) -> int:
-    """Make a store that is served hold what a backup holds; tells how many objects. Raises `StorageError`."""
-    wanted = {entry.key: entry for entry in await asyncio.to_thread(_read, file)}
-    standing = {entry.key: entry for entry in (await driver.read("")).entries}
-    if standing and not replace:
-        raise NotEmpty(f"there are {len(standing)} objects already")
-    together = asyncio.Semaphore(_AT_ONCE)
-    # Definitions and namespaces come before what leans on them; what is not wanted goes first.
-    for keys in ((standing.keys() - wanted.keys()), *_by_rank(wanted)):
-        await asyncio.gather(*(_set(driver, key, wanted.get(key), standing.get(key), together) for key in keys))
-    return len(wanted)
+    """Make a live store match a backup and return the object count. Raises `StorageError`."""
+    desired = {entry.key: entry for entry in await asyncio.to_thread(_read, file)}
+    existing = {entry.key: entry for entry in (await driver.read("")).entries}
+    if existing and not replace:
+        raise NotEmpty(f"the store already contains {len(existing)} objects")
+    semaphore = asyncio.Semaphore(_CONCURRENT_WRITES)
+    # Delete first, then write CRDs and namespaces before the objects that depend on them.
+    for keys in ((existing.keys() - desired.keys()), *_in_dependency_order(desired)):
+        await asyncio.gather(*(_set(driver, key, desired.get(key), existing.get(key), semaphore) for key in keys))
+    return len(desired)
 
 
-def _by_rank(wanted: dict[str, Entry]) -> tuple[list[str], list[str]]:
+def _in_dependency_order(desired: dict[str, Entry]) -> tuple[list[str], list[str]]:
     first = ("/registry/apiextensions.k8s.io/", "/registry/namespaces/")
-    return [key for key in wanted if key.startswith(first)], [key for key in wanted if not key.startswith(first)]
+    return [key for key in desired if key.startswith(first)], [key for key in desired if not key.startswith(first)]
 
 
 async def _set(
-    driver: Driver, key: str, wanted: Entry | None, standing: Entry | None, together: asyncio.Semaphore
+    driver: Driver, key: str, desired: Entry | None, existing: Entry | None, semaphore: asyncio.Semaphore
 ) -> None:
-    """Have a key hold what is wanted, whatever others make of it meanwhile."""
-    async with together:
-        while (wanted.value if wanted else None) != (standing.value if standing else None):
-            expected = standing.revision if standing else ABSENT
+    """Put or delete a key until it has the desired value, overriding concurrent writes."""
+    async with semaphore:
+        while (desired.value if desired else None) != (existing.value if existing else None):
+            expected = existing.revision if existing else ABSENT
             try:
-                if wanted is not None:
-                    await driver.put(key, wanted.value, expected=expected)
+                if desired is not None:
+                    await driver.put(key, desired.value, expected=expected)
                 else:
                     await driver.delete(key, expected=expected)
             except Conflict as conflict:
-                standing = conflict.current
+                existing = conflict.current
             else:
                 return
 
 
 def _read(file: Path) -> list[Entry]:
-    with _opened_backup(file) as connection:
-        return queries.read(connection, "", None, "", 0).entries
+    with _opened_backup(file) as backup, contextlib.closing(sqlite3.connect(":memory:")) as copy:
+        backup.backup(copy)
+        return _current_entries(copy)
+
+
+def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
+    """Upgrade a writable copy of a store and return its verified entries. Raises `Corrupted`."""
+    queries.migrate(copy)
+    return queries.read(copy, "", None, "", 0).entries
+
+
+# Repair
+
+
+def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
+    """Rebuild a SQLite store without its corrupt objects. Raises `StorageError`.
+
+    Return the corrupt keys, each with the file in which its value is saved. A dry run only finds them.
+    """
+    path = directory / connections.NAME
+    if not path.exists():
+        raise StorageError(f"there is no store in {directory}")
+    with _locked(directory), connections.translated(path):
+        with contextlib.closing(connections.create(path)) as connection:
+            intact, corrupt = queries.salvage(connection)
+            newest = queries.newest(connection)
+        files = {entry.key: directory / f"corrupt-{entry.revision}.json" for entry in corrupt}
+        if not dry_run:
+            for entry in corrupt:
+                with _atomic_write(files[entry.key]) as temporary:
+                    temporary.touch(mode=0o600)
+                    temporary.write_bytes(entry.value)
+            _write(intact, Revision(newest + REVISION_BUMP), path)
+    return files
 
 
 # Files
 
 
 @contextlib.contextmanager
-def _written_at_once(path: Path) -> Iterator[Path]:
-    """A file to be written that takes the place of another once it is whole and on disk."""
-    unfinished = path.with_name(f".{path.name}.unfinished")
+def _atomic_write(path: Path) -> Iterator[Path]:
+    """Yield a temporary path, then flush it and rename it to ``path``."""
+    temporary = path.with_name(f".{path.name}.unfinished")
     with connections.translated(path):
-        unfinished.unlink(missing_ok=True)
+        temporary.unlink(missing_ok=True)
         try:
-            yield unfinished
-            _flush(unfinished)
-            unfinished.replace(path)
-            _flush(path.parent)
+            yield temporary
+            with temporary.open("r+b") as file:  # Windows cannot flush a read-only descriptor
+                os.fsync(file)
+            temporary.replace(path)
+            connections.sync_directory(path.parent)
         finally:
-            unfinished.unlink(missing_ok=True)
-
-
-def _flush(path: Path) -> None:
-    descriptor = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+            temporary.unlink(missing_ok=True)
 
 
 @contextlib.contextmanager
@@ -203,36 +227,33 @@ def _created(path: Path) -> Iterator[sqlite3.Connection]:
 
 @contextlib.contextmanager
 def _opened_backup(file: Path) -> Iterator[sqlite3.Connection]:
-    """A backup that is in order. Raises `StorageError`."""
+    """Open and verify a backup. Raises `StorageError`."""
     if not file.is_file():
-        raise StorageError(f"there is no file {file}")
+        raise StorageError(f"{file} does not exist")
     with _opened(file) as connection:
-        found = _format(connection)
-        if not found:
-            raise StorageError(f"{file} is no backup of crdkit")
-        if found > queries.FORMAT:
-            raise UnknownFormat(f"{file} has format {found}: this crdkit reads up to {queries.FORMAT}, use a newer one")
+        version = _format(connection)
+        if not version:
+            raise StorageError(f"{file} is not a crdkit backup")
+        if version > queries.FORMAT:
+            raise UnknownFormat(
+                f"{file} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one"
+            )
         _check(connection, file)
         yield connection
 
 
 def _format(connection: sqlite3.Connection) -> int:
-    """The format of a backup; 0 if it is none, be it no database or another program's."""
+    """Return the format version of a backup, or 0 if the file is not a crdkit store."""
     try:
-        found: int = connection.execute("PRAGMA user_version").fetchone()[0]
-        ours = (
-            connection.execute("SELECT count(*) FROM sqlite_master WHERE name IN ('entries', 'compaction')").fetchone()[
-                0
-            ]
-            == 2
-        )
+        version: int = connection.execute("PRAGMA user_version").fetchone()[0]
+        tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
     except sqlite3.DatabaseError as error:
         if error.sqlite_errorcode == sqlite3.SQLITE_NOTADB:
             return 0
         raise
-    return found if ours or found > queries.FORMAT else 0
+    return version if {"entries", "compaction"} <= tables or version > queries.FORMAT else 0
 
 
 def _check(connection: sqlite3.Connection, path: Path) -> None:
-    if (damage := queries.damage(connection)) is not None:
-        raise Corrupted(f"{path} is damaged: {damage}")
+    if (problem := queries.quick_check(connection)) is not None:
+        raise Corrupted(f"{path} is corrupt: {problem}")

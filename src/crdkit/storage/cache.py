@@ -1,19 +1,18 @@
-"""The read cache over a driver: the latest state in memory, the events that led to it, and who wants to know.
+"""The watch cache: the current state of a store in memory, its recent events and its subscribers.
 
-The cache learns all from its driver, its own writes too, so it may share the store with others. It holds stored bytes, each once;
-what is made of them (renderings, indexes) belongs to those who subscribe.
+Every change arrives from the driver, including this process's own writes, so other servers can share the store.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from heapq import heappop, heappush
+from collections.abc import Awaitable
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
 from crdkit.storage import fencing, history
-from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
+from crdkit.storage.errors import Corrupted, StorageClosed, StorageError, Unavailable
 from crdkit.storage.history import History
 from crdkit.storage.keys import PrefixMap
 from crdkit.storage.revision_poller import RevisionPoller
@@ -41,13 +40,13 @@ if TYPE_CHECKING:
 
 RESTORED_COUNT: Final = 1_000
 RESTORED_SIZE: Final = 4 * 1024 * 1024
-"""Bounds of the history read at the start, for watches that go on after a restart: more would delay it."""
+"""Limits on the history loaded at start-up, which lets watches resume after a restart."""
 
 VISIBLE_SECONDS: Final = 10.0
-"""That it may take until what others have written, or what was written for others, is seen here."""
+"""Seconds to wait for a committed revision of a shared store to reach the cache."""
 
-RELOAD: Final = 1.0
-"""Seconds before a shared store that could not be read is read again."""
+RETRY_SECONDS: Final = 1.0
+"""Seconds between attempts to read a shared store."""
 
 logger = logging.getLogger(__name__)
 
@@ -57,10 +56,10 @@ _revision_of = attrgetter("revision")
 
 
 class Cache:
-    """Reads are answered from memory and at once; a write returns when it is committed *and* can be read here.
+    """Serves reads from memory. A write returns once it is committed and visible to reads.
 
-    Everything runs on one event loop, so what is read without an await in between is one state: ``page = cache.list(prefix)`` and then
-    ``cache.watch(prefix, after=page.revision)`` miss nothing.
+    Everything runs on one event loop, so calls with no await between them see the same state: a `list` followed by a
+    `watch` from its revision misses nothing.
     """
 
     def __init__(
@@ -72,90 +71,94 @@ class Cache:
     ) -> None:
         self._driver = driver
         self._shared: SharedDriver | None
-        self._own: LocalDriver | None
-        self._shared, self._own = (driver, None) if isinstance(driver, SharedDriver) else (None, driver)
+        self._local: LocalDriver | None
+        self._shared, self._local = (driver, None) if isinstance(driver, SharedDriver) else (None, driver)
         self.shared: Final = self._shared is not None
-        """Whether others write to the same store."""
+        """Whether other servers write to the same store."""
         self._live = False
-        self._newest = RevisionPoller(driver.revision)
-        self._history_bounds = history_count, history_size
+        self._poller = RevisionPoller(driver.revision)
+        self._history_limits = history_count, history_size
         self._history = History(ABSENT)
         self._revision = ABSENT
         self._entries: dict[str, Entry] = {}
-        self._sorted: SortedChunks[Entry] = SortedChunks()
+        self._sorted: SortedChunks = SortedChunks()
         self._watchers = Watchers()
         self._callbacks: PrefixMap[Callable[[Event], object]] = PrefixMap()
-        self._waiting: list[tuple[Revision, int, asyncio.Future[None]]] = []  # a heap of who waits for a revision
-        self._tickets = 0
+        self._waiting: dict[asyncio.Future[None], Revision] = {}
+        self._unreadable = {} if self._shared is None else self._shared.unreadable
         self._follower: asyncio.Task[None] | None = None
         self._failure: BaseException = StorageClosed()
 
     async def start(self) -> None:
-        """Load the state and the newest history, and follow the driver from there."""
+        """Load the current state and recent history, then follow the driver's changes. Raises `StorageError`."""
         early: list[Change] = []
-        if self._own is not None:
-            self._own.set_listener(early.append)
+        if self._local is not None:
+            self._local.set_listener(early.append)
         page = await self._driver.read("")
-        count, size = self._history_bounds
+        count, size = self._history_limits
         oldest, events = await self._driver.recent(count=min(count, RESTORED_COUNT), size=min(size, RESTORED_SIZE))
-        known = [event for event in events if event.revision <= page.revision]
-        self._history = History(min(oldest, page.revision), known, count=count, size=size)
+        loaded = [event for event in events if event.revision <= page.revision]
+        self._history = History(min(oldest, page.revision), loaded, count=count, size=size)
         self._entries = {entry.key: entry for entry in page.entries}
         self._sorted = SortedChunks(page.entries)
         self._revision = page.revision
         self._live = True
         if self._shared is not None:
             self._follower = asyncio.create_task(self._follow(self._shared), name="storage cache")
-        if self._own is not None:
+        if self._local is not None:
             for change in early:
                 if change.revision > page.revision:
-                    self._be_told(change)
-            self._own.set_listener(self._be_told)
+                    self._on_change(change)
+            self._local.set_listener(self._on_change)
 
     async def close(self) -> None:
-        """End all subscriptions, and close the driver."""
+        """End all subscriptions and close the driver."""
         await self._driver.close()
         if self._follower is not None:
             await asyncio.gather(self._follower, return_exceptions=True)
-        self._end()
+        self._shut_down()
 
     @property
     def revision(self) -> Revision:
-        """The revision of the state that is read."""
+        """The revision of the cached state."""
         return self._revision
 
     async def catch_up(self) -> None:
-        """See that what is read here is as new as the store is now, whoever wrote it. Raises `Unavailable` where that takes too long.
-
-        There is nothing to do where nobody else writes.
-        """
+        """Wait until the cache reflects every write committed so far by any server. Raises `Unavailable`."""
         if self._shared is not None:
-            await self._soon(await self._newest.ask())
+            await self._wait_until_visible(await self._poller.poll())
 
     @property
     def live(self) -> bool:
-        """Whether the cache follows its driver: started, not closed, and nothing has gone wrong."""
+        """Whether the cache has started and has neither closed nor failed."""
         return self._live
 
     def __len__(self) -> int:
         return len(self._entries)
 
     def get(self, key: str) -> Entry | None:
+        """Return the entry for a key, or None. Raises `Corrupted` if its stored value is unreadable."""
+        if key in self._unreadable:
+            raise Corrupted(self._unreadable[key])
         return self._entries.get(key)
 
-    def list(self, prefix: str, *, after: str = "", limit: int = 0) -> Page:
-        """List the keys that begin with ``prefix`` and come after the key ``after``; at most ``limit`` of them, if it is not 0."""
-        slices, remaining = self._sorted.slices(prefix, after, limit)
-        return Page(
-            [entry for stretch in slices for entry in stretch.entries], self._revision, remaining > 0, remaining
-        )
+    def require_readable(self, prefix: str) -> None:
+        """Raise `Corrupted` if a value under ``prefix`` is unreadable, so that `list` would be incomplete or stale."""
+        for key, message in self._unreadable.items():
+            if key.startswith(prefix):
+                raise Corrupted(message)
 
-    def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice[Entry]], int]:
-        """The same as stretches of what is sorted here, good until the next await, and how many entries the limit left out."""
+    def list(self, prefix: str, *, after: str = "", limit: int = 0) -> Page:
+        """Return up to ``limit`` entries (0 for all) under ``prefix`` whose keys sort after ``after``."""
+        slices, remaining = self._sorted.slices(prefix, after, limit)
+        return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
+
+    def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
+        """Return what `list` would as chunk slices, valid until the next await, and the number of entries remaining."""
         return self._sorted.slices(prefix, after, limit)
 
     async def list_at(self, prefix: str, *, at: Revision, after: str = "", limit: int = 0) -> Page:
-        """List an earlier state. Raises `Compacted` or `FutureRevision` where it is not to be had."""
+        """List the state at an earlier revision. Raises `Compacted` or `FutureRevision`."""
         if at > self._revision:
             raise FutureRevision(self._revision)
         try:
@@ -163,161 +166,138 @@ class Cache:
         except Compacted:
             return await self._driver.read(prefix, at=at, after=after, limit=limit)
         changed = {key: entry for key, entry in changed.items() if key > after}
-        now = self.list(prefix, after=after, limit=limit + len(changed) if limit else 0)
-        found = [entry for entry in now.entries if entry.key not in changed]
-        count = len(now.entries) + now.remaining - sum(key in self._entries for key in changed)
+        current = self.list(prefix, after=after, limit=limit + len(changed) if limit else 0)
+        merged = [entry for entry in current.entries if entry.key not in changed]
+        count = len(current.entries) + current.remaining - sum(key in self._entries for key in changed)
         if earlier := [entry for entry in changed.values() if entry is not None]:
-            found = sorted(found + earlier, key=_key_of)
+            merged = sorted(merged + earlier, key=_key_of)
             count += len(earlier)
-        entries = found[:limit] if limit else found
+        entries = merged[:limit] if limit else merged
         remaining = count - len(entries)
         return Page(entries, at, remaining > 0, remaining)
 
     async def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:
-        """Write, as `Driver.put` does, and see it here."""
-        # An encoder's buffer may be several times larger than its text; a copy has the size it needs.
-        kept = bytes(memoryview(value))
-        try:
-            revision = await self._driver.put(key, kept, expected=expected, preconditions=fencing.fenced(preconditions))
-        except Conflict as conflict:
-            await self._see(conflict)
-            raise
-        if self._revision < revision:
-            await self._soon(revision)
-        return revision
-
-    async def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
-    ) -> Revision:
-        """Write one after the other, as `OwnDriver.put_in_turn` does, and see all of it here; not for a `shared` store."""
-        assert self._own is not None
-        kept = [bytes(memoryview(value)) for value in values]
-        try:
-            first = await self._own.put_in_turn(
-                key, kept, expected=expected, preconditions=fencing.fenced(preconditions)
-            )
-        except Conflict as conflict:
-            await self._see(conflict)
-            raise
-        await self.wait_for_revision(Revision(first + len(kept) - 1))
-        return first
+        """Write a value with `Driver.put` and wait until it is visible. Raises `Conflict` or `StorageError`."""
+        # Copy the value, since an encoder's buffer can be several times larger than its contents.
+        value = bytes(memoryview(value))
+        return await self._commit(
+            self._driver.put(key, value, expected=expected, preconditions=fencing.fenced(preconditions))
+        )
 
     async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
-        """Delete, as `Driver.delete` does, and see it here."""
+        """Delete a key with `Driver.delete` and wait until that is visible. Raises `Conflict` or `StorageError`."""
+        return await self._commit(
+            self._driver.delete(key, expected=expected, preconditions=fencing.fenced(preconditions))
+        )
+
+    async def _commit(self, write: Awaitable[Revision]) -> Revision:
+        """Await a write until it is visible. On a conflict, wait for its cause instead, so that a retry sees it."""
         try:
-            revision = await self._driver.delete(key, expected=expected, preconditions=fencing.fenced(preconditions))
+            revision = await write
         except Conflict as conflict:
-            await self._see(conflict)
+            fencing.check(conflict)
+            if conflict.current is None:
+                await self.catch_up()
+            else:
+                await self._wait_until_visible(conflict.current.revision)
+            if conflict.key in self._unreadable:
+                raise Corrupted(self._unreadable[conflict.key]) from conflict
             raise
-        if self._revision < revision:
-            await self._soon(revision)
+        await self._wait_until_visible(revision)
         return revision
 
-    async def _see(self, conflict: Conflict) -> None:
-        """Wait until the state read here has what made a write fail: who tries again finds at least that. Raises `FenceLost`."""
-        fencing.check(conflict)
-        if conflict.current is not None:
-            await self._soon(conflict.current.revision)
-        else:
-            await self.catch_up()
-
-    async def _soon(self, revision: Revision) -> None:
-        """Wait until the state read here is at least that of ``revision``; not for ever where it comes from elsewhere."""
+    async def _wait_until_visible(self, revision: Revision) -> None:
+        """Wait for a committed revision to reach the cache. Raises `Unavailable` after `VISIBLE_SECONDS`."""
         if self._revision >= revision:
-            return
-        if self._shared is None:
-            await self.wait_for_revision(revision)
             return
         try:
             async with asyncio.timeout(VISIBLE_SECONDS):
                 await self.wait_for_revision(revision)
         except TimeoutError as error:
             raise Unavailable(
-                f"the store's changes up to revision {revision} have not come: it stands at {self._revision}"
+                f"timed out waiting for revision {revision}; the watch cache is at {self._revision}"
             ) from error
 
     async def wait_for_revision(self, revision: Revision) -> None:
-        """Wait until the state read here is at least that of ``revision``. Raises what has stopped the cache, if it has."""
+        """Wait until the cache is at least at ``revision``. If the cache stops first, raise the cause."""
         if self._revision >= revision:
             return
         if not self.live:
             raise self._failure
         future = asyncio.get_running_loop().create_future()
-        self._tickets += 1
-        heappush(self._waiting, (revision, self._tickets, future))
-        await future
+        self._waiting[future] = revision
+        try:
+            await future
+        finally:
+            del self._waiting[future]
 
     def watch(
-        self, prefix: str, *, after: Revision | None = None, owed: BufferLimit = DEFAULT_BUFFER_LIMIT
+        self, prefix: str, *, after: Revision | None = None, limit: BufferLimit = DEFAULT_BUFFER_LIMIT
     ) -> Subscription:
-        """Subscribe to the events under a prefix that come after a revision (None: from now on).
+        """Subscribe to the events under ``prefix`` that follow revision ``after``, by default the current one.
 
-        Raises `Compacted` where the history does not reach back, and `FutureRevision` beyond its end.
+        Raises `Compacted` or `FutureRevision` if that revision is outside the history.
         """
         if after is None:
             after = self._revision
         if after > self._revision:
             raise FutureRevision(self._revision)
-        return self._watchers.join(prefix, backlog=self._history.after(after), owed=owed)
+        return self._watchers.join(prefix, backlog=self._history.after(after), limit=limit)
 
     def subscribe(self, prefix: str, callback: Callable[[Event], object]) -> Callable[[], None]:
-        """Call back for each event from now on, before anyone can read its state; gives the function that ends this.
+        """Call ``callback`` for each event under ``prefix``, and return a function that unsubscribes.
 
-        For indexes in this process: a callback is short and does not raise. What it begins is fenced as its subscriber is.
+        The callback runs before any reader sees the change, so it can maintain an index. It must be quick.
         """
         callback = fencing.carried(callback)
         self._callbacks.add(prefix, callback)
         return lambda: self._callbacks.discard(prefix, callback)
 
-    def _be_told(self, change: Change) -> None:
-        """Take a change where it is made."""
+    def _on_change(self, change: Change) -> None:
+        """Apply a change that a local driver has committed."""
         if not self._live:
             return
         try:
             self._apply(change)
         except Exception as error:
-            logger.exception("the store's changes can no longer be followed")
+            logger.exception("the watch cache has stopped following the store")
             self._failure = error
-            self._end()
+            self._shut_down()
 
     async def _follow(self, driver: SharedDriver) -> None:
-        """Follow what others write, too; where that cannot be told any more, begin anew with the state as it is."""
+        """Follow a shared store, and reload its state whenever changes have been missed."""
         try:
             while True:
                 try:
-                    await self._take(driver)
+                    await self._apply_stream(driver)
                 except (Compacted, FutureRevision) as error:
-                    logger.warning(
-                        "the store's changes since revision %d cannot be told, its state is read anew: %s",
-                        self._revision,
-                        error,
-                    )
+                    logger.warning("missed changes after revision %d, reloading the store: %s", self._revision, error)
                     await self._reload(driver)
                 except StorageClosed:
                     return
                 except StorageError as error:
-                    logger.warning("the store's changes cannot be followed, it is tried again: %s", error)
-                    await asyncio.sleep(RELOAD)
+                    logger.warning("cannot watch the store, will retry: %s", error)
+                    await asyncio.sleep(RETRY_SECONDS)
                 else:
                     return
         except Exception as error:
-            logger.exception("the store's changes can no longer be followed")
+            logger.exception("the watch cache has stopped following the store")
             self._failure = error
             raise
         finally:
-            self._end()
+            self._shut_down()
 
-    async def _take(self, driver: SharedDriver) -> None:
-        """Take the changes until they end, which they do when the driver is closed."""
-        async for step in driver.follow(after=self._revision):
-            for change in step.changes:
+    async def _apply_stream(self, driver: SharedDriver) -> None:
+        """Apply a shared store's changes until the driver closes."""
+        async for batch in driver.follow(after=self._revision):
+            for change in batch.changes:
                 self._apply(change)
-            self._advance(step.revision)
+            self._advance(batch.revision)
 
     async def _reload(self, driver: SharedDriver) -> None:
-        """Read the state as it is. Those who watch cannot be told how it came about: they end, and begin anew."""
+        """Replace the cached state with the store's. Watches end, since the events in between are lost."""
         while True:
             try:
                 page = await driver.read("")
@@ -325,12 +305,16 @@ class Cache:
             except StorageClosed:
                 raise
             except (StorageError, Compacted) as error:
-                logger.warning("the store's state cannot be read, it is tried again: %s", error)
-                await asyncio.sleep(RELOAD)
-        count, size = self._history_bounds
+                logger.warning("cannot read the store, will retry: %s", error)
+                await asyncio.sleep(RETRY_SECONDS)
+        count, size = self._history_limits
         self._watchers.end()
-        found = {entry.key: entry for entry in page.entries}
-        changes = [Change(key, None, page.revision) for key in self._entries if key not in found]
+        stored = {entry.key: entry for entry in page.entries}
+        changes = [
+            Change(key, None, page.revision)
+            for key in self._entries
+            if key not in stored and key not in self._unreadable
+        ]
         changes += [
             Change(entry.key, entry.value, entry.revision)
             for entry in page.entries
@@ -355,9 +339,9 @@ class Cache:
             event = Event(EventKind.PUT, key, value, revision, previous)
         self._revision = revision
         self._history.append(event)
-        self._tell(event)
+        self._publish(event)
 
-    def _tell(self, event: Event) -> None:
+    def _publish(self, event: Event) -> None:
         for callback in self._callbacks.matching(event.key):
             try:
                 callback(event)
@@ -367,18 +351,16 @@ class Cache:
         self._advance(event.revision)
 
     def _advance(self, revision: Revision) -> None:
-        """All is told up to ``revision``: let those go on who wait for it."""
+        """Move the cache to ``revision`` and wake the tasks waiting for it."""
         self._revision = revision
-        while self._waiting and self._waiting[0][0] <= revision:
-            _, _, future = heappop(self._waiting)
-            if not future.done():
+        for future, awaited in self._waiting.items():
+            if awaited <= revision and not future.done():
                 future.set_result(None)
 
-    def _end(self) -> None:
-        """Let nobody wait for what will not come."""
+    def _shut_down(self) -> None:
+        """Stop following the driver, end all watches and fail all waiting tasks."""
         self._live = False
         self._watchers.close()
-        for _, _, future in self._waiting:
+        for future in self._waiting:
             if not future.done():
                 future.set_exception(self._failure)
-        self._waiting.clear()

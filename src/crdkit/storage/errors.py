@@ -1,36 +1,26 @@
-"""What can go wrong with the store itself, as opposed to a write that is refused.
-
-StorageError
-  DirectoryInUse     another process has the data directory
-  DiskFull           no room for the write; the store goes on once there is room
-  ReadOnly           the files may be read but not written
-  Corrupted          the file is not, or no longer, what was written
-  UnknownFormat      the file was written by a newer crdkit
-  Unavailable        the store is elsewhere, and does not answer in time
-  StorageClosed      the store has been closed
-"""
+"""Failures of the store itself, as opposed to a write whose precondition does not hold."""
 
 from __future__ import annotations
 
 
 class StorageError(Exception):
-    """The store cannot do what it was asked; nothing of the write remains."""
+    """A storage operation failed. Except with `Unavailable`, a failed write had no effect."""
 
 
 class DirectoryInUse(StorageError):
-    """Another process has the data directory."""
+    """Another process holds the lock on the data directory."""
 
 
 class DiskFull(StorageError):
-    """There is no room for the write."""
+    """There is no space for the write. Writes succeed again once space is freed."""
 
 
 class ReadOnly(StorageError):
-    """The files may not be written."""
+    """The store's files are not writable."""
 
 
 class Corrupted(StorageError):
-    """The file does not hold what was written to it."""
+    """The store file or a stored value is corrupt."""
 
 
 class UnknownFormat(StorageError):
@@ -38,7 +28,7 @@ class UnknownFormat(StorageError):
 
 
 class Unavailable(StorageError):
-    """The store is elsewhere, and does not answer in time: what became of a write is not known."""
+    """A remote store did not respond in time. A write may or may not have been committed."""
 
 
 class StorageClosed(StorageError):

@@ -1,4 +1,4 @@
-"""Fences: guards that every write of a task carries, and of what it begins, so that it writes only while it may."""
+"""Fencing: a precondition added to every write of a task, so that a former leader cannot write."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ _fence: Final[ContextVar[Precondition | None]] = ContextVar("fence", default=Non
 
 
 class FenceLost(StorageError):
-    """The write was refused since whoever makes it may not write any more."""
+    """A write was rejected because this server is no longer the leader."""
 
     def __init__(self) -> None:
-        super().__init__("another server has taken this work over")
+        super().__init__("another server has become the leader")
 
 
 @contextmanager
-def fence(guard: Precondition) -> Iterator[None]:
-    """Have what is begun within write only while the guard holds; the writes raise `FenceLost` when it does not."""
-    token = _fence.set(guard)
+def fence(precondition: Precondition) -> Iterator[None]:
+    """Add ``precondition`` to every write in this context, including those of tasks created in it."""
+    token = _fence.set(precondition)
     try:
         yield
     finally:
@@ -31,15 +31,15 @@ def fence(guard: Precondition) -> Iterator[None]:
 
 
 def fenced(preconditions: Sequence[Precondition]) -> Sequence[Precondition]:
-    """The guards of a write, the fence among them."""
-    guard = _fence.get()
-    return preconditions if guard is None else (*preconditions, guard)
+    """Return a write's preconditions together with the current fence, if any."""
+    precondition = _fence.get()
+    return preconditions if precondition is None else (*preconditions, precondition)
 
 
 def check(conflict: Conflict) -> None:
-    """Whether it was the fence that refused a write. Raises `FenceLost`."""
-    guard = _fence.get()
-    if guard is not None and conflict.key == guard.key:
+    """Raise `FenceLost` if the current fence caused the conflict."""
+    precondition = _fence.get()
+    if precondition is not None and conflict.key == precondition.key:
         raise FenceLost from conflict
 
 

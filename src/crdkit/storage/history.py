@@ -1,4 +1,4 @@
-"""The newest events, within bounds of number and bytes, for watches that begin at an earlier revision."""
+"""A bounded history of recent events, for watches and lists that start at an earlier revision."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ if TYPE_CHECKING:
 
 COUNT: Final = 10_000
 SIZE: Final = 8 * 1024 * 1024
-"""Bytes that nobody else would keep: with what stands now, the values that were replaced."""
+"""Limit on the bytes that only the history keeps alive: values that have been replaced or deleted."""
 OVERHEAD: Final = 200
-"""Bytes that an event takes besides, about."""
+"""Approximate size of an event in bytes, excluding its values."""
 
 
 class History:
-    """Events in order; none later than ``oldest`` is missing."""
+    """Every event after revision ``oldest``, in order."""
 
     def __init__(self, oldest: Revision, events: Iterable[Event] = (), *, count: int = COUNT, size: int = SIZE) -> None:
         self.oldest = oldest
@@ -33,15 +33,16 @@ class History:
             self.append(event)
 
     def append(self, event: Event) -> None:
+        """Add an event, evicting the oldest ones to stay within the limits."""
         self._events.append(event)
-        self._size += weight(event)
+        self._size += _retained_bytes(event)
         while self._size > self._limit or len(self._events) > self._count:
             first = self._events.popleft()
-            self._size -= weight(first)
+            self._size -= _retained_bytes(first)
             self.oldest = first.revision
 
     def after(self, revision: Revision) -> list[Event]:
-        """Give all events later than ``revision``. Raises `Compacted` where some of them are gone."""
+        """Return the events after ``revision``. Raises `Compacted` if some have been evicted."""
         if revision < self.oldest:
             raise Compacted(self.oldest)
         later = list(takewhile(lambda event: event.revision > revision, reversed(self._events)))
@@ -49,18 +50,18 @@ class History:
         return later
 
     def changed(self, prefix: str, since: Revision) -> dict[str, Entry | None]:
-        """Give what stood at a revision under the keys with a prefix that have changed since. Raises `Compacted` as above."""
+        """Map each key under ``prefix`` changed after ``since`` to its entry at that revision. Raises `Compacted`."""
         if since < self.oldest:
             raise Compacted(self.oldest)
-        found: dict[str, Entry | None] = {}
+        previous: dict[str, Entry | None] = {}
         for event in reversed(self._events):
             if event.revision <= since:
                 break
             if event.key.startswith(prefix):
-                found[event.key] = event.previous
-        return found
+                previous[event.key] = event.previous
+        return previous
 
 
-def weight(event: Event) -> int:
-    """Tell the bytes that an event keeps in memory. What it put stands, or is what the event that replaced it keeps."""
+def _retained_bytes(event: Event) -> int:
+    """Return the bytes charged to an event. Its new value is charged to the event that replaces it."""
     return OVERHEAD if event.previous is None else OVERHEAD + len(event.previous.value)

@@ -1,32 +1,46 @@
-"""One process per data directory."""
+"""The lock that gives one process exclusive use of a data directory."""
 
 from __future__ import annotations
 
-import fcntl
+import contextlib
 import os
 from pathlib import Path
 from typing import Final
 
+from filelock import BaseFileLock, FileLock, Timeout
+
 from crdkit.storage.errors import DirectoryInUse
 
-NAME: Final = "lock"
+_held: Final[set[BaseFileLock]] = set()
+"""Keeps locks alive, since filelock releases a lock when it is garbage collected."""
 
 
 class DirectoryLock:
-    """Held until released, or until the process ends in whatever way. Raises `DirectoryInUse`, telling by whom."""
+    """Held until `release` or until the process exits. The constructor raises `DirectoryInUse` or `OSError`."""
 
     def __init__(self, directory: Path) -> None:
-        self._descriptor = os.open(directory / NAME, os.O_RDWR | os.O_CREAT, 0o600)
+        self._lock = FileLock(directory / "lock", timeout=0, mode=0o600, thread_local=False)
+        pid_file = directory / "lock.pid"  # separate, because Windows cannot read a locked file
         try:
-            fcntl.flock(self._descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError as error:
-            holder = os.pread(self._descriptor, 20, 0).decode(errors="replace").strip() or "unknown"
-            os.close(self._descriptor)
+            self._lock.acquire()
+        except Timeout as error:
             raise DirectoryInUse(
-                f"the data directory {directory} is in use by another process (pid {holder})"
+                f"the data directory {directory} is in use by another process (pid {_read_pid(pid_file)})"
             ) from error
-        os.ftruncate(self._descriptor, 0)
-        os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
+        _held.add(self._lock)
+        # The pid only improves an error message, so a full disk must not prevent a start.
+        with contextlib.suppress(OSError):
+            pid_file.touch(mode=0o600)
+            pid_file.write_text(str(os.getpid()))
 
     def release(self) -> None:
-        os.close(self._descriptor)
+        """Unlock the directory."""
+        self._lock.release()
+        _held.discard(self._lock)
+
+
+def _read_pid(path: Path) -> str:
+    try:
+        return path.read_text(errors="replace") or "unknown"
+    except OSError:
+        return "unknown"

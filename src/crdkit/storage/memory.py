@@ -1,4 +1,4 @@
-"""A store in memory, with all that is promised but safety: for tests and for servers that need not remember."""
+"""An in-memory store, with every guarantee of a driver except durability."""
 
 from __future__ import annotations
 
@@ -7,7 +7,12 @@ from bisect import bisect_right
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
+from typing_extensions import override
+
+from crdkit.meta.time_slice import time_sliced
 from crdkit.storage.errors import StorageClosed
+from crdkit.storage.expiry import Expirer, TimeToLive
+from crdkit.storage.reservation import RevisionReservation
 from crdkit.storage.retention import DEFAULT_RETENTION, CompactionSchedule, Retention
 from crdkit.storage.types import (
     ABSENT,
@@ -19,6 +24,7 @@ from crdkit.storage.types import (
     Event,
     EventKind,
     FutureRevision,
+    LocalDriver,
     Page,
     Revision,
     require_present,
@@ -30,17 +36,17 @@ if TYPE_CHECKING:
     from crdkit.storage.types import Precondition
 
 LOG_SIZE: Final = 8 * 1024 * 1024
-"""Bytes of history, however new: what is on a disk elsewhere takes room from everything else here."""
+"""Limit on the history in bytes, regardless of its age."""
 CHANGE_OVERHEAD: Final = 250
-"""Bytes that a change takes besides its value, about."""
-SHARE: Final = 16
-"""Where room is wanting, the oldest of so many parts is forgotten at once."""
+"""Approximate size of a change in bytes, excluding its value."""
+COMPACTION_FRACTION: Final = 16
+"""When the history is full, compact one in this many of its bytes."""
 
 _revision = attrgetter("revision")
 
 
-class MemoryDriver:
-    """A `Driver` that keeps every version since the last compaction."""
+class MemoryDriver(LocalDriver):
+    """A `LocalDriver` that keeps every version of each key since the last compaction."""
 
     def __init__(
         self,
@@ -48,77 +54,84 @@ class MemoryDriver:
         retention: Retention = DEFAULT_RETENTION,
         size: int = LOG_SIZE,
         clock: Callable[[], float] = time.monotonic,
+        ttl: TimeToLive | None = None,
+        reservation: RevisionReservation | None = None,
     ) -> None:
-        self._compacted = INITIAL_REVISION
-        self._room, self._part = size, size // SHARE
-        self._log: list[Change] = []  # one for each revision after the compacted one
+        self._reservation = reservation
+        self._expirer = Expirer(self, ttl)
+        self._compacted = INITIAL_REVISION if reservation is None else reservation.start
+        self._free_bytes, self._compaction_bytes = size, size // COMPACTION_FRACTION
+        self._log: list[Change] = []  # one change per revision after the compacted one
         self._newest_of: dict[str, Change] = {}
-        self._earlier: dict[str, list[Change]] = {}  # of a key that has been written again, oldest first
-        self._told: Callable[[Change], object] | None = None
-        self._horizon = CompactionSchedule(retention, clock=clock)
+        self._earlier: dict[str, list[Change]] = {}  # superseded versions, oldest first
+        self._listener: Callable[[Change], object] | None = None
+        self._schedule = CompactionSchedule(retention, clock=clock)
         self._closed = False
 
+    @override
     async def get(self, key: str, *, at: Revision | None = None) -> Entry | None:
-        return self._standing(key, self._readable(at))
+        return self._entry_at(key, self._read_revision(at))
 
+    @override
     async def read(self, prefix: str, *, at: Revision | None = None, after: str = "", limit: int = 0) -> Page:
-        revision = self._readable(at)
-        # Nobody but the cache reads here, at its start and what is older than its own history: so the keys are not kept in order.
+        revision = self._read_revision(at)
+        # Keys are not kept sorted, since the watch cache serves all but the oldest snapshots.
         keys = sorted(key for key in self._newest_of if key.startswith(prefix) and key > after)
-        entries = [entry for key in keys if (entry := self._standing(key, revision)) is not None]
+        entries = [entry async for key in time_sliced(keys) if (entry := self._entry_at(key, revision)) is not None]
+        self._read_revision(revision)  # it may have been compacted in the meantime
         remaining = max(len(entries) - limit, 0) if limit else 0
         return Page(entries[:limit] if limit else entries, revision, more=remaining > 0, remaining=remaining)
 
+    @override
     async def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:
         return self._commit(key, value, expected, preconditions)
 
-    async def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
-    ) -> Revision:
-        first = newest = self._commit(key, values[0], expected, preconditions)
-        for value in values[1:]:
-            newest = self._commit(key, value, newest, ())
-        return first
-
+    @override
     async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
         require_present(expected)
         return self._commit(key, None, expected, preconditions)
 
-    def set_listener(self, told: Callable[[Change], object]) -> None:
-        self._told = told
+    @override
+    def set_listener(self, listener: Callable[[Change], object]) -> None:
+        self._listener = listener
 
+    @override
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
         events: list[Event] = []
         oldest = self._newest
         for change in reversed(self._log[-count:]):
             if (size := size - len(change.value or b"")) < 0:
                 break
-            previous = self._standing(change.key, Revision(change.revision - 1))
+            previous = self._entry_at(change.key, Revision(change.revision - 1))
             kind = EventKind.DELETE if change.value is None else EventKind.PUT
             events.append(Event(kind, change.key, change.value or b"", change.revision, previous))
             oldest = Revision(change.revision - 1)
         events.reverse()
         return oldest, events
 
+    @override
     async def revision(self) -> Revision:
         return self._newest
 
+    @override
     async def compact(self, before: Revision) -> None:
         if before > self._newest:
             raise FutureRevision(self._newest)
         self._compact(before)
 
+    @override
     async def close(self) -> None:
+        await self._expirer.stop()
         self._closed = True
 
     @property
     def _newest(self) -> Revision:
         return Revision(self._compacted + len(self._log))
 
-    def _readable(self, at: Revision | None) -> Revision:
-        """Tell the revision to read at. Raises what a driver raises for one that it cannot read."""
+    def _read_revision(self, at: Revision | None) -> Revision:
+        """Return the revision to read at. Raises `Compacted` or `FutureRevision`."""
         newest = self._newest
         if at is None:
             return newest
@@ -128,16 +141,16 @@ class MemoryDriver:
             raise FutureRevision(newest)
         return at
 
-    def _standing(self, key: str, revision: Revision) -> Entry | None:
+    def _entry_at(self, key: str, revision: Revision) -> Entry | None:
         change = self._newest_of.get(key)
         if change is None:
             return None
         if change.revision > revision:
             earlier = self._earlier.get(key, ())
-            place = bisect_right(earlier, revision, key=_revision)
-            if place == 0:
+            index = bisect_right(earlier, revision, key=_revision)
+            if index == 0:
                 return None
-            change = earlier[place - 1]
+            change = earlier[index - 1]
         return None if change.value is None else Entry(key, change.value, change.revision)
 
     def _commit(
@@ -146,48 +159,51 @@ class MemoryDriver:
         if self._closed:
             raise StorageClosed
         self._compare(key, expected)
-        for guard in preconditions:
-            self._compare(guard.key, guard.revision)
+        for precondition in preconditions:
+            self._compare(precondition.key, precondition.revision)
         change = Change(key, value, Revision(self._newest + 1))
+        if self._reservation is not None:
+            self._reservation.cover(change.revision)
         self._log.append(change)
-        self._room -= _weight(change)
+        self._expirer.observe(change)
+        self._free_bytes -= _size_of(change)
         if (before := self._newest_of.get(key)) is not None:
             self._earlier.setdefault(key, []).append(before)
         self._newest_of[key] = change
-        if self._told is not None:
-            self._told(change)
-        if self._horizon.due:
-            self._compact(self._horizon.mark(change.revision))
-        if self._room < 0:
-            self._make_room()
+        if self._listener is not None:
+            self._listener(change)
+        if self._schedule.due:
+            self._compact(self._schedule.mark(change.revision))
+        if self._free_bytes < 0:
+            self._compact_to_fit()
         return change.revision
 
     def _compare(self, key: str, expected: Revision) -> None:
         last = self._newest_of.get(key)
         if (last.revision if last is not None and last.value is not None else ABSENT) != expected:
-            raise Conflict(key, self._standing(key, self._newest))
+            raise Conflict(key, self._entry_at(key, self._newest))
 
     def _compact(self, before: Revision) -> None:
         count = before - self._compacted
         if count <= 0:
             return
-        forgotten = self._log[:count]
+        dropped = self._log[:count]
         del self._log[:count]
-        self._room += sum(map(_weight, forgotten))
-        for key in {change.key for change in forgotten}:
-            self._forget(key, before)
+        self._free_bytes += sum(map(_size_of, dropped))
+        for key in {change.key for change in dropped}:
+            self._compact_key(key, before)
         self._compacted = before
 
-    def _make_room(self) -> None:
-        before, room = self._compacted, self._room
+    def _compact_to_fit(self) -> None:
+        before, free_bytes = self._compacted, self._free_bytes
         for change in self._log:
-            if room >= self._part:
+            if free_bytes >= self._compaction_bytes:
                 break
-            before, room = change.revision, room + _weight(change)
+            before, free_bytes = change.revision, free_bytes + _size_of(change)
         self._compact(before)
 
-    def _forget(self, key: str, before: Revision) -> None:
-        """Keep of a key only what stood at ``before`` and what came later."""
+    def _compact_key(self, key: str, before: Revision) -> None:
+        """Drop the versions of a key that were superseded at or before revision ``before``."""
         newest = self._newest_of[key]
         if newest.revision <= before:
             self._earlier.pop(key, None)
@@ -195,13 +211,13 @@ class MemoryDriver:
                 del self._newest_of[key]
             return
         earlier = self._earlier[key]
-        place = bisect_right(earlier, before, key=_revision) - 1
-        if earlier[place].value is None:
-            place += 1
-        del earlier[:place]
+        index = bisect_right(earlier, before, key=_revision) - 1
+        if earlier[index].value is None:
+            index += 1
+        del earlier[:index]
         if not earlier:
             del self._earlier[key]
 
 
-def _weight(change: Change) -> int:
+def _size_of(change: Change) -> int:
     return CHANGE_OVERHEAD + len(change.value or b"")

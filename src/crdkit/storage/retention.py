@@ -1,24 +1,30 @@
-"""How much history a store keeps, and when it is time to forget."""
+"""How much history a store keeps, and when to compact it."""
 
 from __future__ import annotations
 
+import asyncio
+import logging
 import time
 from collections import deque
+from collections.abc import Awaitable
 from typing import TYPE_CHECKING, Final
 
 from crdkit.meta.records import record
+from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Revision
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+logger = logging.getLogger(__name__)
+
 INTERVAL: Final = 10.0
-"""Seconds between two looks at what may be forgotten."""
+"""Seconds between compactions."""
 
 
 @record
 class Retention:
-    """What is older than ``age`` seconds may go, and so may all but the newest ``count`` commits."""
+    """History is compacted once it is ``age`` seconds or ``count`` revisions old."""
 
     age: float = 300.0
     count: int = 100_000
@@ -28,7 +34,7 @@ DEFAULT_RETENTION: Final = Retention()
 
 
 class CompactionSchedule:
-    """Remembers which revision was the newest when, and so tells up to where history may be forgotten."""
+    """Samples the store's revision over time to find the revisions that are past their retention."""
 
     def __init__(
         self, retention: Retention = DEFAULT_RETENTION, *, clock: Callable[[], float] = time.monotonic
@@ -43,7 +49,7 @@ class CompactionSchedule:
         return not self._marks or self._clock() >= self._marks[-1][0] + INTERVAL
 
     def mark(self, newest: Revision) -> Revision:
-        """Note that ``newest`` is the newest revision now; tell the one before which all may be forgotten (0: none)."""
+        """Record the current revision and return the revision to compact up to, or 0."""
         now = self._clock()
         self._marks.append((now, newest))
         while len(self._marks) > 1 and self._marks[1][0] <= now - self._retention.age:
@@ -51,3 +57,13 @@ class CompactionSchedule:
         time_of_oldest, oldest = self._marks[0]
         aged = oldest if time_of_oldest <= now - self._retention.age else 0
         return Revision(max(aged, newest - self._retention.count, 0))
+
+
+async def compact_periodically(compact: Callable[[], Awaitable[None]]) -> None:
+    """Call ``compact`` every `INTERVAL` seconds until cancelled, logging storage errors."""
+    while True:
+        try:
+            await compact()
+        except StorageError as error:
+            logger.warning("compaction failed, will retry: %s", error)
+        await asyncio.sleep(INTERVAL)

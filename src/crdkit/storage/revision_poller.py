@@ -1,4 +1,4 @@
-"""Asks a store for its newest revision, once for all who want to know at the same time."""
+"""Coalescing of concurrent requests for a shared store's current revision."""
 
 from __future__ import annotations
 
@@ -9,28 +9,28 @@ from crdkit.storage.types import Revision
 
 
 class RevisionPoller:
-    """An answer counts for whoever asked before the question was sent: a later one has to wait for the next."""
+    """Keeps one request in flight. Callers that arrive after it was sent share the next one."""
 
     def __init__(self, revision: Callable[[], Awaitable[Revision]]) -> None:
         self._revision = revision
         self._running: asyncio.Task[Revision] | None = None
         self._next: asyncio.Task[Revision] | None = None
 
-    async def ask(self) -> Revision:
-        """Tell a revision that is no older than the newest at the time of this call. Raises what the store raises."""
+    async def poll(self) -> Revision:
+        """Return a revision at least as new as the store's at the time of this call. Raises `StorageError`."""
         if self._next is None:
             self._next = asyncio.create_task(self._send(self._running), name="storage revision")
-            self._next.add_done_callback(_look_at)  # those who asked may have gone
+            self._next.add_done_callback(_retrieve_exception)  # every caller may have been cancelled
         return await asyncio.shield(self._next)
 
-    async def _send(self, before: asyncio.Task[Revision] | None) -> Revision:
-        if before is not None:
-            await asyncio.wait((before,))
+    async def _send(self, previous: asyncio.Task[Revision] | None) -> Revision:
+        if previous is not None:
+            await asyncio.wait((previous,))
         self._running, self._next = self._next, None
         return await self._revision()
 
 
-def _look_at(task: asyncio.Task[Revision]) -> None:
-    """Know of a failure, so that it does not count as overlooked."""
+def _retrieve_exception(task: asyncio.Task[Revision]) -> None:
+    """Mark a task's exception as retrieved, so that asyncio does not log it."""
     if not task.cancelled():
         task.exception()

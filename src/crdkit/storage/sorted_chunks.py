@@ -1,126 +1,125 @@
-"""Entries in the order of their keys, cut into runs: a change moves one run, and what was made of the others stays as good as it was."""
+"""Entries sorted by key and split into chunks, so that a write only affects one chunk."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from crdkit.storage.keys import prefix_end
+from crdkit.storage.types import Entry
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
 LENGTH: Final = 32
-"""A run has up to twice as many entries."""
+"""A chunk is split when it has more than twice this many entries."""
 
 
-class Keyed(Protocol):
-    @property
-    def key(self) -> str: ...
-
-
-E = TypeVar("E", bound=Keyed)
 _key_of: Final = attrgetter("key")
 
 
-class Chunk(Generic[E]):
-    """Some entries that follow each other."""
+class Chunk:
+    """A short sequence of consecutive entries."""
 
-    __slots__ = ("entries", "made")
+    __slots__ = ("derived", "entries")
 
-    def __init__(self, entries: list[E]) -> None:
+    def __init__(self, entries: list[Entry]) -> None:
         self.entries = entries
-        self.made: dict[Any, Any] = {}
-        """What others have made of these entries. Once one of them changes, there is another dictionary here."""
+        self.derived: dict[Any, Any] = {}
+        """A cache for values computed from these entries. It is replaced whenever an entry changes."""
 
-    def changed(self) -> str:
-        """Take note that it has changed; gives its last key. An empty dictionary goes too: somebody may be making what it is for."""
-        self.made = {}
+    def invalidate(self) -> str:
+        """Invalidate the derived values and return the last key.
+
+        The dictionary is replaced, not cleared, since a reader of the old entries may still add to it.
+        """
+        self.derived = {}
         return self.entries[-1].key
 
 
-class ChunkSlice(NamedTuple, Generic[E]):
-    """A part of a run, as long as nothing changes."""
+class ChunkSlice(NamedTuple):
+    """A range of a chunk, valid until the next write."""
 
-    run: Chunk[E]
+    chunk: Chunk
     begin: int
     end: int
 
     @property
-    def entries(self) -> list[E]:
-        return self.run.entries[self.begin : self.end]
+    def entries(self) -> list[Entry]:
+        """A copy of the entries in the range."""
+        return self.chunk.entries[self.begin : self.end]
 
 
-class SortedChunks(Generic[E]):
-    """Entries of distinct keys in the order of the bytes of these: Python compares text by code points, which is the same."""
+class SortedChunks:
+    """Entries with unique keys in code point order, which equals etcd's UTF-8 byte order."""
 
-    def __init__(self, entries: Iterable[E] = ()) -> None:
+    def __init__(self, entries: Iterable[Entry] = ()) -> None:
         ordered = sorted(entries, key=_key_of)
-        self._runs = [Chunk(ordered[start : start + LENGTH]) for start in range(0, len(ordered), LENGTH)]
-        self._lasts = [run.entries[-1].key for run in self._runs]
+        self._chunks = [Chunk(ordered[start : start + LENGTH]) for start in range(0, len(ordered), LENGTH)]
+        self._last_keys = [chunk.entries[-1].key for chunk in self._chunks]
 
-    def put(self, entry: E) -> None:
-        """Add an entry; it takes the place of one that has its key."""
-        if not self._runs:
-            self._runs.append(Chunk([entry]))
-            self._lasts.append(entry.key)
+    def put(self, entry: Entry) -> None:
+        """Add an entry, or replace the one with the same key."""
+        if not self._chunks:
+            self._chunks.append(Chunk([entry]))
+            self._last_keys.append(entry.key)
             return
-        number = min(bisect_left(self._lasts, entry.key), len(self._runs) - 1)
-        entries = self._runs[number].entries
-        place = bisect_left(entries, entry.key, key=_key_of)
-        if place < len(entries) and entries[place].key == entry.key:
-            entries[place] = entry
+        index = min(bisect_left(self._last_keys, entry.key), len(self._chunks) - 1)
+        entries = self._chunks[index].entries
+        position = bisect_left(entries, entry.key, key=_key_of)
+        if position < len(entries) and entries[position].key == entry.key:
+            entries[position] = entry
         else:
-            entries.insert(place, entry)
-        self._lasts[number] = self._runs[number].changed()
+            entries.insert(position, entry)
+        self._last_keys[index] = self._chunks[index].invalidate()
         if len(entries) > 2 * LENGTH:
-            self._split(number)
+            self._split(index)
 
-    def _split(self, number: int) -> None:
-        run = self._runs[number]
-        rest = Chunk(run.entries[LENGTH:])
-        del run.entries[LENGTH:]
-        self._lasts[number] = run.changed()
-        self._runs.insert(number + 1, rest)
-        self._lasts.insert(number + 1, rest.changed())
+    def _split(self, index: int) -> None:
+        chunk = self._chunks[index]
+        rest = Chunk(chunk.entries[LENGTH:])
+        del chunk.entries[LENGTH:]
+        self._last_keys[index] = chunk.invalidate()
+        self._chunks.insert(index + 1, rest)
+        self._last_keys.insert(index + 1, rest.invalidate())
 
     def remove(self, key: str) -> None:
-        """Remove the entry of a key that is there."""
-        number = bisect_left(self._lasts, key)
-        run = self._runs[number]
-        del run.entries[bisect_left(run.entries, key, key=_key_of)]
-        if run.entries:
-            self._lasts[number] = run.changed()
+        """Remove the entry for a key, which must exist."""
+        index = bisect_left(self._last_keys, key)
+        chunk = self._chunks[index]
+        del chunk.entries[bisect_left(chunk.entries, key, key=_key_of)]
+        if chunk.entries:
+            self._last_keys[index] = chunk.invalidate()
         else:
-            del self._runs[number], self._lasts[number]
+            del self._chunks[index], self._last_keys[index]
 
-    def slices(self, prefix: str, after: str = "", limit: int = 0) -> tuple[list[ChunkSlice[E]], int]:
-        """Give the entries with ``prefix`` later than ``after``, at most ``limit`` if it is not 0, and how many more there are."""
-        first, start = self._place(after, past=True) if after >= prefix else self._place(prefix)
-        last, stop = self._place(prefix_end(prefix))
-        found: list[ChunkSlice[E]] = []
-        room = limit
-        for number in range(first, min(last + 1, len(self._runs))):
-            run = self._runs[number]
-            begin = start if number == first else 0
-            end = stop if number == last else len(run.entries)
-            if limit and end - begin > room:
-                found.append(ChunkSlice(run, begin, begin + room))
-                left = end - begin - room
-                return [one for one in found if one.begin < one.end], left + self._count(number + 1, last, stop)
-            found.append(ChunkSlice(run, begin, end))
-            room -= end - begin
-        return [one for one in found if one.begin < one.end], 0
+    def slices(self, prefix: str, after: str = "", limit: int = 0) -> tuple[list[ChunkSlice], int]:
+        """Return up to ``limit`` entries (0 for all) under ``prefix`` after key ``after``, and how many remain."""
+        first, start = self._locate(after, past=True) if after >= prefix else self._locate(prefix)
+        last, stop = self._locate(prefix_end(prefix))
+        parts: list[ChunkSlice] = []
+        capacity = limit
+        for index in range(first, min(last + 1, len(self._chunks))):
+            chunk = self._chunks[index]
+            begin = start if index == first else 0
+            end = stop if index == last else len(chunk.entries)
+            if limit and end - begin > capacity:
+                parts.append(ChunkSlice(chunk, begin, begin + capacity))
+                remaining = end - begin - capacity
+                return [part for part in parts if part.begin < part.end], remaining + self._count(index + 1, last, stop)
+            parts.append(ChunkSlice(chunk, begin, end))
+            capacity -= end - begin
+        return [part for part in parts if part.begin < part.end], 0
 
     def _count(self, first: int, last: int, stop: int) -> int:
-        """How many entries the runs have from the first to a place in the last."""
+        """Count the entries from the start of chunk ``first`` to position ``stop`` in chunk ``last``."""
         if first > last:
             return 0
-        return sum([len(run.entries) for run in self._runs[first:last]]) + stop
+        return sum([len(chunk.entries) for chunk in self._chunks[first:last]]) + stop
 
-    def _place(self, key: str, *, past: bool = False) -> tuple[int, int]:
-        """Tell the run and the position in it of the first entry not before ``key`` (``past``: of the first after it)."""
+    def _locate(self, key: str, *, past: bool = False) -> tuple[int, int]:
+        """Return the chunk and position of the first entry at or after ``key``; with ``past``, strictly after."""
         bisect = bisect_right if past else bisect_left
-        number = bisect(self._lasts, key)
-        return number, bisect(self._runs[number].entries, key, key=_key_of) if number < len(self._runs) else 0
+        index = bisect(self._last_keys, key)
+        return index, bisect(self._chunks[index].entries, key, key=_key_of) if index < len(self._chunks) else 0

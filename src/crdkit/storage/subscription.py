@@ -1,4 +1,4 @@
-"""Subscriptions: what is owed to each watcher, in one bounded queue that joins what waits."""
+"""Watch subscriptions: a bounded event buffer for each watcher."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 @record
 class BufferLimit:
-    """How much may wait for one watcher. The bytes are mostly those the history holds anyway."""
+    """Limits on a watcher's buffered events, in events and bytes."""
 
     count: int = 10_000
     size: int = 32 * 1024 * 1024
@@ -26,22 +26,22 @@ class BufferLimit:
 DEFAULT_BUFFER_LIMIT: Final = BufferLimit()
 
 BATCH: Final = BufferLimit(200, 256 * 1024)
-"""How much is taken at a time: the rest waits as events, which watchers share, and not as text that each has for itself."""
+"""Limits on one batch. Buffered events are shared between watchers, but each batch is encoded and queued per client."""
 
 
 class Subscription:
-    """The events under a prefix, for one reader: ``async for batch in subscription``, each batch a list that is never empty.
+    """The events under a prefix for one watcher. ``async for`` yields non-empty batches.
 
-    A reader that is too slow gets `WatchOverflow`. Closing (also by ``with``) ends the iteration once what waits has been taken.
+    A watcher that falls too far behind gets `WatchOverflow`. After `close`, iteration ends once the buffer is empty.
     """
 
-    def __init__(self, watchers: Watchers, prefix: str, backlog: list[Event], owed: BufferLimit) -> None:
+    def __init__(self, watchers: Watchers, prefix: str, backlog: list[Event], limit: BufferLimit) -> None:
         self._watchers = watchers
         self._prefix = prefix
         self._pending = backlog
         self._size = sum(map(_size_of, backlog))
-        self._most, self._largest = owed.count + len(backlog), owed.size + self._size
-        self._overrun = False
+        self._max_count, self._max_size = limit.count + len(backlog), limit.size + self._size
+        self._overflowed = False
         self._closed = False
         self._waiter: asyncio.Future[None] | None = None
 
@@ -64,17 +64,17 @@ class Subscription:
 
     @property
     def idle(self) -> bool:
-        """Whether nothing waits: the reader knows all there is, up to the cache's revision (a bookmark may say so)."""
-        return not self._pending and not self._overrun
+        """Whether the watcher has read every event up to the cache's revision, so that a bookmark is accurate."""
+        return not self._pending and not self._overflowed
 
     async def next(self, *, within: float | None = None) -> list[Event] | None:
-        """Take what waits, up to a `BATCH`; wait for it if need be. Empty where ``within`` seconds passed first, None once closed.
+        """Wait for the next batch. Return an empty one after ``within`` seconds, or None once closed.
 
-        A cancelled call loses nothing. Raises `WatchOverflow`.
+        Cancelling the call loses no events. Raises `WatchOverflow`.
         """
-        if not self._pending and not self._closed and not self._overrun:
+        if not self._pending and not self._closed and not self._overflowed:
             await self._wait(within)
-        if self._overrun:
+        if self._overflowed:
             self.close()
             raise WatchOverflow
         if not self._pending and self._closed:
@@ -87,10 +87,10 @@ class Subscription:
     def _take_first(self) -> list[Event]:
         count, size = 0, 0
         for event in self._pending[: BATCH.count]:
-            more = _size_of(event)
-            if count and size + more > BATCH.size:
+            event_size = _size_of(event)
+            if count and size + event_size > BATCH.size:
                 break
-            count, size = count + 1, size + more
+            count, size = count + 1, size + event_size
         batch = self._pending[:count]
         del self._pending[:count]
         self._size -= size
@@ -108,27 +108,27 @@ class Subscription:
                 timer.cancel()
 
     def close(self) -> None:
-        """Take no more events."""
+        """Stop receiving events."""
         if not self._closed:
             self._closed = True
             self._watchers.leave(self._prefix, self)
             self._end_wait()
 
     def offer(self, event: Event, size: int) -> None:
-        """Queue an event of ``size`` bytes; beyond the bound, drop all and let the reader know."""
-        if self._overrun:
+        """Buffer an event of ``size`` bytes. If that exceeds the limit, drop the buffer and fail the watch."""
+        if self._overflowed:
             return
         self._pending.append(event)
         self._size += size
-        if len(self._pending) > self._most or self._size > self._largest:
-            self._overrun = True
+        if len(self._pending) > self._max_count or self._size > self._max_size:
+            self._overflowed = True
             self._pending = []
         if self._waiter is not None:
             self._watchers.wake(self)
 
     def wake(self) -> None:
-        """Let the reader go on, if there is something for it."""
-        if self._pending or self._overrun:
+        """Wake the watcher if it has events or has overflowed."""
+        if self._pending or self._overflowed:
             self._end_wait()
 
     def _end_wait(self) -> None:
@@ -137,45 +137,49 @@ class Subscription:
 
 
 class Watchers:
-    """All subscriptions of a cache. Readers are told of changes that come fast together."""
+    """All subscriptions of one cache."""
 
     def __init__(self) -> None:
-        self._pace = WakeScheduler()
-        self._filed: PrefixMap[Subscription] = PrefixMap()
+        self._scheduler = WakeScheduler()
+        self._by_prefix: PrefixMap[Subscription] = PrefixMap()
         self._closed = False
 
     def join(
-        self, prefix: str, *, backlog: Sequence[Event] = (), owed: BufferLimit = DEFAULT_BUFFER_LIMIT
+        self, prefix: str, *, backlog: Sequence[Event] = (), limit: BufferLimit = DEFAULT_BUFFER_LIMIT
     ) -> Subscription:
-        """Open a subscription that begins with the ``backlog``'s events under the prefix; once closed, it has these alone."""
-        subscription = Subscription(self, prefix, [event for event in backlog if event.key.startswith(prefix)], owed)
-        self._filed.add(prefix, subscription)
+        """Open a subscription that starts with the events of ``backlog`` under ``prefix``."""
+        subscription = Subscription(self, prefix, [event for event in backlog if event.key.startswith(prefix)], limit)
+        self._by_prefix.add(prefix, subscription)
         if self._closed:
             subscription.close()
         return subscription
 
     def leave(self, prefix: str, subscription: Subscription) -> None:
-        self._filed.discard(prefix, subscription)
+        """Stop delivering events to a subscription."""
+        self._by_prefix.discard(prefix, subscription)
 
     def wake(self, subscription: Subscription) -> None:
-        self._pace.wake(subscription)
+        """Schedule a subscription to be woken."""
+        self._scheduler.wake(subscription)
 
     def publish(self, event: Event) -> None:
-        if subscriptions := self._filed.matching(event.key):
+        """Deliver an event to every subscription whose prefix matches."""
+        if subscriptions := self._by_prefix.matching(event.key):
             size = _size_of(event)
             for subscription in subscriptions:
                 subscription.offer(event, size)
 
     def end(self) -> None:
-        """End the subscriptions that there are; others may follow."""
-        for subscription in list(self._filed):
+        """Close the current subscriptions."""
+        for subscription in list(self._by_prefix):
             subscription.close()
 
     def close(self) -> None:
+        """Close the current subscriptions and any that are opened later."""
         self._closed = True
         self.end()
 
 
 def _size_of(event: Event) -> int:
-    """How much an event has to tell: of a deletion, what went."""
+    """Return the size of the object that an event carries, which for a deletion is the deleted one."""
     return len(event.value or (event.previous.value if event.previous is not None else b""))

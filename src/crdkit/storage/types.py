@@ -1,7 +1,4 @@
-"""What a store holds and promises: revisions, entries, changes, guards, pages, and the protocol of a driver.
-
-Bytes in, bytes out: nothing here knows a Kubernetes object.
-"""
+"""The storage data model and driver protocols. Values are opaque bytes."""
 
 from __future__ import annotations
 
@@ -16,13 +13,15 @@ if TYPE_CHECKING:
 Revision = NewType("Revision", int)
 
 ABSENT: Final = Revision(0)
-"""The revision of what is not there: ``expected=ABSENT`` creates."""
+"""The revision of a key that does not exist. Writing with ``expected=ABSENT`` creates it."""
 
 INITIAL_REVISION: Final = Revision(100)
-"""The revision of an empty store. Above 1, since clients use ``resourceVersion=1`` for one that is too old."""
+"""The revision of an empty store. It is above 1 because clients use ``resourceVersion=1`` to provoke a 410."""
 
 
 class EventKind(Enum):
+    """Whether an event wrote or deleted its key."""
+
     PUT = "PUT"
     DELETE = "DELETE"
 
@@ -38,7 +37,7 @@ class Entry:
 
 @record
 class Change:
-    """A commit as a driver tells it; ``value`` is None where the key was deleted."""
+    """A commit reported by a driver. ``value`` is None for a deletion."""
 
     key: str
     value: bytes | None
@@ -47,7 +46,7 @@ class Change:
 
 @record
 class ChangeBatch:
-    """What has happened up to ``revision`` since the step before: all of it, be it nothing of ours."""
+    """Every change since the previous batch, up to ``revision``. Empty if only unrelated keys changed."""
 
     changes: list[Change]
     revision: Revision
@@ -55,19 +54,19 @@ class ChangeBatch:
 
 @record
 class Event:
-    """A commit as the cache tells it: with the entry that stood before (None: created)."""
+    """A commit reported by the cache. ``previous`` is the entry it replaced, or None for a creation."""
 
     kind: EventKind
     key: str
     value: bytes
-    """What was put; empty for a deletion."""
+    """The new value; empty for a deletion."""
     revision: Revision
     previous: Entry | None
 
 
 @record
 class Precondition:
-    """A condition of a write: ``key`` stands at ``revision`` (`ABSENT`: is not there) when it commits."""
+    """Requires ``key`` to be at ``revision``, which may be `ABSENT`, when a write commits."""
 
     key: str
     revision: Revision
@@ -75,34 +74,34 @@ class Precondition:
 
 @record
 class Page:
-    """Entries in the order of their keys, of the state at ``revision``."""
+    """Entries in key order, as of ``revision``."""
 
     entries: list[Entry]
     revision: Revision
     more: bool = False
-    """Whether the limit left entries out; ``remaining`` counts them."""
+    """Whether the limit cut the page short; ``remaining`` counts the omitted entries."""
     remaining: int = 0
 
 
 class Conflict(Exception):
-    """A write was refused, and changed nothing: ``key`` (its own or a guard's) does not stand where expected."""
+    """A write had no effect because ``key``, its own or a precondition's, is not at the expected revision."""
 
     def __init__(self, key: str, current: Entry | None) -> None:
-        super().__init__(f"{key} stands at revision {current.revision}" if current else f"{key} does not exist")
+        super().__init__(f"{key} is at revision {current.revision}" if current else f"{key} does not exist")
         self.key = key
         self.current = current
 
 
 class Compacted(Exception):
-    """The history no longer reaches back to the revision asked for, but to ``oldest``."""
+    """The requested revision has been compacted. ``oldest`` is the oldest one available."""
 
     def __init__(self, oldest: Revision) -> None:
-        super().__init__(f"the history before revision {oldest} is gone")
+        super().__init__(f"the history before revision {oldest} has been compacted")
         self.oldest = oldest
 
 
 class FutureRevision(Exception):
-    """The revision asked for is yet to come; ``current`` is the newest."""
+    """The requested revision is later than the store's ``current`` one."""
 
     def __init__(self, current: Revision) -> None:
         super().__init__(f"the newest revision is {current}")
@@ -110,86 +109,71 @@ class FutureRevision(Exception):
 
 
 class WatchOverflow(Exception):
-    """A watcher took its events too slowly: more wait than it may be owed, and it must list again."""
+    """A watcher exceeded its buffer limit and must list again."""
 
 
 def require_present(expected: Revision) -> None:
-    """Refuse a deletion of what is expected not to be there: a caller's mistake."""
+    """Raise `ValueError` if a deletion expects its key to be absent, which is a programming error."""
     if expected == ABSENT:
         raise ValueError("a deletion needs the revision that it deletes")
 
 
 class Driver(Protocol):
-    """What a store promises; ``tests/storage/test_contract.py`` holds every driver to it.
+    """A versioned key-value store, modelled on etcd. ``tests/storage/test_contract.py`` checks every driver.
 
-    One revision counts all commits, each commit changes one key, and reads come in the order of keys. A write is answered once it is as
-    safe as the driver can make it. Reads at a revision raise `Compacted` or `FutureRevision` where that state is not to be had.
+    Each write changes one key, increments the store's revision and returns once it is durable. Reads at an
+    unavailable revision raise `Compacted` or `FutureRevision`. Any method may raise `StorageError`.
     """
 
-    async def get(self, key: str, *, at: Revision | None = None) -> Entry | None: ...
+    async def get(self, key: str, *, at: Revision | None = None) -> Entry | None:
+        """Return the entry for a key at revision ``at``, by default the current one."""
 
     async def read(self, prefix: str, *, at: Revision | None = None, after: str = "", limit: int = 0) -> Page:
-        """Read the keys that begin with ``prefix`` and come after the key ``after``; at most ``limit`` of them, if it is not 0."""
-        ...
+        """Return up to ``limit`` entries (0 for all) under ``prefix`` whose keys sort after ``after``."""
 
     def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Awaitable[Revision]:
-        """Raise `Conflict` unless the key stands at ``expected`` (`ABSENT`: no entry) and every guard holds."""
-        ...
+        """Write a value. Raises `Conflict` unless the key is at ``expected`` and all preconditions hold."""
 
     def delete(
         self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Awaitable[Revision]:
-        """Raise `Conflict` unless the key stands at ``expected``, which is not `ABSENT`, and every guard holds."""
-        ...
+        """Delete a key. Raises `Conflict` unless it is at ``expected`` and all preconditions hold."""
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
-        """Give the newest events, at most ``count`` and about ``size`` bytes of them, and the revision after which none is missing.
+        """Return a revision and every event after it, limited to ``count`` events and about ``size`` bytes.
 
-        A driver whose history is costly to read may give none, with the current revision.
+        A driver may return the current revision and no events.
         """
-        ...
 
-    async def revision(self) -> Revision: ...
+    async def revision(self) -> Revision:
+        """Return the current revision."""
 
     async def compact(self, before: Revision) -> None:
-        """Forget the history before ``before``: the state at that revision, and what came later, can still be read."""
-        ...
+        """Discard the history before revision ``before``, which itself stays readable."""
 
     async def close(self) -> None:
-        """Finish the writes under way and let go of everything; whoever follows the changes is at their end."""
-        ...
+        """Finish pending writes, end change streams and release all resources."""
 
 
 @runtime_checkable
 class LocalDriver(Driver, Protocol):
-    """A store that nobody else writes to: a change can be told where it is made, with no watch between."""
+    """A store that only this process writes to, so it can report changes directly."""
 
-    def set_listener(self, told: Callable[[Change], object]) -> None:
-        """Call ``told`` for each change from now on, in order and before its write is answered; it does not raise. There is one at a time."""
-        ...
-
-    def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
-    ) -> Awaitable[Revision]:
-        """Put values one after the other, all of them or none, and give the revision of the first; those of the others follow it.
-
-        Each is a change of its own, but they are made safe together. Raises `Conflict` as `put` does.
-        """
-        ...
+    def set_listener(self, listener: Callable[[Change], object]) -> None:
+        """Set the function called for each change, in order and before the write returns. It must not raise."""
 
 
 @runtime_checkable
 class SharedDriver(Driver, Protocol):
-    """A store that others write to at the same time.
+    """A store that other servers also write to. Their transactions may change several keys in one revision."""
 
-    ``revision`` tells the newest at the time that it is asked for, whoever wrote it. Transactions of others may change several keys.
-    """
+    unreadable: dict[str, str]
+    """Keys that reads and `follow` omit because their values cannot be decoded, each with an error message."""
 
     def follow(self, *, after: Revision) -> AsyncIterator[ChangeBatch]:
-        """Tell every change later than ``after``, and how far all is told. Raises `Compacted` where the history does not reach back.
+        """Yield every change after revision ``after``.
 
-        Raises `FutureRevision` where the store has been set back to an earlier state.
+        Raises `Compacted` if the history is gone, or `FutureRevision` if the store was rolled back.
         """
-        ...

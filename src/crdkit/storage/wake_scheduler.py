@@ -1,4 +1,4 @@
-"""How often watchers are woken: at once after a quiet moment, and while changes come fast so seldom that there is time for other work."""
+"""Event batching: watchers are woken immediately when the server is quiet, and less often under load."""
 
 from __future__ import annotations
 
@@ -6,51 +6,52 @@ import asyncio
 from time import perf_counter
 from typing import Final, Protocol
 
-SHARE: Final = 2.0
-"""After the watchers were told, others have so many times the time that it took. What comes meanwhile is told together."""
-LONGEST: Final = 0.01
-"""Seconds that nobody waits longer for, however many watch."""
+PAUSE_FACTOR: Final = 2.0
+"""After waking watchers, pause for this multiple of the time they took, so that other requests can run."""
+MAX_PAUSE: Final = 0.01
+"""Upper limit on that pause, in seconds."""
 
 
-class Sleeper(Protocol):
-    """Somebody who waits for something to happen."""
+class Waiter(Protocol):
+    """A watcher that is waiting for events."""
 
-    def wake(self) -> None: ...
+    def wake(self) -> None:
+        """Resume the watcher."""
 
 
 class WakeScheduler:
-    """Wakes sleepers. One who sends what he was woken for before he sleeps again counts for what all have taken together."""
+    """Wakes watchers in rounds and measures how long each round takes."""
 
     def __init__(self) -> None:
-        self._due: dict[Sleeper, None] = {}
+        self._due: dict[Waiter, None] = {}
         self._waking = False
         self._not_before = 0.0
 
-    def wake(self, sleeper: Sleeper) -> None:
-        """See that somebody is woken soon."""
-        self._due[sleeper] = None
+    def wake(self, waiter: Waiter) -> None:
+        """Wake a watcher in the next round."""
+        self._due[waiter] = None
         if not self._waking:
             self._schedule()
 
     def _schedule(self) -> None:
         self._waking = True
         loop = asyncio.get_running_loop()
-        left = self._not_before - perf_counter()
-        if left > 0:
-            loop.call_later(left, self._wake_all, loop)
+        delay = self._not_before - perf_counter()
+        if delay > 0:
+            loop.call_later(delay, self._wake_all, loop)
         else:
             loop.call_soon(self._wake_all, loop)
 
     def _wake_all(self, loop: asyncio.AbstractEventLoop) -> None:
-        began = perf_counter()
+        started = perf_counter()
         due, self._due = self._due, {}
-        for sleeper in due:
-            sleeper.wake()
-        loop.call_soon(self._told, began)  # it comes after those who were woken
+        for waiter in due:
+            waiter.wake()
+        loop.call_soon(self._finish_round, started)  # runs after the tasks just woken
 
-    def _told(self, began: float) -> None:
+    def _finish_round(self, started: float) -> None:
         now = perf_counter()
-        self._not_before = now + min(SHARE * (now - began), LONGEST)
+        self._not_before = now + min(PAUSE_FACTOR * (now - started), MAX_PAUSE)
         self._waking = False
         if self._due:
             self._schedule()

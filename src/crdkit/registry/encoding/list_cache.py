@@ -47,10 +47,10 @@ class ListCache:
         self._freed: deque[weakref.ref[_EncodedChunk]] = deque()  # appended to from any thread
         self.size = 0
 
-    async def items(self, resource: Resource, slices: Sequence[ChunkSlice[Entry]]) -> ChunkedBody:
+    async def items(self, resource: Resource, slices: Sequence[ChunkSlice]) -> ChunkedBody:
         """Return the list items in ``slices``, each preceded by a comma. Raises `StatusError` if conversion fails."""
         # Slices are only valid until the first await.
-        slots = [(part.run.made, (resource.serial, part.begin, part.end)) for part in slices]
+        slots = [(part.chunk.derived, (resource.serial, part.begin, part.end)) for part in slices]
         chunks: list[Any] = [variants.get(key) for variants, key in slots]
         missing = {index: slices[index].entries for index, chunk in enumerate(chunks) if chunk is None}
         rendered = iter(await resource.serialize_all([entry for entries in missing.values() for entry in entries]))

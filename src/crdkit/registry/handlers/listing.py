@@ -147,6 +147,7 @@ class _Snapshot:
     async def resolve(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
         """Return the snapshot that the options request. Raises `StatusError`."""
         cache, version = store.cache, options.resource_version
+        cache.require_readable(prefix)
         if options.continue_token:
             return cls._from_token(store, prefix, options)
         if not version:

@@ -58,6 +58,7 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
     except InvalidResourceVersion as error:
         raise unknown(str(error)) from error
     prefix = listing.key_prefix(resource, request, options)
+    store.cache.require_readable(prefix)
     bookmarks = _BookmarkTimer(timeout) if options.bookmarks else None
     return WatchResponse(
         _Watch(store, resource, prefix, options, Selection(resource, options), encoder, bookmarks).events(start),

@@ -1,1 +1,1 @@
-"""A store in etcd, laid out as kube-apiserver does: for several servers at once, on more than one machine."""
+"""An etcd store with kube-apiserver's key layout, which several servers can share."""

@@ -1,4 +1,4 @@
-"""Work that only one of several servers does at a time: whoever holds a key, which goes with a lease that is kept alive."""
+"""Leader election: the leader is the server that holds a key attached to a live lease."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from crdkit.storage.types import Conflict, Precondition
 logger = logging.getLogger(__name__)
 
 KEY: Final = "/registry/crdkit/controllers"
-"""No directory of any resource, so it is in nobody's way; what stands here names the server that holds it."""
+"""Outside every resource's prefix. The value names the leader."""
 
-SECONDS: Final = 15
-"""After which a lease ends that is not kept alive: that long nobody does the work, if a server dies."""
+LEASE_SECONDS: Final = 15
+"""Lease duration: how long the controllers are down if the leader dies."""
 
-RENEWAL: Final = 5.0
-RETRY: Final = 2.0
+RENEW_INTERVAL: Final = 5.0
+RETRY_INTERVAL: Final = 2.0
 
 
 class LeaderElector:
-    """Tries to get hold of the key; ``begin`` is called with it, ``end`` when it is lost or the server stops.
+    """Campaigns for leadership; calls ``begin`` on winning, and ``end`` on losing it or stopping.
 
-    The guard given to ``begin`` holds only while the key is held: writes that carry it are refused once another server has it.
+    ``begin`` receives a precondition that holds only while this server leads, for use as a fence.
     """
 
     def __init__(
@@ -40,9 +40,9 @@ class LeaderElector:
         *,
         begin: Callable[[Precondition], Awaitable[None]],
         end: Callable[[], Awaitable[None]],
-        seconds: int = SECONDS,
-        renewal: float = RENEWAL,
-        retry: float = RETRY,
+        seconds: int = LEASE_SECONDS,
+        renewal: float = RENEW_INTERVAL,
+        retry: float = RETRY_INTERVAL,
     ) -> None:
         self._driver, self._name = driver, name
         self._begin, self._end = begin, end
@@ -50,9 +50,11 @@ class LeaderElector:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        self._task = asyncio.create_task(self._run(), name="leadership")
+        """Start campaigning in the background."""
+        self._task = asyncio.create_task(self._run(), name="leader election")
 
     async def stop(self) -> None:
+        """Stop campaigning and give up leadership."""
         if self._task is not None:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)
@@ -62,20 +64,20 @@ class LeaderElector:
             try:
                 await self._campaign()
             except StorageError as error:
-                logger.warning("controllers cannot be held: %s", error)
+                logger.warning("leader election failed, will retry: %s", error)
             await asyncio.sleep(self._retry)
 
     async def _campaign(self) -> None:
-        """Take the key if it is free, and work as long as it is held."""
+        """Claim the key if it is free, and lead for as long as the lease lasts."""
         if await self._driver.get(KEY) is not None:
             return
         client = self._driver.client
-        lease = messages.read_lease((await client.call(calls.LEASE_GRANT, messages.lease_grant(self._seconds))).body).id
+        lease = await client.grant_lease(self._seconds)
         try:
             revision = await self._driver.claim(KEY, self._name.encode(), lease=lease)
             try:
                 await self._begin(Precondition(KEY, revision))
-                await self._keep(client, lease)
+                await self._renew(client, lease)
             finally:
                 await self._end()
         except Conflict:
@@ -84,20 +86,20 @@ class LeaderElector:
             with contextlib.suppress(StorageError):
                 await client.call(calls.LEASE_REVOKE, messages.lease_id(lease), seconds=self._renewal)
 
-    async def _keep(self, client: Client, lease: int) -> None:
-        """Keep the lease alive; returns when that has not been possible for too long."""
+    async def _renew(self, client: Client, lease: int) -> None:
+        """Renew the lease until it expires or cannot be renewed in time."""
         loop = asyncio.get_running_loop()
-        kept = loop.time()
-        # A margin, so that this server stops before etcd lets another begin.
-        while loop.time() < kept + self._seconds - self._renewal:
-            asked = loop.time()
+        renewed_at = loop.time()
+        # Leave a margin, so that this server stops before etcd lets another lead.
+        while loop.time() < renewed_at + self._seconds - self._renewal:
+            sent_at = loop.time()
             try:
-                answer = await client.keep_alive(messages.lease_id(lease), seconds=self._renewal)
+                response = await client.keep_alive(messages.lease_id(lease), seconds=self._renewal)
             except StorageError as error:
-                logger.warning("the lease for the controllers was not kept alive: %s", error)
+                logger.warning("cannot renew the leader lease: %s", error)
                 await asyncio.sleep(self._renewal / 5)
                 continue
-            if answer.seconds <= 0:
-                return  # it is gone
-            kept = asked
+            if response.seconds <= 0:
+                return  # the lease has expired
+            renewed_at = sent_at
             await asyncio.sleep(self._renewal)

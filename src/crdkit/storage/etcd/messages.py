@@ -1,4 +1,4 @@
-"""The few messages of etcd's API (v3) that the driver sends and reads."""
+"""Protobuf encoding of the etcd v3 messages that the driver uses (etcdserverpb/rpc.proto)."""
 
 from __future__ import annotations
 
@@ -9,33 +9,35 @@ from typing import Final, NamedTuple
 from crdkit.gocompat.protobuf_wire import LENGTH, VARINT, encode_varint, iter_fields
 from crdkit.meta.records import record
 
-WHOLE: Final = b"\x00"
-"""As a key and as the end of a range: from the first key, and up to the last."""
+UNBOUNDED: Final = b"\x00"
+"""As a range start, the first key; as a range end, no upper bound."""
 
 _MOD_REVISION: Final = 2
-"""What a comparison looks at (``Compare.CompareTarget``)."""
+"""A value of ``Compare.CompareTarget``."""
 
 
 class Range(NamedTuple):
-    """Keys from ``start`` up to but not including ``end``; without an end it is one key."""
+    """The keys from ``start`` up to but excluding ``end``, or just ``start`` if ``end`` is empty."""
 
     start: bytes
     end: bytes = b""
 
     @classmethod
     def under(cls, prefix: bytes, after: bytes = b"") -> Range:
-        """The keys that begin with ``prefix`` and come after ``after``."""
+        """Return the range of keys under ``prefix`` that sort after ``after``."""
         start = after + b"\x00" if after >= prefix else prefix
-        return cls(start or WHOLE, _prefix_end(prefix))
+        return cls(start or UNBOUNDED, _prefix_end(prefix))
 
 
 def _prefix_end(prefix: bytes) -> bytes:
-    kept = prefix.rstrip(b"\xff")
-    return kept[:-1] + bytes((kept[-1] + 1,)) if kept else WHOLE
+    trimmed = prefix.rstrip(b"\xff")
+    return trimmed[:-1] + bytes((trimmed[-1] + 1,)) if trimmed else UNBOUNDED
 
 
 @record(frozen=False)
 class KeyValue:
+    """A stored pair with its creation and modification revisions."""
+
     key: bytes = b""
     value: bytes = b""
     created: int = 0
@@ -44,7 +46,7 @@ class KeyValue:
 
 @record(frozen=False)
 class RangeResponse:
-    """``count`` counts all keys of the range, whatever the limit."""
+    """One page of a range. ``count`` is the size of the whole range, ignoring the limit."""
 
     revision: int = 0
     entries: list[KeyValue] = field(default_factory=list)
@@ -53,14 +55,18 @@ class RangeResponse:
 
 @record(frozen=False)
 class TxnResponse:
+    """The result of a transaction."""
+
     revision: int = 0
     succeeded: bool = False
-    found: list[KeyValue | None] = field(default_factory=list)
-    """Of a transaction that failed: what stands at the keys compared."""
+    current: list[KeyValue | None] = field(default_factory=list)
+    """For a failed transaction, the current pair of each compared key."""
 
 
 @record(frozen=False)
 class WatchEvent:
+    """A put or delete. ``previous`` is only set if the watch requested it."""
+
     entry: KeyValue
     deleted: bool
     previous: KeyValue | None
@@ -68,6 +74,8 @@ class WatchEvent:
 
 @record(frozen=False)
 class WatchResponse:
+    """A message on a watch stream. ``compacted`` is the compacted revision if that ended the watch."""
+
     revision: int = 0
     created: bool = False
     canceled: bool = False
@@ -78,6 +86,8 @@ class WatchResponse:
 
 @record(frozen=False)
 class LeaseResponse:
+    """A granted or renewed lease and its remaining time to live."""
+
     id: int = 0
     seconds: int = 0
 
@@ -85,80 +95,87 @@ class LeaseResponse:
 # Requests
 
 
-def range_(keys: Range, *, revision: int = 0, limit: int = 0, keys_only: bool = False) -> bytes:
-    numbers = _number(3, limit) + _number(4, revision) + _number(8, keys_only)
-    return _text(1, keys.start) + _text(2, keys.end) + numbers
+def range_(keys: Range, *, revision: int = 0, limit: int = 0) -> bytes:
+    """Encode a RangeRequest. Zero means the current revision or no limit."""
+    numbers = _number(3, limit) + _number(4, revision)
+    return _bytes(1, keys.start) + _bytes(2, keys.end) + numbers
 
 
 def put(key: bytes, value: bytes, *, lease: int = 0) -> bytes:
-    """An operation of a transaction."""
-    return _message(2, _text(1, key) + _message(2, value) + _number(3, lease))
+    """Encode a put operation for `txn`."""
+    return _message(2, _bytes(1, key) + _message(2, value) + _number(3, lease))
 
 
 def delete(key: bytes) -> bytes:
-    """An operation of a transaction."""
-    return _message(3, _text(1, key))
+    """Encode a delete operation for `txn`."""
+    return _message(3, _bytes(1, key))
 
 
 def txn(compared: Sequence[tuple[bytes, int]], operation: bytes) -> bytes:
-    """Do one operation if every key stands at its revision (0: is not there); else tell what stands there."""
+    """Encode a TxnRequest that runs ``operation`` if each key is at its revision, and otherwise reads those keys."""
     conditions = (
-        _message(1, _number(2, _MOD_REVISION) + _text(3, key) + _message_number(6, revision))
+        _message(1, _number(2, _MOD_REVISION) + _bytes(3, key) + _explicit_number(6, revision))
         for key, revision in compared
     )
-    looks = (_message(3, _message(1, range_(Range(key)))) for key, _ in compared)
-    return b"".join((*conditions, _message(2, operation), *looks))
+    reads = (_message(3, _message(1, range_(Range(key)))) for key, _ in compared)
+    return b"".join((*conditions, _message(2, operation), *reads))
 
 
 def compact(revision: int) -> bytes:
+    """Encode a CompactionRequest."""
     return _number(1, revision)
 
 
 def watch(keys: Range, *, start: int, previous: bool = False) -> bytes:
-    return _message(1, _text(1, keys.start) + _text(2, keys.end) + _number(3, start) + _number(6, previous))
+    """Encode a request to watch from revision ``start``, optionally with each event's previous pair."""
+    return _message(1, _bytes(1, keys.start) + _bytes(2, keys.end) + _number(3, start) + _number(6, previous))
 
 
 def lease_grant(seconds: int) -> bytes:
+    """Encode a LeaseGrantRequest."""
     return _number(1, seconds)
 
 
 def lease_id(number: int) -> bytes:
-    """What keeps a lease alive, and what revokes it."""
+    """Encode a LeaseKeepAliveRequest or LeaseRevokeRequest, which have the same fields."""
     return _number(1, number)
 
 
 def authenticate(name: str, password: str) -> bytes:
-    return _text(1, name.encode()) + _text(2, password.encode())
+    """Encode an AuthenticateRequest."""
+    return _bytes(1, name.encode()) + _bytes(2, password.encode())
 
 
-# Answers
+# Responses
 
 
 def read_range(data: bytes | memoryview) -> RangeResponse:
-    answer = RangeResponse()
+    """Decode a RangeResponse."""
+    response = RangeResponse()
     for number, _, content in iter_fields(memoryview(data), "RangeResponse"):
         if number == 1:
-            answer.revision = _revision(content)
+            response.revision = _revision(content)
         elif number == 2:
-            answer.entries.append(_key_value(content))
+            response.entries.append(_key_value(content))
         elif number == 4:
-            answer.count = content
-    return answer
+            response.count = content
+    return response
 
 
 def read_txn(data: bytes) -> TxnResponse:
-    answer = TxnResponse()
+    """Decode a TxnResponse."""
+    response = TxnResponse()
     for number, _, content in iter_fields(memoryview(data), "TxnResponse"):
         if number == 1:
-            answer.revision = _revision(content)
+            response.revision = _revision(content)
         elif number == 2:
-            answer.succeeded = content != 0
+            response.succeeded = content != 0
         elif number == 3:
-            answer.found += _found(content)
-    return answer
+            response.current += _range_results(content)
+    return response
 
 
-def _found(operation: memoryview) -> Iterable[KeyValue | None]:
+def _range_results(operation: memoryview) -> Iterable[KeyValue | None]:
     for number, _, content in iter_fields(operation, "ResponseOp"):
         if number == 1:
             entries = read_range(content).entries
@@ -166,21 +183,22 @@ def _found(operation: memoryview) -> Iterable[KeyValue | None]:
 
 
 def read_watch(data: bytes) -> WatchResponse:
-    answer = WatchResponse()
+    """Decode a WatchResponse."""
+    response = WatchResponse()
     for number, _, content in iter_fields(memoryview(data), "WatchResponse"):
         if number == 1:
-            answer.revision = _revision(content)
+            response.revision = _revision(content)
         elif number == 3:
-            answer.created = content != 0
+            response.created = content != 0
         elif number == 4:
-            answer.canceled = content != 0
+            response.canceled = content != 0
         elif number == 5:
-            answer.compacted = content
+            response.compacted = content
         elif number == 6:
-            answer.reason = str(content, "utf-8", "replace")
+            response.reason = str(content, "utf-8", "replace")
         elif number == 11:
-            answer.events.append(_event(content))
-    return answer
+            response.events.append(_event(content))
+    return response
 
 
 def _event(data: memoryview) -> WatchEvent:
@@ -196,31 +214,32 @@ def _event(data: memoryview) -> WatchEvent:
 
 
 def read_lease(data: bytes) -> LeaseResponse:
-    answer = LeaseResponse()
+    """Decode a LeaseGrantResponse or LeaseKeepAliveResponse."""
+    response = LeaseResponse()
     for number, _, content in iter_fields(memoryview(data), "LeaseResponse"):
         if number == 2:
-            answer.id = content
+            response.id = content
         elif number == 3:
-            answer.seconds = content
-    return answer
+            response.seconds = content
+    return response
 
 
 def read_token(data: bytes) -> str:
-    """The token of an AuthenticateResponse."""
+    """Return the token of an AuthenticateResponse."""
     return _string(data, 2)
 
 
 def read_version(data: bytes) -> str:
-    """The version that a StatusResponse tells."""
+    """Return the etcd version in a StatusResponse."""
     return _string(data, 2)
 
 
 def _string(data: bytes, wanted: int) -> str:
-    found = ""
+    value = ""
     for number, wire, content in iter_fields(memoryview(data), "Response"):
         if number == wanted and wire == LENGTH:
-            found = str(content, "utf-8", "replace")
-    return found
+            value = str(content, "utf-8", "replace")
+    return value
 
 
 def _revision(header: memoryview) -> int:
@@ -232,28 +251,28 @@ def _revision(header: memoryview) -> int:
 
 
 def _key_value(data: memoryview) -> KeyValue:
-    found = KeyValue()
+    pair = KeyValue()
     for number, _, content in iter_fields(data, "KeyValue"):
         if number == 1:
-            found.key = bytes(content)
+            pair.key = bytes(content)
         elif number == 2:
-            found.created = content
+            pair.created = content
         elif number == 3:
-            found.revision = content
+            pair.revision = content
         elif number == 5:
-            found.value = bytes(content)
-    return found
+            pair.value = bytes(content)
+    return pair
 
 
 def _number(number: int, value: int) -> bytes:
-    return _message_number(number, value) if value else b""
+    return _explicit_number(number, value) if value else b""
 
 
-def _message_number(number: int, value: int) -> bytes:
+def _explicit_number(number: int, value: int) -> bytes:
     return encode_varint(number << 3 | VARINT) + encode_varint(value)
 
 
-def _text(number: int, content: bytes) -> bytes:
+def _bytes(number: int, content: bytes) -> bytes:
     return _message(number, content) if content else b""
 
 

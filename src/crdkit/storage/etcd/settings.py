@@ -1,4 +1,4 @@
-"""How an etcd is reached, and what of it is ours."""
+"""Connection settings for etcd."""
 
 from __future__ import annotations
 
@@ -9,50 +9,50 @@ from urllib.parse import urlsplit
 from crdkit.meta.records import record
 
 ROOT: Final = "/registry"
-"""Where kube-apiserver has its objects, and how every key begins above the driver."""
+"""kube-apiserver's default etcd prefix, and the start of every key outside the driver."""
 
 _PORT: Final = 2379
 
 
 class BadEndpoint(ValueError):
-    """The text is no address of an etcd."""
+    """A string is not a valid etcd endpoint."""
 
 
 @record
 class Endpoint:
-    """One member: ``host:port``, and whether it is spoken to by TLS."""
+    """An etcd member's ``host:port``, and whether to use TLS."""
 
     target: str
     encrypted: bool
 
     @classmethod
-    def parse(cls, text: str) -> Endpoint:
-        """Read ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`."""
-        url = urlsplit(text if "://" in text else f"http://{text}")
+    def parse(cls, address: str) -> Endpoint:
+        """Parse ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`."""
+        url = urlsplit(address if "://" in address else f"http://{address}")
         try:
             port = url.port or _PORT
         except ValueError as error:
-            raise BadEndpoint(f"{text!r} is no address of an etcd: {error}") from error
+            raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: {error}") from error
         if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/"):
-            raise BadEndpoint(f"{text!r} is no address of an etcd: it looks like https://host:2379")
+            raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: expected https://host:2379")
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         return cls(f"{host}:{port}", url.scheme == "https")
 
 
 @record(kw_only=True)
 class EtcdSettings:
-    """What a driver is started with. ``root`` takes the place of `ROOT` in etcd's keys."""
+    """How to connect to etcd. ``root`` replaces `ROOT` in stored keys."""
 
     endpoints: tuple[Endpoint, ...]
     root: str = ROOT
     ca_file: Path | None = None
-    """Certificates that the members' are signed by, if not those that the system trusts."""
+    """CA bundle used to verify etcd's certificate, instead of the system's."""
     certificate: Path | None = None
     key: Path | None = None
     username: str = ""
     password: str = ""
     compacts: bool = True
-    """Whether old history is forgotten: not where somebody else's server sees to it."""
+    """Whether this server compacts etcd. Off when a kube-apiserver does."""
 
     def __str__(self) -> str:
         return f"etcd at {', '.join(endpoint.target for endpoint in self.endpoints)} under {self.root}"

@@ -1,4 +1,4 @@
-"""A store in one SQLite file: every version a row, one thread that commits, one flush to disk for a batch of writes."""
+"""A durable store in one SQLite file, with a row per revision and group commit."""
 
 from crdkit.storage.sqlite.driver import SqliteDriver
 

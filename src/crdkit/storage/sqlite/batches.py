@@ -1,120 +1,114 @@
-"""The writes of one transaction: each is compared on its own, as if those before it had been committed."""
+"""Group commit: several writes in one transaction, each checked as if the earlier ones had committed."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Final
 
+from crdkit.storage.sqlite.queries import Row, make_row
 from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Precondition, Revision
 
 COUNT: Final = 200
 SIZE: Final = 8 * 1024 * 1024
-"""Bounds of a batch: its writes, and the bytes of their values."""
+"""Limits on a batch, in writes and in bytes of values."""
 
 
 @dataclass(slots=True, eq=False)
 class Write:
+    """A pending write and the future that receives its revision."""
+
     key: str
     value: bytes | None
-    """None deletes."""
+    """None for a deletion."""
     expected: Revision
     preconditions: Sequence[Precondition]
-    reply: asyncio.Future[Revision]
-    later: Sequence[bytes] = ()
-    """What is put next, value by value."""
+    future: asyncio.Future[Revision]
 
 
 @dataclass(slots=True, eq=False)
-class _Refusal:
-    """A write that does not fit, and where the key that it compared really stands."""
+class _Rejection:
+    """A write that failed a comparison, with the compared key and its actual revision."""
 
-    reply: asyncio.Future[Revision]
+    future: asyncio.Future[Revision]
     key: str
-    found: Revision
+    actual: Revision
 
 
 class Batch:
-    """Writes on their way to the file. ``standing`` tells where every key stands, at ``revision`` and, as they are added, after them."""
+    """The writes of one transaction that follows ``revision``.
 
-    def __init__(self, standing: dict[str, Revision], revision: Revision) -> None:
+    ``revisions`` maps each key to its current revision and is updated in place as writes are added.
+    """
+
+    def __init__(self, revisions: dict[str, Revision], revision: Revision) -> None:
         self.changes: list[Change] = []
-        """What it does, in order; the first change makes the revision after ``revision``."""
-        self.row_values: list[Any] = []
-        """The values of its rows, one after another."""
-        self._standing = standing
+        """The accepted writes, at consecutive revisions."""
+        self.rows: list[Row] = []
+        """The rows to insert."""
+        self._revisions = revisions
         self._revision = revision
-        self._answers: list[tuple[asyncio.Future[Revision], Revision]] = []
-        self._refusals: list[_Refusal] = []
+        self._accepted: list[tuple[asyncio.Future[Revision], Revision]] = []
+        self._rejections: list[_Rejection] = []
         self._size = 0
 
     @property
     def full(self) -> bool:
-        return self._size > SIZE or len(self._answers) + len(self._refusals) >= COUNT
+        """Whether the batch has reached its limits."""
+        return self._size > SIZE or len(self._accepted) + len(self._rejections) >= COUNT
 
-    def decide(self, write: Write) -> None:
-        """Add the write to the transaction, or refuse it."""
-        key, value, standing = write.key, write.value, self._standing
-        found = standing.get(key, ABSENT)
-        if found != write.expected:
-            self._refusals.append(_Refusal(write.reply, key, found))
+    def add(self, write: Write) -> None:
+        """Add a write to the transaction, or record its conflict."""
+        key, value, revisions = write.key, write.value, self._revisions
+        actual = revisions.get(key, ABSENT)
+        if actual != write.expected:
+            self._rejections.append(_Rejection(write.future, key, actual))
             return
-        for guard in write.preconditions:
-            if standing.get(guard.key, ABSENT) != guard.revision:
-                self._refusals.append(_Refusal(write.reply, guard.key, standing.get(guard.key, ABSENT)))
+        for precondition in write.preconditions:
+            if revisions.get(precondition.key, ABSENT) != precondition.revision:
+                self._rejections.append(
+                    _Rejection(write.future, precondition.key, revisions.get(precondition.key, ABSENT))
+                )
                 return
         revision = Revision(self._revision + len(self.changes) + 1)
         self.changes.append(Change(key, value, revision))
-        self._answers.append((write.reply, revision))
+        self.rows.append(make_row(revision, key, actual, value))
+        self._accepted.append((write.future, revision))
         if value is None:
-            del standing[key]
-            self.row_values += (revision, key, found, True, b"")
+            del revisions[key]
         else:
-            standing[key] = revision
-            self.row_values += (revision, key, found, False, value)
+            revisions[key] = revision
             self._size += len(value)
-        if write.later:
-            self._go_on(key, write.later, revision)
 
-    def _go_on(self, key: str, values: Sequence[bytes], found: Revision) -> None:
-        """Put values one after the other where the last change has put one."""
-        for value in values:
-            revision = Revision(found + 1)
-            self.changes.append(Change(key, value, revision))
-            self.row_values += (revision, key, found, False, value)
-            self._size += len(value)
-            found = revision
-        self._standing[key] = found
+    def conflicting_revisions(self) -> list[Revision]:
+        """Return the revisions whose values must be read from the file to report conflicts."""
+        return [rejection.actual for rejection in self._rejections if ABSENT < rejection.actual <= self._revision]
 
-    def unread(self) -> list[Revision]:
-        """Tell whose values those refused are to be told, and which only the file has."""
-        return [refusal.found for refusal in self._refusals if ABSENT < refusal.found <= self._revision]
+    def resolve(self, values: Mapping[Revision, bytes]) -> None:
+        """Resolve every write after the commit. ``values`` holds the values of `conflicting_revisions`."""
+        for future, revision in self._accepted:
+            if not future.done():
+                future.set_result(revision)
+        for rejection in self._rejections:
+            if not rejection.future.done():
+                rejection.future.set_exception(Conflict(rejection.key, self._entry(rejection, values)))
 
-    def settle(self, values: Mapping[Revision, bytes]) -> None:
-        """Answer those who wait for a transaction that was committed; ``values`` has what was `unread`."""
-        for reply, revision in self._answers:
-            if not reply.done():
-                reply.set_result(revision)
-        for refusal in self._refusals:
-            if not refusal.reply.done():
-                refusal.reply.set_exception(Conflict(refusal.key, self._entry(refusal, values)))
-
-    def _entry(self, refusal: _Refusal, values: Mapping[Revision, bytes]) -> Entry | None:
-        found = refusal.found
-        if found == ABSENT:
+    def _entry(self, rejection: _Rejection, values: Mapping[Revision, bytes]) -> Entry | None:
+        actual = rejection.actual
+        if actual == ABSENT:
             return None
-        value = values[found] if found <= self._revision else self.changes[found - self._revision - 1].value
-        assert value is not None, "a key stands at a revision that put it"
-        return Entry(refusal.key, value, found)
+        value = values[actual] if actual <= self._revision else self.changes[actual - self._revision - 1].value
+        assert value is not None, "a live key was last written by a put"
+        return Entry(rejection.key, value, actual)
 
     def fail(self, error: Exception) -> None:
-        """Take all back, and tell those who wait: refusals too may have been caused by a write of this batch."""
-        for key, found in reversed(list(zip(self.row_values[1::5], self.row_values[2::5], strict=True))):
-            if found == ABSENT:
-                self._standing.pop(key, None)
+        """Roll back ``revisions`` and fail every write. Conflicts fail too, since this batch may have caused them."""
+        for _, key, actual, *_ in reversed(self.rows):
+            if actual == ABSENT:
+                self._revisions.pop(key, None)
             else:
-                self._standing[key] = found
-        for reply in [reply for reply, _ in self._answers] + [refusal.reply for refusal in self._refusals]:
-            if not reply.done():
-                reply.set_exception(error)
+                self._revisions[key] = actual
+        for future in [future for future, _ in self._accepted] + [rejection.future for rejection in self._rejections]:
+            if not future.done():
+                future.set_exception(error)

@@ -1,7 +1,7 @@
-"""The one thread that writes: it is given a transaction at a time, and does no more in Python's lock than it must.
+"""The thread that commits transactions.
 
-What a thread on another processor touches of Python's objects has to come from the event loop's cache and back again, which costs the loop
-more than the work itself: so a batch is decided, and its outcome told, on the loop.
+It touches as few Python objects as possible: moving them between CPU caches costs the event loop more than the work
+itself. Batches are therefore built and resolved on the loop.
 """
 
 from __future__ import annotations
@@ -22,37 +22,39 @@ from crdkit.storage.types import Revision
 
 @dataclass(slots=True, eq=False)
 class Job:
-    """Work for the writing connection, done between two batches."""
+    """A function to run on the write connection between two batches."""
 
     work: Callable[[sqlite3.Connection], object]
-    reply: asyncio.Future[object]
+    future: asyncio.Future[object]
     last: bool = False
-    """Whether the thread ends after it."""
+    """Whether the thread exits afterwards."""
 
 
-Done = Callable[[Batch | Job, object], None]
-"""Told, in the committer's thread, of what was done: a job's result, a batch's values of what was `unread`, or the error."""
+DoneCallback = Callable[[Batch | Job, object], None]
+"""Called in the commit thread with a job's result, a batch's conflicting values, or an exception."""
 
 
 class Committer:
-    """Owns the writing connection while its thread runs."""
+    """Owns the write connection while its thread runs."""
 
-    def __init__(self, connection: sqlite3.Connection, path: Path, done: Done) -> None:
+    def __init__(self, connection: sqlite3.Connection, path: Path, done: DoneCallback) -> None:
         self._connection = connection
         self._path = path
         self._done = done
         self._queue: SimpleQueue[Batch | Job] = SimpleQueue()
-        # A daemon: a server that is not closed may still end, since all that was answered is on disk.
+        # A daemon thread is safe, since every acknowledged write is already on disk.
         self._thread = threading.Thread(target=self._run, name="crdkit-commit", daemon=True)
 
     def start(self) -> None:
+        """Start the thread."""
         self._thread.start()
 
     def submit(self, item: Batch | Job) -> None:
+        """Queue a batch or job."""
         self._queue.put(item)
 
     def join(self) -> None:
-        """Wait for the end of the thread, after its last job."""
+        """Wait for the thread to exit after its last job."""
         self._thread.join()
 
     def _run(self) -> None:
@@ -63,12 +65,16 @@ class Committer:
                 result = self._commit(item) if isinstance(item, Batch) else item.work(self._connection)
             except sqlite3.Error as error:
                 result = storage_error(error, self._path)
-            except Exception as error:  # noqa: BLE001 (it is told to those who wait)
+            except Exception as error:  # noqa: BLE001  # raised in the waiting tasks
                 result = error
             self._done(item, result)
             last = isinstance(item, Job) and item.last
 
     def _commit(self, batch: Batch) -> dict[Revision, bytes]:
-        if batch.row_values:
-            self._connection.execute(queries.insertion(len(batch.changes)), batch.row_values)
-        return {revision: queries.value_of(self._connection, revision) for revision in batch.unread()}
+        # Read first: nothing may fail once the rows are committed.
+        values = {
+            revision: queries.entry_at(self._connection, revision).value for revision in batch.conflicting_revisions()
+        }
+        if batch.rows:
+            queries.insert(self._connection, batch.rows)
+        return values

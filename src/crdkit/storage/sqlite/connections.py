@@ -1,10 +1,11 @@
-"""Connections to the file: how they are opened and made safe, and their errors as the store's."""
+"""Opening SQLite connections with durable settings, and converting their errors to storage errors."""
 
 from __future__ import annotations
 
 import errno
 import os
 import sqlite3
+import sys
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -16,49 +17,49 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 NAME: Final = "state.db"
-LOG_KEPT: Final = 16 * 1024 * 1024
-"""Bytes of the write-ahead log's file that are kept for the next round once its content is in the main file."""
+WAL_SIZE_LIMIT: Final = 16 * 1024 * 1024
+"""Bytes to which the write-ahead log is truncated after a checkpoint."""
 
 SETTINGS: Final = f"""
 PRAGMA synchronous = FULL;         -- flush the log with every commit
-PRAGMA fullfsync = ON;             -- macOS: through the drive's own cache too
+PRAGMA fullfsync = ON;             -- macOS: also flush the drive's cache
 PRAGMA checkpoint_fullfsync = ON;
-PRAGMA wal_autocheckpoint = 0;     -- the driver says when, on a connection of its own
-PRAGMA journal_size_limit = {LOG_KEPT};
+PRAGMA wal_autocheckpoint = 0;     -- the driver checkpoints on another connection
+PRAGMA journal_size_limit = {WAL_SIZE_LIMIT};
 """
 
-SHORT_PATIENCE: Final = 0.05
-"""Seconds that the others wait: a checkpoint waits for readers, and the writers for it."""
+BUSY_TIMEOUT_SECONDS: Final = 0.05
+"""Busy timeout of the other connections. Short, because writers wait while a checkpoint waits for readers."""
 
 STATEMENTS: Final = 250
-"""Statements kept prepared: one for each size of a batch, and the few others."""
+"""Size of the prepared statement cache: one insert per batch size, plus the other queries."""
 
-PATIENCE: Final = 5_000
-"""Milliseconds that the writing connection waits where somebody writes to the file with another program."""
+WRITE_BUSY_TIMEOUT_MS: Final = 5_000
+"""Busy timeout of the write connection, in case another program is writing to the file."""
 
 
 def create(path: Path) -> sqlite3.Connection:
-    """Open the file for writing, and lay it out if it is new. Raises what `translated` raises, and `UnknownFormat`."""
+    """Open the write connection, creating or upgrading the schema. Raises `StorageError`."""
     with translated(path):
         _require_writable(path)
         connection = connect(path)
         try:
             connection.execute("PRAGMA journal_mode = WAL")
-            connection.execute(f"PRAGMA busy_timeout = {PATIENCE}")
-            found = queries.lay_out(connection)
+            connection.execute(f"PRAGMA busy_timeout = {WRITE_BUSY_TIMEOUT_MS}")
+            version = queries.migrate(connection)
         except BaseException:
             connection.close()
             raise
-    if found > queries.FORMAT:
+    if version > queries.FORMAT:
         connection.close()
-        raise UnknownFormat(f"{path} has format {found}: this crdkit reads up to {queries.FORMAT}, use a newer one")
+        raise UnknownFormat(f"{path} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one")
     return connection
 
 
 def connect(path: Path) -> sqlite3.Connection:
-    """Open a connection in SQLite's own autocommit mode; whoever uses it is one thread at a time."""
+    """Open an autocommit connection, for use by one thread at a time."""
     connection = sqlite3.connect(
-        path, timeout=SHORT_PATIENCE, isolation_level=None, check_same_thread=False, cached_statements=STATEMENTS
+        path, timeout=BUSY_TIMEOUT_SECONDS, isolation_level=None, check_same_thread=False, cached_statements=STATEMENTS
     )
     try:
         connection.executescript(SETTINGS)
@@ -69,16 +70,23 @@ def connect(path: Path) -> sqlite3.Connection:
 
 
 def _require_writable(path: Path) -> None:
-    """SQLite opens a file for reading alone if it may not write; a server could not serve so."""
+    """Create the file with mode 0600, or fail if it is not writable; SQLite would silently open it read-only."""
     os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
 
 
 def make_directory(directory: Path) -> None:
-    """Create the data directory, and see that its name is on disk too."""
+    """Create the data directory durably, if it does not exist."""
     if directory.is_dir():
         return
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-    descriptor = os.open(directory.parent, os.O_RDONLY)
+    sync_directory(directory.parent)
+
+
+def sync_directory(directory: Path) -> None:
+    """Flush a directory's entries to disk, except on Windows, which cannot open directories."""
+    if sys.platform == "win32":
+        return
+    descriptor = os.open(directory, os.O_RDONLY)
     try:
         os.fsync(descriptor)
     finally:
@@ -87,7 +95,7 @@ def make_directory(directory: Path) -> None:
 
 @contextmanager
 def translated(path: Path) -> Iterator[None]:
-    """Raise SQLite's and the system's errors as the store's own."""
+    """Convert SQLite and OS errors to `StorageError`."""
     try:
         yield
     except sqlite3.Error as error:
@@ -97,25 +105,25 @@ def translated(path: Path) -> Iterator[None]:
 
 
 def storage_error(error: sqlite3.Error, path: Path) -> StorageError:
-    """Say in the store's words what SQLite says."""
-    # The code is missing where Python itself refuses; the low byte of an extended code is the code.
+    """Convert a SQLite error to a storage error."""
+    # Errors raised by the Python module have no code. The low byte of an extended code is the primary code.
     match getattr(error, "sqlite_errorcode", 0) & 0xFF:
         case sqlite3.SQLITE_FULL:
-            return DiskFull(f"no room to write {path}: the disk is full")
+            return DiskFull(f"cannot write {path}: the disk is full")
         case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_PERM:
-            return ReadOnly(f"{path} may not be written: {error}")
+            return ReadOnly(f"{path} is not writable: {error}")
         case sqlite3.SQLITE_CORRUPT | sqlite3.SQLITE_NOTADB:
-            return Corrupted(f"{path} is damaged: {error}")
+            return Corrupted(f"{path} is corrupt: {error}")
         case _:
             return StorageError(f"{path}: {error}")
 
 
 def system_error(error: OSError, path: Path) -> StorageError:
-    """Say in the store's words what the system says."""
+    """Convert an OS error to a storage error."""
     match error.errno:
         case errno.ENOSPC | errno.EDQUOT:
-            return DiskFull(f"no room to write {path}: the disk is full")
+            return DiskFull(f"cannot write {path}: the disk is full")
         case errno.EACCES | errno.EPERM | errno.EROFS:
-            return ReadOnly(f"{path} may not be written: {error.strerror}")
+            return ReadOnly(f"{path} is not writable: {error.strerror}")
         case _:
             return StorageError(f"{path}: {error.strerror}")

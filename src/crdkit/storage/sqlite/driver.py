@@ -1,4 +1,4 @@
-"""The driver: hands writes to the committer and reads to threads, tells of changes, and keeps the file in order."""
+"""The SQLite driver: batches writes, runs reads in threads, and schedules checkpoints and compaction."""
 
 from __future__ import annotations
 
@@ -13,15 +13,28 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
+from typing_extensions import override
+
 from crdkit.storage.errors import Corrupted, StorageClosed, StorageError
+from crdkit.storage.expiry import Expirer, TimeToLive
 from crdkit.storage.lock import DirectoryLock
-from crdkit.storage.retention import DEFAULT_RETENTION, INTERVAL, CompactionSchedule, Retention
+from crdkit.storage.retention import DEFAULT_RETENTION, CompactionSchedule, Retention, compact_periodically
 from crdkit.storage.sqlite import connections, queries
 from crdkit.storage.sqlite.batches import Batch, Write
 from crdkit.storage.sqlite.committer import Committer, Job
-from crdkit.storage.sqlite.integrity import Check
+from crdkit.storage.sqlite.integrity import IntegrityCheck
 from crdkit.storage.sqlite.readers import Readers
-from crdkit.storage.types import Change, Entry, Event, FutureRevision, Page, Precondition, Revision, require_present
+from crdkit.storage.types import (
+    Change,
+    Entry,
+    Event,
+    FutureRevision,
+    LocalDriver,
+    Page,
+    Precondition,
+    Revision,
+    require_present,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -29,102 +42,124 @@ if TYPE_CHECKING:
 logger = logging.getLogger(__name__)
 
 CHECKPOINT_SIZE: Final = 4 * 1024 * 1024
-"""Bytes written to the log (about) that are worth copying into the main file."""
+"""Approximate bytes written to the write-ahead log between checkpoints."""
 
 ROW_OVERHEAD: Final = 8 * 1024
-"""About what a row adds to the log besides its value: the log holds whole pages."""
+"""Approximate log bytes per row besides its value; the log holds whole pages."""
 
 COMPACTION_STEP: Final = 500
-"""Revisions forgotten at a time; writes that come meanwhile wait for one step at most."""
+"""Revisions compacted per transaction, which bounds how long writes wait."""
 
 CHECK_AFTER: Final = 2.0
-"""Seconds after which the file is checked: the start itself, and servers of a few seconds, are not held up."""
+"""Seconds before the integrity check starts, so that it does not slow down start-up or short-lived servers."""
 
 
-class SqliteDriver:
-    """A `Driver` on one file in a directory of its own. ``await SqliteDriver.open(directory)`` makes one.
+class SqliteDriver(LocalDriver):
+    """A `LocalDriver` backed by one SQLite file. Create one with `open`.
 
-    A write is answered when the log that has it has been flushed to disk. History outlives a restart.
+    A write returns after the write-ahead log has been flushed to disk. History survives restarts.
     """
 
     def __init__(
-        self, path: Path, lock: DirectoryLock, connection: sqlite3.Connection, state: Page, horizon: CompactionSchedule
+        self,
+        path: Path,
+        lock: DirectoryLock,
+        connection: sqlite3.Connection,
+        state: Page,
+        schedule: CompactionSchedule,
+        ttl: TimeToLive | None,
     ) -> None:
         self._loop = asyncio.get_running_loop()
-        # Whoever opens a store reads all of it first, and the keys, of which there may be many, are there once.
-        self._state: Page | None = state
+        # Handed to the cache's first read, which saves a second scan and a second copy of every key.
+        self._initial_state: Page | None = state
         self._path = path
         self._lock = lock
         self._connection = connection
-        self._horizon = horizon
-        self._standing = {entry.key: entry.revision for entry in state.entries}
-        self._committer = Committer(connection, path, self._hand_over)
+        self._schedule = schedule
+        self._revisions = {entry.key: entry.revision for entry in state.entries}
+        self._committer = Committer(connection, path, self._on_done)
         self._committing = False
         self._waiting: deque[Write | Job] = deque()
         self._revision = queries.newest(connection)
         self._readers = Readers(path)
-        self._keeper = ThreadPoolExecutor(1, thread_name_prefix="crdkit-checkpoint")
-        self._keeping: sqlite3.Connection | None = None
-        self._told: Callable[[Change], object] | None = None
-        self._unsaved = _size(path.with_name(path.name + "-wal"))
+        self._checkpointer = ThreadPoolExecutor(1, thread_name_prefix="crdkit-checkpoint")
+        self._checkpoint_connection: sqlite3.Connection | None = None
+        self._listener: Callable[[Change], object] | None = None
+        self._wal_bytes = _size(path.with_name(path.name + "-wal"))
         self._checkpointing: asyncio.Task[None] | None = None
         self._closed = False
+        self._expirer = Expirer(self, ttl)
+        if ttl is not None:
+            self._resume_expiry(state, queries.ages(connection, ttl.prefix))
         self._committer.start()
-        self._upkeep = asyncio.create_task(self._look_after(), name="storage upkeep")
-        self._check = Check(path)
+        self._compactor = asyncio.create_task(compact_periodically(self.compact_expired), name="storage compaction")
+        self._check = IntegrityCheck(path)
         self._checking = asyncio.create_task(self._verify(), name="storage check")
-        self._check_begun = False
-        self._damage: Corrupted | None = None
+        self._check_started = False
+        self._corruption: Corrupted | None = None
+
+    def _resume_expiry(self, state: Page, ages: dict[Revision, float]) -> None:
+        expiring = [entry for entry in state.entries if entry.revision in ages]
+        for entry in sorted(expiring, key=lambda entry: entry.revision):
+            self._expirer.observe(Change(entry.key, entry.value, entry.revision), ages[entry.revision])
 
     @classmethod
     async def open(
-        cls, directory: Path, *, retention: Retention = DEFAULT_RETENTION, clock: Callable[[], float] = time.monotonic
+        cls,
+        directory: Path,
+        *,
+        retention: Retention = DEFAULT_RETENTION,
+        clock: Callable[[], float] = time.monotonic,
+        ttl: TimeToLive | None = None,
     ) -> SqliteDriver:
-        """Open the store in a directory, which is created if need be. Raises `StorageError`."""
+        """Open the store in a directory, creating it if needed. Raises `StorageError`."""
         path = directory / connections.NAME
         lock, connection, state = await asyncio.to_thread(_prepare, directory)
         try:
             with connections.translated(path):
-                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock))
+                return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock), ttl)
         except BaseException:
             connection.close()
             lock.release()
             raise
 
+    @override
     async def get(self, key: str, *, at: Revision | None = None) -> Entry | None:
         return await self._readers.run(lambda connection: queries.get(connection, key, at))
 
+    @override
     async def read(self, prefix: str, *, at: Revision | None = None, after: str = "", limit: int = 0) -> Page:
-        state, self._state = self._state, None
+        state, self._initial_state = self._initial_state, None
         if state is not None and not prefix and at is None and not after and not limit and not self._closed:
             return state
         return await self._readers.run(lambda connection: queries.read(connection, prefix, at, after, limit))
 
+    @override
     def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> asyncio.Future[Revision]:
         return self._submit(key, value, expected, preconditions)
 
-    def put_in_turn(
-        self, key: str, values: Sequence[bytes], *, expected: Revision, preconditions: Sequence[Precondition] = ()
-    ) -> asyncio.Future[Revision]:
-        return self._submit(key, values[0], expected, preconditions, values[1:])
-
+    @override
     def delete(
         self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> asyncio.Future[Revision]:
         require_present(expected)
         return self._submit(key, None, expected, preconditions)
 
-    def set_listener(self, told: Callable[[Change], object]) -> None:
-        self._told = told
+    @override
+    def set_listener(self, listener: Callable[[Change], object]) -> None:
+        self._listener = listener
 
+    @override
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
         return await self._readers.run(lambda connection: queries.recent(connection, count, size))
 
+    @override
     async def revision(self) -> Revision:
         return self._revision
 
+    @override
     async def compact(self, before: Revision) -> None:
         if before > self._revision:
             raise FutureRevision(self._revision)
@@ -133,12 +168,14 @@ class SqliteDriver:
             oldest = Revision(min(oldest + COMPACTION_STEP, before))
             await self._job(functools.partial(queries.compact, upto=oldest))
 
+    @override
     async def close(self) -> None:
+        await self._expirer.stop()
         if self._closed:
             return
-        self._upkeep.cancel()
+        self._compactor.cancel()
         self._check.stop()
-        if not self._check_begun:
+        if not self._check_started:
             self._checking.cancel()
         last = self._job(lambda _: None, last=True)
         self._closed = True
@@ -146,49 +183,44 @@ class SqliteDriver:
         if self._checkpointing is not None:
             await asyncio.gather(self._checkpointing, return_exceptions=True)
         await asyncio.gather(self._checking, return_exceptions=True)
-        await asyncio.to_thread(self._let_go)
+        await asyncio.to_thread(self._release)
 
-    def _let_go(self) -> None:
+    def _release(self) -> None:
         self._committer.join()
         self._readers.close()
-        self._keeper.shutdown()
-        if self._keeping is not None:
-            self._keeping.close()
-        self._connection.close()  # the last to close copies the log into the main file
+        self._checkpointer.shutdown()
+        if self._checkpoint_connection is not None:
+            self._checkpoint_connection.close()
+        self._connection.close()  # closing the last connection checkpoints the log
         self._lock.release()
 
     def _submit(
-        self,
-        key: str,
-        value: bytes | None,
-        expected: Revision,
-        preconditions: Sequence[Precondition],
-        later: Sequence[bytes] = (),
+        self, key: str, value: bytes | None, expected: Revision, preconditions: Sequence[Precondition]
     ) -> asyncio.Future[Revision]:
         if self._closed:
             raise StorageClosed
-        if self._damage is not None:
-            raise self._damage
-        reply: asyncio.Future[Revision] = self._loop.create_future()
-        self._wait(Write(key, value, expected, preconditions, reply, later))
-        return reply
+        if self._corruption is not None:
+            raise Corrupted(str(self._corruption))
+        future: asyncio.Future[Revision] = self._loop.create_future()
+        self._enqueue(Write(key, value, expected, preconditions, future))
+        return future
 
     def _job(self, work: Callable[[sqlite3.Connection], object], *, last: bool = False) -> asyncio.Future[object]:
         if self._closed:
             raise StorageClosed
-        reply: asyncio.Future[object] = self._loop.create_future()
-        self._wait(Job(work, reply, last))
-        return reply
+        future: asyncio.Future[object] = self._loop.create_future()
+        self._enqueue(Job(work, future, last))
+        return future
 
-    def _wait(self, item: Write | Job) -> None:
+    def _enqueue(self, item: Write | Job) -> None:
         self._waiting.append(item)
         if len(self._waiting) == 1 and not self._committing:
-            self._loop.call_soon(self._hand_in)
+            self._loop.call_soon(self._submit_next)
 
-    def _hand_in(self) -> None:
-        """Give the committer all that waits, up to a job or a batch's bounds: what came in one turn of the loop shares a flush.
+    def _submit_next(self) -> None:
+        """Submit the next job, or as many waiting writes as fit in a batch.
 
-        It has one batch at a time: what comes meanwhile is the next, and is compared with how this one has ended.
+        Only one batch is in flight, so each write is checked against the outcome of the previous batch.
         """
         if self._committing or not self._waiting:
             return
@@ -197,115 +229,106 @@ class SqliteDriver:
             self._waiting.popleft()
             self._committer.submit(first)
             return
-        batch = Batch(self._standing, self._revision)
+        batch = Batch(self._revisions, self._revision)
         while self._waiting and isinstance(write := self._waiting[0], Write) and not batch.full:
-            batch.decide(write)
+            batch.add(write)
             self._waiting.popleft()
         self._committer.submit(batch)
 
-    def _hand_over(self, done: Batch | Job, result: object) -> None:
-        """Bring an outcome from the committer's thread to the event loop."""
-        # Where the loop is closed already, nobody waits for an answer.
+    def _on_done(self, done: Batch | Job, result: object) -> None:
+        """Pass a result from the commit thread to the event loop."""
+        # If the loop has closed, nothing is waiting for the result.
         with contextlib.suppress(RuntimeError):
             self._loop.call_soon_threadsafe(self._deliver, done, result)
 
     def _deliver(self, done: Batch | Job, result: object) -> None:
-        """Take the outcome, and let the next go to the disk while those are answered who waited for this one."""
+        """Handle a result, submitting the next batch first so that the disk stays busy."""
         self._committing = False
         if isinstance(done, Job):
-            self._hand_in()
-            _settle(done.reply, result)
+            self._submit_next()
+            _resolve(done.future, result)
         elif isinstance(result, Exception):
             done.fail(result)
-            self._hand_in()
+            self._submit_next()
         else:
-            self._take(done)
-            self._hand_in()
-            done.settle(cast("dict[Revision, bytes]", result))
+            self._publish(done)
+            self._submit_next()
+            done.resolve(cast("dict[Revision, bytes]", result))
 
-    def _take(self, batch: Batch) -> None:
-        """Tell of the changes before those are answered who made them."""
-        self._state = None
+    def _publish(self, batch: Batch) -> None:
+        """Report committed changes to the listener, and start a checkpoint if one is due."""
+        self._initial_state = None
         for change in batch.changes:
             self._revision = change.revision
-            if self._told is not None:
-                self._told(change)
-            self._unsaved += len(change.value or b"") + ROW_OVERHEAD
-        if self._unsaved > CHECKPOINT_SIZE and self._checkpointing is None and not self._closed:
-            self._unsaved = 0
+            self._expirer.observe(change)
+            if self._listener is not None:
+                self._listener(change)
+            self._wal_bytes += len(change.value or b"") + ROW_OVERHEAD
+        if self._wal_bytes > CHECKPOINT_SIZE and self._checkpointing is None and not self._closed:
+            self._wal_bytes = 0
             self._checkpointing = asyncio.create_task(self._checkpoint(), name="storage checkpoint")
 
     async def _checkpoint(self) -> None:
-        """Copy the log into the main file: most of it beside the writers, and while they wait the rest, so that it begins anew."""
+        """Checkpoint most of the log concurrently with writes, then pause them to finish and restart it."""
         try:
-            await self._loop.run_in_executor(self._keeper, self._copy_log, "PASSIVE")
+            await self._loop.run_in_executor(self._checkpointer, self._copy_log, "PASSIVE")
             await self._job(lambda _: self._copy_log("RESTART"))
         except StorageClosed:
             return
         except StorageError as error:
-            logger.warning(
-                "the write-ahead log could not be copied; it is tried again after the next writes: %s", error
-            )
+            logger.warning("checkpoint failed, will retry after more writes: %s", error)
         finally:
             self._checkpointing = None
 
     def _copy_log(self, mode: str) -> None:
         with connections.translated(self._path):
-            if self._keeping is None:
-                self._keeping = connections.connect(self._path)
-            queries.checkpoint(self._keeping, mode)
-
-    async def _look_after(self) -> None:
-        while True:
-            try:
-                await self.forget()
-            except StorageError as error:
-                logger.warning("old history could not be removed; it is tried again: %s", error)
-            await asyncio.sleep(INTERVAL)
+            if self._checkpoint_connection is None:
+                self._checkpoint_connection = connections.connect(self._path)
+            queries.checkpoint(self._checkpoint_connection, mode)
 
     async def _verify(self) -> None:
-        """Read the whole file once, beside the requests. A damaged one takes no more writes: they might be lost, or make it worse."""
+        """Check the file's integrity once. A corrupt file accepts no more writes, since they might be lost."""
         await asyncio.sleep(CHECK_AFTER)
-        self._check_begun = True
+        self._check_started = True
         try:
             await asyncio.to_thread(self._check.run)
         except StorageClosed:
             return
         except Corrupted as error:
-            self._damage = error
-            logger.error("%s; restore it from a backup", error)  # noqa: TRY400 (nobody needs to know where it was found)
+            self._corruption = error
+            logger.error("%s; restore it from a backup", error)  # noqa: TRY400  # a traceback would not help
         except StorageError as error:
-            logger.warning("the file could not be checked: %s", error)
+            logger.warning("the integrity check could not run: %s", error)
 
-    async def forget(self) -> None:
-        """Compact what is older than history is kept."""
-        await self.compact(self._horizon.mark(self._revision))
+    async def compact_expired(self) -> None:
+        """Compact the history that is past its retention."""
+        await self.compact(self._schedule.mark(self._revision))
 
 
 def _prepare(directory: Path) -> tuple[DirectoryLock, sqlite3.Connection, Page]:
+    """Lock the directory, open the database and read its current state."""
     with connections.translated(directory):
         connections.make_directory(directory)
         lock = DirectoryLock(directory)
-    try:
-        connection = connections.create(directory / connections.NAME)
-        try:
-            with connections.translated(directory / connections.NAME):
-                return lock, connection, queries.read(connection, "", None, "", 0)
-        except BaseException:
-            connection.close()
-            raise
-    except BaseException:
-        lock.release()
-        raise
+    path = directory / connections.NAME
+    with contextlib.ExitStack() as on_failure, connections.translated(path):
+        on_failure.callback(lock.release)
+        if path.exists() and not _size(path):
+            logger.warning("%s is empty, starting with no objects", path)
+        connection = connections.create(path)
+        on_failure.callback(connection.close)
+        state = queries.read(connection, "", None, "", 0)
+        on_failure.pop_all()
+    return lock, connection, state
 
 
-def _settle(reply: asyncio.Future[object], result: object) -> None:
-    if reply.done():
+def _resolve(future: asyncio.Future[object], result: object) -> None:
+    if future.done():
         return
     if isinstance(result, Exception):
-        reply.set_exception(result)
+        future.set_exception(result)
     else:
-        reply.set_result(result)
+        future.set_result(result)
 
 
 def _size(path: Path) -> int:

@@ -1,4 +1,4 @@
-"""Looks once, beside everything else, whether the file is what was written to it."""
+"""An interruptible integrity check of the database file."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from crdkit.storage.sqlite import queries
 from crdkit.storage.sqlite.connections import connect, translated
 
 
-class Check:
-    """Reads the whole file in the thread that calls `run`; `stop`, from another, ends that."""
+class IntegrityCheck:
+    """Reads the whole file in the thread that calls `run`."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -22,21 +22,22 @@ class Check:
         self._stopped = False
 
     def run(self) -> None:
-        """Raise `Corrupted` for a damaged file, `StorageClosed` where it was stopped, and what else keeps it from reading."""
+        """Check the file. Raises `Corrupted`, `StorageClosed` if stopped, or another `StorageError`."""
         with translated(self._path), contextlib.closing(connect(self._path)) as connection:
             with self._lock:
                 self._connection = connection
             try:
-                found = None if self._stopped else queries.damage(connection)
+                problem = None if self._stopped else queries.quick_check(connection)
             finally:
                 with self._lock:
                     self._connection = None
                 if self._stopped:
                     raise StorageClosed
-        if found is not None:
-            raise Corrupted(f"{self._path} is damaged: {found}")
+        if problem is not None:
+            raise Corrupted(f"{self._path} is corrupt: {problem}")
 
     def stop(self) -> None:
+        """Interrupt the check from another thread."""
         with self._lock:
             self._stopped = True
             if self._connection is not None:

@@ -1,29 +1,39 @@
-"""The layout of the file, and every statement that reads or forgets.
+"""The database schema and its queries.
 
-Each commit is a row under its revision, deletions too; ``previous`` is the revision of the row it replaced (0: created). So a state of
-the past is for each key its last row up to then, and compaction finds what was replaced without searching.
+Every commit, including a deletion, is a row keyed by revision. The state at a revision is each key's last row up to
+it. ``previous`` is the revision that a row replaced (0 for a creation), so compaction needs no search.
 """
 
 from __future__ import annotations
 
-import functools
 import gc
 import sqlite3
-from collections.abc import Iterator
+import time
+import zlib
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import chain
 from operator import attrgetter
 from typing import Final
 
+from crdkit.gocompat import json
+from crdkit.storage.errors import Corrupted
 from crdkit.storage.keys import prefix_end
 from crdkit.storage.types import INITIAL_REVISION, Compacted, Entry, Event, EventKind, FutureRevision, Page, Revision
 
-FORMAT: Final = 1
-"""The layout's number, kept in the file; a change to the layout counts it up."""
+FORMAT: Final = 2
+"""The schema version, stored as SQLite's user_version."""
 
-LAYOUT: Final = f"""
+_SCHEMA: Final = f"""
 BEGIN IMMEDIATE;
 CREATE TABLE entries (
-    revision INTEGER PRIMARY KEY, key TEXT NOT NULL, previous INTEGER NOT NULL, deleted INTEGER NOT NULL, value BLOB NOT NULL
+    revision INTEGER PRIMARY KEY,
+    key TEXT NOT NULL,
+    previous INTEGER NOT NULL,
+    deleted INTEGER NOT NULL,
+    value BLOB NOT NULL,
+    checksum INTEGER,  -- CRC-32 of key and value
+    written REAL       -- Unix time, for expiry
 );
 CREATE INDEX entries_by_key ON entries (key, revision, deleted);
 CREATE TABLE compaction (revision INTEGER NOT NULL);
@@ -32,39 +42,86 @@ PRAGMA user_version = {FORMAT};
 COMMIT;
 """  # noqa: S608 - constants
 
+_UPGRADE_FROM_1: Final = """
+BEGIN IMMEDIATE;
+ALTER TABLE entries ADD COLUMN checksum INTEGER;
+ALTER TABLE entries ADD COLUMN written REAL;
+UPDATE entries SET
+    checksum = initial_checksum(CAST(key AS BLOB), CAST(value AS BLOB), deleted), written = strftime('%s', 'now');
+PRAGMA user_version = 2;
+COMMIT;
+"""
+
 # In a query with max() and no other aggregate, SQLite takes the other columns from the row that has the maximum.
-STANDING: Final = """
+_LIVE_ROWS: Final = """
     SELECT key, max(revision) AS revision, deleted FROM entries INDEXED BY entries_by_key
     WHERE key >= ? AND key > ? AND key < ? AND revision <= ?
     GROUP BY key HAVING NOT deleted
 """
 
-READ: Final = f"SELECT key, value, revision FROM entries WHERE revision IN (SELECT revision FROM ({STANDING} ORDER BY key LIMIT ?))"  # noqa: S608
-"""Finds by key and fetches by revision, which is the order on disk."""
+_READ: Final = f"""
+    SELECT CAST(key AS BLOB), CAST(value AS BLOB), checksum, revision FROM entries
+    WHERE revision IN (SELECT revision FROM ({_LIVE_ROWS} ORDER BY key LIMIT ?))
+"""  # noqa: S608 - a constant
+"""Selects by key but fetches by revision, which is the order on disk."""
 
 _key = attrgetter("key")
 
-Row = tuple[Revision, str, Revision, bool, bytes]
-"""Revision, key, previous, deleted, value."""
+Row = tuple[Revision, str, Revision, bool, bytes, int, float]
+"""Revision, key, previous, deleted, value, checksum, write time."""
 
 
-def lay_out(connection: sqlite3.Connection) -> int:
-    """Create the tables in a new file; tell the file's format."""
-    found = _number(connection, "PRAGMA user_version")
-    if found == 0:
-        connection.executescript(LAYOUT)
-        return FORMAT
-    return found
+def migrate(connection: sqlite3.Connection) -> int:
+    """Create or upgrade the schema and return its version, which exceeds `FORMAT` for a newer crdkit's file."""
+    version = _number(connection, "PRAGMA user_version")
+    if version == 0:
+        connection.executescript(_SCHEMA)
+    elif version == 1:
+        connection.create_function("initial_checksum", 3, _initial_checksum)
+        connection.executescript(_UPGRADE_FROM_1)
+    return max(version, FORMAT)
 
 
-@functools.cache
-def insertion(count: int) -> str:
-    """Give the statement that adds ``count`` rows: one statement is one transaction, and costs one turn at Python's lock."""
-    return "INSERT INTO entries VALUES " + ", ".join(["(?, ?, ?, ?, ?)"] * count)  # noqa: S608 - marks only
+def _initial_checksum(key: bytes, value: bytes, deleted: bool) -> int | None:
+    """Return the checksum for a row that has none yet, or None to mark it corrupt if it is not an object."""
+    try:
+        key.decode()
+        is_intact = deleted or "name" in json.decode(value)["metadata"]
+    except (json.JsonError, UnicodeError, KeyError, TypeError):
+        return None
+    return _checksum(key, value) if is_intact else None
+
+
+def _checksum(key: bytes, value: bytes) -> int:
+    return zlib.crc32(value, zlib.crc32(key))
+
+
+def _is_intact(key: bytes | None, value: bytes | None, checksum: int | None) -> bool:
+    return key is not None and value is not None and _checksum(key, value) == checksum
+
+
+def _verified(key: bytes, value: bytes, checksum: int | None, revision: Revision) -> Entry:
+    if not _is_intact(key, value, checksum):
+        raise Corrupted(
+            f"the stored value of {key.decode(errors='replace')} is corrupt (checksum mismatch);"
+            ' restore a backup, or run "crdkit repair" to remove the object'
+        )
+    return Entry(key.decode(), value, revision)
+
+
+def make_row(revision: Revision, key: str, previous: Revision, value: bytes | None) -> Row:
+    """Return the row for a write made now. ``value`` is None for a deletion."""
+    return revision, key, previous, value is None, value or b"", _checksum(key.encode(), value or b""), time.time()
+
+
+def insert(connection: sqlite3.Connection, rows: Sequence[Row]) -> None:
+    """Insert rows with one statement, which is one transaction and releases the GIL only once."""
+    placeholders = ", ".join(["(?, ?, ?, ?, ?, ?, ?)"] * len(rows))
+    connection.execute(f"INSERT INTO entries VALUES {placeholders}", list(chain.from_iterable(rows)))  # noqa: S608
 
 
 def newest(connection: sqlite3.Connection) -> Revision:
-    """Tell the newest revision; that row may be compacted already, if it is a deletion."""
+    """Return the current revision. Its row may be gone, if it was a deletion that has been compacted."""
     return Revision(
         _number(
             connection, "SELECT max(c.revision, coalesce((SELECT max(revision) FROM entries), 0)) FROM compaction AS c"
@@ -73,88 +130,97 @@ def newest(connection: sqlite3.Connection) -> Revision:
 
 
 def compacted(connection: sqlite3.Connection) -> Revision:
-    """Tell the oldest revision whose state can be read."""
+    """Return the oldest readable revision."""
     return Revision(_number(connection, "SELECT revision FROM compaction"))
 
 
-def standing(connection: sqlite3.Connection) -> dict[str, Revision]:
-    """Tell where every key stands."""
-    found: dict[str, Revision] = {}
-    # The index holds all of it, in this order: a key's last row is the one that counts.
-    for key, revision, deleted in connection.execute(
-        "SELECT key, revision, deleted FROM entries INDEXED BY entries_by_key ORDER BY key, revision"
+def ages(connection: sqlite3.Connection, prefix: str) -> dict[Revision, float]:
+    """Return the seconds since each revision under ``prefix`` was written."""
+    query = "SELECT revision, max(? - coalesce(written, 0), 0) FROM entries WHERE key >= ? AND key < ?"
+    return dict(connection.execute(query, (time.time(), prefix, prefix_end(prefix))))
+
+
+def salvage(connection: sqlite3.Connection) -> tuple[list[Entry], list[Entry]]:
+    """Return the intact and the corrupt current entries, without relying on keys or their index."""
+    intact: list[Entry] = []
+    corrupt: list[Entry] = []
+    for key, value, checksum, revision in connection.execute(
+        "SELECT CAST(key AS BLOB), CAST(value AS BLOB), checksum, revision FROM entries NOT INDEXED"
+        " WHERE NOT deleted AND revision NOT IN (SELECT previous FROM entries)"
     ):
-        if not deleted:
-            found[key] = revision
-        else:
-            found.pop(key, None)
-    return found
+        entry = Entry(key.decode(errors="replace"), value or b"", revision)
+        (intact if _is_intact(key, value, checksum) else corrupt).append(entry)
+    return intact, corrupt
 
 
-def value_of(connection: sqlite3.Connection, revision: Revision) -> bytes:
-    row: tuple[bytes] = connection.execute("SELECT value FROM entries WHERE revision = ?", (revision,)).fetchone()
-    return row[0]
+def entry_at(connection: sqlite3.Connection, revision: Revision) -> Entry:
+    """Return the entry written at a revision. Raises `Corrupted`."""
+    query = "SELECT CAST(key AS BLOB), CAST(value AS BLOB), checksum, revision FROM entries WHERE revision = ?"
+    row = connection.execute(query, (revision,)).fetchone()
+    if row is None:
+        raise Corrupted(f"revision {revision} is missing from the store")
+    return _verified(*row)
 
 
 def get(connection: sqlite3.Connection, key: str, at: Revision | None) -> Entry | None:
+    """Implement `Driver.get`."""
     row = connection.execute(
-        "SELECT value, revision, deleted FROM entries WHERE key = ? AND revision <= ? ORDER BY revision DESC LIMIT 1",
-        (key, _readable(connection, at)),
+        "SELECT revision, deleted FROM entries WHERE key = ? AND revision <= ? ORDER BY revision DESC LIMIT 1",
+        (key, _read_revision(connection, at)),
     ).fetchone()
-    return None if row is None or row[2] else Entry(key, row[0], Revision(row[1]))
+    return None if row is None or row[1] else entry_at(connection, row[0])
 
 
 def read(connection: sqlite3.Connection, prefix: str, at: Revision | None, after: str, limit: int) -> Page:
-    revision = _readable(connection, at)
-    place = (prefix, after, prefix_end(prefix), revision)
-    with _uncollected():
-        entries = [
-            Entry(key, value, Revision(at)) for key, value, at in connection.execute(READ, (*place, limit or -1))
-        ]
+    """Implement `Driver.read`. Raises `Corrupted` if a value fails its checksum."""
+    revision = _read_revision(connection, at)
+    bounds = (prefix, after, prefix_end(prefix), revision)
+    with _gc_paused():
+        entries = [_verified(*row) for row in connection.execute(_READ, (*bounds, limit or -1))]
     entries.sort(key=_key)
-    remaining = _count(connection, place) - len(entries) if limit and len(entries) == limit else 0
+    remaining = _count(connection, bounds) - len(entries) if limit and len(entries) == limit else 0
     return Page(entries, revision, more=remaining > 0, remaining=remaining)
 
 
 @contextmanager
-def _uncollected() -> Iterator[None]:
-    """Look for no garbage while many objects are made, none of which is any: that would take a third of the time."""
-    collects = gc.isenabled()
+def _gc_paused() -> Iterator[None]:
+    """Pause garbage collection, which would take a third of the time of loading a large store."""
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if collects:
+        if was_enabled:
             gc.enable()
 
 
-def _count(connection: sqlite3.Connection, place: tuple[str, str, str, Revision]) -> int:
-    return _number(connection, f"SELECT count(*) FROM ({STANDING})", *place)  # noqa: S608 - a constant
+def _count(connection: sqlite3.Connection, bounds: tuple[str, str, str, Revision]) -> int:
+    return _number(connection, f"SELECT count(*) FROM ({_LIVE_ROWS})", *bounds)  # noqa: S608 - a constant
 
 
 def recent(connection: sqlite3.Connection, count: int, size: int) -> tuple[Revision, list[Event]]:
-    """Give the newest events within the bounds, and the revision after which none is missing."""
+    """Implement `Driver.recent`. The history stops short of any corrupt row."""
     last = newest(connection)
     oldest = Revision(max(last - count, compacted(connection)))
-    rows = connection.execute(
-        "SELECT e.revision, e.key, e.deleted, e.value, p.value, e.previous FROM entries AS e"
-        " LEFT JOIN entries AS p ON p.revision = e.previous WHERE e.revision > ? ORDER BY e.revision DESC",
-        (oldest,),
-    )
+    query = "SELECT revision, previous, deleted FROM entries WHERE revision > ? ORDER BY revision DESC"
     events: list[Event] = []
-    for revision, key, deleted, value, before, previous in rows:
-        size -= len(value)
-        if size < 0:
-            oldest = Revision(revision)
+    for revision, previous, deleted in connection.execute(query, (oldest,)).fetchall():
+        try:
+            entry, replaced = entry_at(connection, revision), entry_at(connection, previous) if previous else None
+        except Corrupted:
+            oldest = revision
             break
-        entry = Entry(key, before, Revision(previous)) if previous else None
-        events.append(Event(EventKind.DELETE if deleted else EventKind.PUT, key, value, Revision(revision), entry))
+        size -= len(entry.value)
+        if size < 0:
+            oldest = revision
+            break
+        events.append(Event(EventKind.DELETE if deleted else EventKind.PUT, entry.key, entry.value, revision, replaced))
     events.reverse()
     return oldest, events
 
 
 def compact(connection: sqlite3.Connection, upto: Revision) -> None:
-    """Forget, in one transaction, what was replaced up to ``upto``."""
+    """Delete the rows superseded at or before revision ``upto``, in one transaction."""
     connection.execute("BEGIN IMMEDIATE")
     try:
         since = compacted(connection)
@@ -173,21 +239,21 @@ def compact(connection: sqlite3.Connection, upto: Revision) -> None:
 
 
 def checkpoint(connection: sqlite3.Connection, mode: str) -> None:
-    """Copy the write-ahead log into the main file: ``PASSIVE`` as it stands now, ``RESTART`` so that the log begins anew.
+    """Copy the write-ahead log into the database file, in ``PASSIVE`` or ``RESTART`` mode.
 
-    The latter gives up where a reader still needs the log; the next checkpoint comes round again.
+    ``RESTART`` gives up if a reader still needs the log; the next checkpoint tries again.
     """
     connection.execute(f"PRAGMA wal_checkpoint({mode})").fetchall()
 
 
-def damage(connection: sqlite3.Connection) -> str | None:
-    """Tell what is wrong with the file, if anything: this reads all of it."""
-    found: str = connection.execute("PRAGMA quick_check(1)").fetchone()[0]
-    return None if found == "ok" else found
+def quick_check(connection: sqlite3.Connection) -> str | None:
+    """Read the whole file and return SQLite's description of the first structural problem, or None."""
+    result: str = connection.execute("PRAGMA quick_check(1)").fetchone()[0]
+    return None if result == "ok" else result
 
 
-def _readable(connection: sqlite3.Connection, at: Revision | None) -> Revision:
-    """Tell the revision to read at. Raises what a driver raises for one that it cannot read."""
+def _read_revision(connection: sqlite3.Connection, at: Revision | None) -> Revision:
+    """Return the revision to read at. Raises `Compacted` or `FutureRevision`."""
     last = newest(connection)
     if at is None:
         return last

@@ -1,4 +1,4 @@
-"""Reads in threads, each in one snapshot of the file."""
+"""A thread pool for snapshot reads."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 class Readers:
-    """A few threads, and as many connections, opened when first needed."""
+    """Reader threads and their connections, which are opened on first use."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -28,7 +28,7 @@ class Readers:
         self._closed = False
 
     async def run(self, read: Callable[[sqlite3.Connection], T]) -> T:
-        """Read in a thread; all that ``read`` asks is answered from one state."""
+        """Call ``read`` in a thread, inside one read transaction."""
         if self._closed:
             raise StorageClosed
         return await asyncio.get_running_loop().run_in_executor(self._threads, self._read, read)
@@ -52,7 +52,7 @@ class Readers:
             return connect(self._path)
 
     def close(self) -> None:
-        """Wait for the reads under way, and close the connections."""
+        """Wait for running reads and close the connections."""
         self._closed = True
         self._threads.shutdown()
         while not self._idle.empty():

@@ -1,0 +1,33 @@
+"""``crdkit repair``: remove corrupt objects from a SQLite store."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from crdkit.cli import options
+
+
+@click.command(short_help="Remove corrupt objects from the data directory.")
+@options.data_dir
+@click.option("--dry-run", is_flag=True, help="Only list the corrupt objects, and exit with 1 if there are any.")
+def repair(*, data_dir: Path | None, dry_run: bool) -> None:
+    """Remove objects whose stored values are corrupt, so that the server can start again.
+
+    The server must be stopped. Each removed value is saved to a file, from which you can recreate the object.
+    The garbage collector deletes the dependents of a removed object; serve with --no-controllers to prevent that.
+    """
+    from crdkit.storage.backup import repair_directory  # noqa: PLC0415 (keeps --help fast)
+    from crdkit.storage.errors import StorageError  # noqa: PLC0415
+
+    try:
+        corrupt = repair_directory(options.store_directory(data_dir), dry_run=dry_run)
+    except StorageError as error:
+        raise click.ClickException(str(error)) from error
+    for key, file in corrupt.items():
+        click.echo(f"Corrupt: {key}" if dry_run else f"Removed {key}; its value is saved in {file}")
+    if not corrupt:
+        click.echo("No corrupt objects found.")
+    elif dry_run:
+        raise SystemExit(1)

@@ -1,0 +1,85 @@
+"""Translation between etcd's keys and values and those that the rest of the server sees."""
+
+from __future__ import annotations
+
+import logging
+from typing import Protocol
+
+from crdkit.storage.etcd.messages import KeyValue, WatchEvent
+from crdkit.storage.types import Change, Entry, Event, EventKind, Revision
+
+logger = logging.getLogger(__name__)
+
+
+class ValueDecoder(Protocol):
+    """Selects and decodes the values in an etcd that other API servers may write to."""
+
+    def handles(self, key: str) -> bool:
+        """Return whether a key can belong to a served resource. This depends only on its first directory."""
+
+    def decode(self, key: str, value: bytes) -> bytes:
+        """Convert a stored value to JSON. Raises `ValueError` if that is not possible."""
+
+
+class Keyspace:
+    """Maps keys under ``etcd_root`` to keys under ``key_root``. Without a decoder, all values pass through."""
+
+    def __init__(self, etcd_root: str, key_root: str, decoder: ValueDecoder | None) -> None:
+        self._etcd_root = etcd_root.rstrip("/").encode()
+        self._key_root, self._decoder = key_root, decoder
+        self.prefix = self._etcd_root + b"/"
+        self.unreadable: dict[str, str] = {}
+        """An error message for each key whose current value cannot be decoded."""
+
+    def etcd_key(self, key: str) -> bytes:
+        """Return the etcd form of a key or key prefix."""
+        relative = key[len(self._key_root) :]
+        return self._etcd_root + relative.encode() if relative else self.prefix
+
+    def skip(self, last: bytes) -> bytes:
+        """Return the etcd key to continue a scan after, skipping the rest of an ignored directory."""
+        if self._key(last) is not None:
+            return last
+        directory = last[: last.find(b"/", len(self.prefix)) + 1]
+        return directory + b"\xff" if directory else last
+
+    def entry(self, pair: KeyValue, *, is_current: bool = False) -> Entry | None:
+        """Decode a pair, or return None if it is ignored or unreadable. A current pair updates `unreadable`."""
+        key = self._key(pair.key)
+        if key is None:
+            return None
+        try:
+            value = pair.value if self._decoder is None else self._decoder.decode(key, pair.value)
+        except ValueError as error:
+            if is_current:
+                self.unreadable[key] = f"cannot read the value of etcd key {pair.key.decode(errors='replace')}: {error}"
+                logger.warning("%s", self.unreadable[key])
+            return None
+        return Entry(key, value, Revision(pair.revision))
+
+    def change(self, event: WatchEvent, *, is_current: bool = False) -> Change | None:
+        """Decode a watch event, or return None if it is ignored or unreadable. A current event updates `unreadable`."""
+        key = self._key(event.entry.key)
+        if key is None:
+            return None
+        if is_current:
+            self.unreadable.pop(key, None)
+        if event.deleted:
+            return Change(key, None, Revision(event.entry.revision))
+        entry = self.entry(event.entry, is_current=is_current)
+        return None if entry is None else Change(key, entry.value, entry.revision)
+
+    def event(self, event: WatchEvent) -> Event | None:
+        """Decode a past watch event together with the entry that it replaced."""
+        change = self.change(event)
+        if change is None:
+            return None
+        previous = None if event.previous is None else self.entry(event.previous)
+        kind = EventKind.DELETE if change.value is None else EventKind.PUT
+        return Event(kind, change.key, change.value or b"", change.revision, previous)
+
+    def _key(self, etcd_key: bytes) -> str | None:
+        if not etcd_key.startswith(self.prefix):
+            return None
+        key = self._key_root + str(etcd_key[len(self._etcd_root) :], "utf-8", "surrogateescape")
+        return key if self._decoder is None or self._decoder.handles(key) else None
