@@ -43,7 +43,7 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         code, told = crdkit("restore", str(tmp_path / "backup"), *where)
         assert code == 1
         assert told.startswith("Error: there are ")
-        assert told.endswith(" objects already: --replace lets them go\n")
+        assert told.endswith(" objects: --replace lets them go\n")
         assert crdkit("restore", str(tmp_path / "backup"), "--replace", *where)[0] == 0
         assert namespaces(one) == namespaces(two)
     # From etcd into a directory of its own.
@@ -63,7 +63,7 @@ def test_options_that_do_not_go_together() -> None:
     for arguments, told in (
         (("--memory", *where), "--memory and --etcd-endpoints exclude each other"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
-        (("--etcd-endpoints", "ftp://x"), "'ftp://x' is no address of an etcd: it looks like https://host:2379"),
+        (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
         (("--etcd-certfile", __file__, *where), "--etcd-certfile and --etcd-keyfile belong together"),
     ):
         code, output = crdkit("serve", *arguments)
@@ -74,7 +74,5 @@ def test_options_that_do_not_go_together() -> None:
 def test_the_library_that_is_missing_is_told_for_a_clone_and_for_an_index(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
     monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
-    with pytest.raises(
-        StorageError, match=r"pip install -e '\.\[etcd\]' in a clone, else pip install 'crdkit\[etcd\]'$"
-    ):
+    with pytest.raises(StorageError, match=r"pip install 'crdkit\[etcd\]'"):
         importlib.import_module("crdkit.storage.etcd.client")

@@ -1,4 +1,4 @@
-"""The end of namespaces: what is told while something is left, and that all goes in the end."""
+"""Namespace deletion and the conditions that report its progress."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ async def controller(registry: Registry) -> Any:
     await controller.stop()
 
 
-async def hold(api: Api, namespace: str) -> None:
-    """A namespace with one object in it that a finalizer holds, and one that nothing does."""
+async def populate(api: Api, namespace: str) -> None:
+    """Create a namespace with two objects, one of which has a finalizer."""
     await api.define()
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
     assert (await api.ask("create", body=body, of=NAMESPACES)).code == 201
@@ -37,18 +37,18 @@ async def hold(api: Api, namespace: str) -> None:
     await api.ask("create", body=kiln("free"), namespace=namespace)
 
 
-def test_what_is_left_is_told_in_the_conditions() -> None:
+def test_conditions_report_remaining_content() -> None:
     remains = Remains(Counter({"crates.example.com": 2, "configmaps.": 1}), Counter({"example.com/hold": 2}))
-    told = {kind: (state, message) for kind, state, _, message in conditions(remains)}
-    assert told["NamespaceContentRemaining"] == (
+    reported = {kind: (state, message) for kind, state, _, message in conditions(remains)}
+    assert reported["NamespaceContentRemaining"] == (
         "True",
         "Some resources are remaining: configmaps. has 1 resource instances, crates.example.com has 2 resource instances",
     )
-    assert told["NamespaceFinalizersRemaining"] == (
+    assert reported["NamespaceFinalizersRemaining"] == (
         "True",
         "Some content in the namespace has finalizers remaining: example.com/hold in 2 resource instances",
     )
-    assert told["NamespaceDeletionContentFailure"][0] == "False"
+    assert reported["NamespaceDeletionContentFailure"][0] == "False"
 
 
 def test_a_condition_keeps_the_time_of_its_last_change() -> None:
@@ -58,16 +58,16 @@ def test_a_condition_keeps_the_time_of_its_last_change() -> None:
     assert (times["NamespaceContentRemaining"], times["NamespaceFinalizersRemaining"]) == ("now", "then")
 
 
-async def test_a_namespace_goes_with_all_it_holds(
+async def test_namespace_is_deleted_with_its_content(
     api: Api, registry: Registry, controller: NamespaceController
 ) -> None:
-    await hold(api, "n")
-    answer = await api.ask("delete", "n", of=NAMESPACES)
-    assert (answer.code, answer.body["status"]["phase"]) == (200, "Terminating")
+    await populate(api, "n")
+    response = await api.ask("delete", "n", of=NAMESPACES)
+    assert (response.code, response.body["status"]["phase"]) == (200, "Terminating")
     await until(lambda: b"SomeResourcesRemain" in registry.cache.get("/registry/namespaces/n").value)  # type: ignore[union-attr]
     assert (await api.ask("get", "free", namespace="n")).code == 404
-    refused = await api.ask("create", body=kiln("late"), namespace="n")
-    assert refused.message == (
+    rejected = await api.ask("create", body=kiln("late"), namespace="n")
+    assert rejected.message == (
         'kilns.example.com "late" is forbidden: unable to create new content in namespace n because it is being terminated'
     )
     await api.ask(
@@ -76,16 +76,16 @@ async def test_a_namespace_goes_with_all_it_holds(
     await until(lambda: registry.cache.get("/registry/namespaces/n") is None)
 
 
-async def test_without_a_controller_it_stays(api: Api) -> None:
-    await hold(api, "n")
+async def test_namespace_stays_terminating_without_the_controller(api: Api) -> None:
+    await populate(api, "n")
     await api.ask("delete", "n", of=NAMESPACES)
     assert (await api.ask("get", "n", of=NAMESPACES)).body["status"]["phase"] == "Terminating"
     assert (await api.ask("get", "free", namespace="n")).code == 200
 
 
-async def test_the_namespaces_of_the_start_stay(api: Api) -> None:
-    answer = await api.ask("delete", "default", of=NAMESPACES)
-    assert (answer.code, answer.message) == (
+async def test_system_namespaces_cannot_be_deleted(api: Api) -> None:
+    response = await api.ask("delete", "default", of=NAMESPACES)
+    assert (response.code, response.message) == (
         403,
         'namespaces "default" is forbidden: this namespace may not be deleted',
     )

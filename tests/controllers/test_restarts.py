@@ -1,4 +1,4 @@
-"""What a server that ended left undone, the next one does: definitions, namespaces and dependents that were on their way out go."""
+"""Deletions of CRDs, namespaces and dependents resume after a restart."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, until
 
 NAMESPACES = ("", "v1", "namespaces")
 KILNS = "/registry/example.com/kilns/"
-DEFINITION = "/registry/apiextensions.k8s.io/customresourcedefinitions/kilns.example.com"
+CRD_KEY = "/registry/apiextensions.k8s.io/customresourcedefinitions/kilns.example.com"
 
 
 @pytest.fixture
@@ -31,41 +31,41 @@ async def running(store: Path, *, controllers: bool = True) -> AsyncIterator[Api
     await cache.start()
     registry = Registry(cache, V1_36)
     await registry.start()
-    beside = ControllerManager(registry, grace=0)
+    manager = ControllerManager(registry, grace=0)
     if controllers:
-        await beside.start()
+        await manager.start()
     yield Api(registry)
     if controllers:
-        await beside.stop()
+        await manager.stop()
     await registry.stop()
     await cache.close()
 
 
-async def test_a_definition_that_was_marked_goes_with_its_objects(store: Path) -> None:
+async def test_crd_deletion_resumes(store: Path) -> None:
     async with running(store) as api:
         await api.define()
         for number in range(5):
             await api.ask("create", body=kiln(f"a{number}"))
         assert (await api.ask("delete", "kilns.example.com", of=DEFINITIONS)).code == 200
-        assert api.registry.cache.get(DEFINITION) is not None
+        assert api.registry.cache.get(CRD_KEY) is not None
     async with running(store) as api:
-        await until(lambda: api.registry.cache.get(DEFINITION) is None)
+        await until(lambda: api.registry.cache.get(CRD_KEY) is None)
         assert not api.registry.cache.list(KILNS).entries
 
 
-async def test_a_definition_that_waited_for_its_objects_waits_on(store: Path) -> None:
+async def test_crd_keeps_waiting_for_finalizers(store: Path) -> None:
     async with running(store) as api:
         await api.define()
         await api.ask("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}))
         await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
         await until(lambda: b'"deletionTimestamp"' in api.registry.cache.list(KILNS).entries[0].value)
     async with running(store) as api:
-        answer = await api.ask("patch", "held", {"metadata": {"finalizers": None}}, type=MERGE)
-        assert answer.code == 200
-        await until(lambda: api.registry.cache.get(DEFINITION) is None)
+        response = await api.ask("patch", "held", {"metadata": {"finalizers": None}}, type=MERGE)
+        assert response.code == 200
+        await until(lambda: api.registry.cache.get(CRD_KEY) is None)
 
 
-async def test_a_namespace_goes_with_what_it_holds(store: Path) -> None:
+async def test_namespace_deletion_resumes(store: Path) -> None:
     async with running(store, controllers=False) as api:
         await api.define()
         await api.ask(
@@ -79,7 +79,7 @@ async def test_a_namespace_goes_with_what_it_holds(store: Path) -> None:
 
 
 @pytest.mark.parametrize("policy", ["Background", "Foreground"])
-async def test_dependents_go_with_their_owner(store: Path, policy: str) -> None:
+async def test_garbage_collection_resumes(store: Path, policy: str) -> None:
     async with running(store, controllers=False) as api:
         await api.define()
         uid = (await api.ask("create", body=kiln("owner"))).body["metadata"]["uid"]

@@ -1,4 +1,4 @@
-"""Migrating objects to their storage version, and what a definition tells of it."""
+"""Storage version migration and its effect on a CRD's status."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def webhook() -> FakeWebhook:
 
 @asynccontextmanager
 async def migrating(cache: Cache, webhook: FakeWebhook) -> AsyncIterator[Api]:
-    """A server that migrates, on a store that stays."""
+    """Run a registry and the migration controller on an existing cache."""
     registry = Registry(cache, V1_36, conversion=ConverterFactory(webhook))
     await registry.start()
     controller = StorageMigration(registry, patience=0.05, visible=0.01)
@@ -65,27 +65,28 @@ def migration(name: str, resource: str = "kilns", group: str = "example.com") ->
     }
 
 
-async def begin(api: Api, name: str = "m", **what: str) -> None:
-    assert (await api.ask("create", body=migration(name, **what), of=MIGRATIONS)).code == 201
+async def create_migration(api: Api, name: str = "m", **target: str) -> None:
+    assert (await api.ask("create", body=migration(name, **target), of=MIGRATIONS)).code == 201
 
 
 async def outcome(api: Api, name: str = "m") -> list[tuple[str, str, str, str]]:
-    """The conditions of a migration that has ended."""
+    """Wait for a migration to finish and return its conditions."""
     async with asyncio.timeout(5):
         while True:
             status = (await api.ask("get", name, of=MIGRATIONS)).body["status"]
             found = [
-                (one["type"], one["status"], one["reason"], one["message"]) for one in status.get("conditions") or ()
+                (item["type"], item["status"], item["reason"], item["message"])
+                for item in status.get("conditions") or ()
             ]
             if found and found[0][1] == "False":
                 return found
             await asyncio.sleep(0.01)
 
 
-async def told(api: Api) -> tuple[list[str], str, int]:
-    """The stored versions of the definition, what its condition says, and of which generation."""
+async def crd_migration_status(api: Api) -> tuple[list[str], str, int]:
+    """Return the CRD's storedVersions and the message and generation of its StorageMigrating condition."""
     status = (await api.ask("get", NAME, of=DEFINITIONS)).body["status"]
-    condition = next(one for one in status["conditions"] if one["type"] == "StorageMigrating")
+    condition = next(item for item in status["conditions"] if item["type"] == "StorageMigrating")
     return status["storedVersions"], condition["message"], condition["observedGeneration"]
 
 
@@ -99,11 +100,11 @@ COMPLETED = ("Running", "False", "MigrationCompleted", "Migration completed")
 SUCCEEDED = ("Succeeded", "True", "StorageVersionMigrationSucceeded", "")
 
 
-def failed(why: str) -> tuple[str, str, str, str]:
-    return ("Failed", "True", "StorageVersionMigrationFailed", why)
+def failed(message: str) -> tuple[str, str, str, str]:
+    return ("Failed", "True", "StorageVersionMigrationFailed", message)
 
 
-async def test_objects_are_written_anew_in_the_storage_version(api):
+async def test_objects_are_rewritten_in_the_storage_version(api):
     await api.define(versions=versions("v1beta1"))
     for name in ("a", "b"):
         await api.ask("create", body=kiln(name, version="v1beta1", spec={"heat": 1}), version="v1beta1")
@@ -111,34 +112,34 @@ async def test_objects_are_written_anew_in_the_storage_version(api):
     await api.ask("create", body=kiln("new"))
     before = {entry.key: entry for entry in api.registry.cache.list(KEY).entries}
     assert before[KEY + "a"].value.startswith(b'{"apiVersion":"example.com/v1beta1"')
-    await begin(api)
+    await create_migration(api)
     assert await outcome(api) == [COMPLETED, SUCCEEDED]
     after = {entry.key: entry for entry in api.registry.cache.list(KEY).entries}
     assert all(entry.value.startswith(b'{"apiVersion":"example.com/v1"') for entry in after.values())
     assert after[KEY + "new"] == before[KEY + "new"]
-    shown = (await api.ask("get", "a")).body
-    assert (shown["spec"], shown["metadata"]["generation"]) == ({"heat": 1}, 1)
+    obj = (await api.ask("get", "a")).body
+    assert (obj["spec"], obj["metadata"]["generation"]) == ({"heat": 1}, 1)
     message = "The migration has succeeded and the stored versions have been updated"
-    assert await told(api) == (["v1"], message, 2)
+    assert await crd_migration_status(api) == (["v1"], message, 2)
 
 
-async def test_a_definition_that_changes_meanwhile_keeps_its_stored_versions(api, webhook):
+async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webhook):
     await api.define(versions=versions("v1beta1"), conversion=conversion())
     await api.ask("create", body=kiln("a", version="v1beta1"), version="v1beta1")
     await switch(api)
     webhook.held["a"] = asyncio.Event()
-    await begin(api)
+    await create_migration(api)
     while not webhook.asked:  # noqa: ASYNC110
         await asyncio.sleep(0.001)
-    assert await told(api) == (["v1beta1", "v1"], "Migration m is running", 2)
+    assert await crd_migration_status(api) == (["v1beta1", "v1"], "Migration m is running", 2)
     await switch(api, "v1beta1")
     webhook.held["a"].set()
     assert await outcome(api) == [COMPLETED, SUCCEEDED]
     message = "The migration has succeeded but the stored versions have not been updated due to a generation mismatch"
-    assert await told(api) == (["v1beta1", "v1"], message, 3)
+    assert await crd_migration_status(api) == (["v1beta1", "v1"], message, 3)
 
 
-async def test_an_object_that_cannot_be_converted_fails_it(api, webhook):
+async def test_conversion_failure_fails_the_migration(api, webhook):
     await api.define(versions=versions("v1beta1"), conversion=conversion())
     await api.ask("create", body=kiln("a", version="v1beta1"), version="v1beta1")
     await switch(api)
@@ -146,14 +147,14 @@ async def test_an_object_that_cannot_be_converted_fails_it(api, webhook):
         **review,
         "response": {**review["response"], "result": {"status": "Failed", "message": "no"}},
     }
-    await begin(api)
-    why = "migration encountered unhandled error: conversion webhook for example.com/v1beta1, Kind=Kiln failed: no"
-    assert await outcome(api) == [COMPLETED, failed(why)]
-    assert await told(api) == (["v1"], "The migration has failed", 2)
+    await create_migration(api)
+    message = "migration encountered unhandled error: conversion webhook for example.com/v1beta1, Kind=Kiln failed: no"
+    assert await outcome(api) == [COMPLETED, failed(message)]
+    assert await crd_migration_status(api) == (["v1"], "The migration has failed", 2)
 
 
-async def test_a_migration_goes_on_after_a_restart():
-    """The first server stops while the second of three objects is on its way."""
+async def test_migration_resumes_after_a_restart():
+    """The first server stops while converting the second of three objects."""
     webhook, cache = FakeWebhook(), Cache(MemoryDriver())
     await cache.start()
     async with migrating(cache, webhook) as api:
@@ -162,25 +163,25 @@ async def test_a_migration_goes_on_after_a_restart():
             await api.ask("create", body=kiln(name, version="v1beta1"), version="v1beta1")
         await switch(api)
         webhook.held["b"] = asyncio.Event()
-        await begin(api)
+        await create_migration(api)
         while webhook.converted[-1:] != ["b"]:  # noqa: ASYNC110
             await asyncio.sleep(0.001)
-        assert [one["type"] for one in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
+        assert [item["type"] for item in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
             "Running"
         ]
     del webhook.held["b"]
     async with migrating(cache, webhook) as api:
         assert await outcome(api) == [COMPLETED, SUCCEEDED]
-        assert (await told(api))[0] == ["v1"]
+        assert (await crd_migration_status(api))[0] == ["v1"]
     assert [name for name in webhook.converted if name == "a"] == ["a"], "what is written anew stays so"
     assert all(entry.value.startswith(b'{"apiVersion":"example.com/v1"') for entry in cache.list(KEY).entries)
     await cache.close()
 
 
-async def test_one_after_the_other(api):
+async def test_migrations_of_one_resource_all_complete(api):
     await api.define(versions=versions("v1"))
     for name in ("b", "a", "c"):
-        await begin(api, name)
+        await create_migration(api, name)
     for name in ("a", "b", "c"):
         assert await outcome(api, name) == [COMPLETED, SUCCEEDED]
 
@@ -207,20 +208,20 @@ async def test_one_after_the_other(api):
         ("", "configmaps", SUCCEEDED),
     ],
 )
-async def test_resources_without_a_definition(api, group, resource, outcomes):
-    await begin(api, group=group, resource=resource)
+async def test_resources_without_a_crd(api, group, resource, outcomes):
+    await create_migration(api, group=group, resource=resource)
     assert await outcome(api) == [COMPLETED, outcomes]
 
 
-async def test_a_migration_that_is_deleted_while_it_waits_is_forgotten(api):
-    await begin(api)
+async def test_deleted_migration_does_not_block_the_next(api):
+    await create_migration(api)
     await asyncio.sleep(0.01)
     assert (await api.ask("delete", "m", of=MIGRATIONS)).code == 200
-    await begin(api, "next")
+    await create_migration(api, "next")
     assert await outcome(api, "next") == [COMPLETED, failed("resource does not exist in discovery")]
 
 
-def test_what_is_open():
+def test_pending_migrations():
     new = {"metadata": {}, "status": {}}
     assert is_open(new)
     assert is_open(started(new, "now"))
@@ -233,7 +234,7 @@ def test_what_is_open():
     ("switches", "controllers", "served"),
     [({}, True, True), ({}, False, False), ({"true": ""}, False, True), ({"false": ""}, True, False)],
 )
-async def test_migrations_are_served_where_somebody_migrates_or_asks_for_them(switches, controllers, served):
+async def test_api_is_served_with_controllers_or_by_runtime_config(switches, controllers, served):
     apis = RuntimeConfig.parse(f"storagemigration.k8s.io/v1beta1={value}" for value in switches)
     registry = Registry(Cache(MemoryDriver()), V1_36, controllers=controllers, apis=apis)
     assert (registry.find(*MIGRATIONS) is not None) is served
@@ -285,14 +286,14 @@ def condition(kind: str, **fields: Json) -> Json:
         ({"conditions": [condition("Succeeded")]}, []),
     ],
 )
-async def test_what_a_status_may_not_be(webhook, given, causes):
+async def test_status_validation(webhook, given, causes):
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36)
     await registry.start()
     api = Api(registry)
-    await begin(api)
-    answer = await status(api, **given)
-    assert (answer.causes if causes else answer.code) == (causes or 200)
+    await create_migration(api)
+    response = await status(api, **given)
+    assert (response.causes if causes else response.code) == (causes or 200)
     await registry.stop()
     await cache.close()

@@ -117,7 +117,7 @@ class Writer:
         self.longest = max(self.longest, now() - asked)
         if code == UNKNOWN:
             assert answer["reason"] == "Timeout"
-            assert "does not answer" in answer["message"] or "have not come" in answer["message"]
+            assert "is not responding" in answer["message"] or "timed out waiting for revision" in answer["message"]
         return code, answer
 
 

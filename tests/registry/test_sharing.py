@@ -33,7 +33,7 @@ async def apis(etcd: Etcd, request: pytest.FixtureRequest) -> AsyncIterator[list
     registries = []
     for _ in range(2):
         driver = await EtcdDriver.open(
-            etcd.settings(root=f"/{request.node.name}", compacts=False), forms=StoredValueDecoder(V1_36)
+            etcd.settings(root=f"/{request.node.name}", compacts=False), decoder=StoredValueDecoder(V1_36)
         )
         cache = Cache(driver)
         await cache.start()

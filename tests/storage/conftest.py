@@ -1,4 +1,4 @@
-"""Every driver, and a cache above each."""
+"""Fixtures for each local driver, with and without a cache."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An etcd of a test's own: on free ports, in a directory of its own, quick to elect itself."""
+"""Throwaway etcd servers on free ports."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Etcd:
     """One member, which can be killed and started again on the same data."""
 
     def __init__(self, *options: str, scheme: str = "http") -> None:
-        # In memory where there is such a place: no test is about its disk.
+        # Use a RAM disk if there is one; no test depends on etcd's disk.
         shm = Path("/dev/shm")
         self.directory = Path(tempfile.mkdtemp(prefix="crdkit-etcd-", dir=shm if os.access(shm, os.W_OK) else None))
         self._client, self._peer = free_ports(2)
@@ -100,7 +100,7 @@ class Etcd:
             self._process = None
 
     def pause(self) -> None:
-        """Let it stand still: it takes connections, and does not answer."""
+        """Freeze the process, so that it accepts connections but does not respond."""
         assert self._process is not None
         self._process.send_signal(signal.SIGSTOP)
 
@@ -115,7 +115,7 @@ class Etcd:
 
 @contextmanager
 def running() -> Iterator[Etcd]:
-    """An etcd that runs as long as the context lasts."""
+    """Run an etcd for the duration of the context."""
     etcd = Etcd()
     etcd.start()
     try:
@@ -125,7 +125,7 @@ def running() -> Iterator[Etcd]:
 
 
 class Cluster:
-    """Several members that know each other."""
+    """An etcd cluster of several members."""
 
     def __init__(self, size: int) -> None:
         self.members = [Etcd() for _ in range(size)]

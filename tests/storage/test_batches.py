@@ -1,4 +1,4 @@
-"""A batch decides each write as if those before it had been committed, and takes all back where none was."""
+"""Conflict detection and rollback within a SQLite batch."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 from crdkit.storage.sqlite.batches import COUNT, SIZE, Batch, Write
 from crdkit.storage.types import ABSENT, Change, Conflict, Entry, Precondition, Revision
 
-STANDING = {"/a": Revision(101), "/b": Revision(102)}
+REVISIONS = {"/a": Revision(101), "/b": Revision(102)}
 
 
 def write(key: str, value: bytes | None, expected: int, *preconditions: Precondition) -> Write:
@@ -17,39 +17,39 @@ def write(key: str, value: bytes | None, expected: int, *preconditions: Precondi
 
 
 async def test_each_write_sees_those_before_it() -> None:
-    standing = dict(STANDING)
-    batch = Batch(standing, Revision(102))
-    made, changed, gone = write("/c", b"1", ABSENT), write("/c", b"2", 103), write("/a", None, 101)
-    late, stale, guarded = (
+    revisions = dict(REVISIONS)
+    batch = Batch(revisions, Revision(102))
+    created, changed, deleted = write("/c", b"1", ABSENT), write("/c", b"2", 103), write("/a", None, 101)
+    late, stale, conditional = (
         write("/c", b"3", 103),
         write("/a", b"", 101),
         write("/d", b"", ABSENT, Precondition("/b", Revision(99))),
     )
-    for one in (made, changed, gone, late, stale, guarded):
-        batch.decide(one)
+    for pending in (created, changed, deleted, late, stale, conditional):
+        batch.add(pending)
     assert batch.changes == [
         Change("/c", b"1", Revision(103)),
         Change("/c", b"2", Revision(104)),
         Change("/a", None, Revision(105)),
     ]
-    assert batch.row_values == [103, "/c", 0, False, b"1", 104, "/c", 103, False, b"2", 105, "/a", 101, True, b""]
-    assert standing == {"/b": 102, "/c": 104}
-    assert batch.unread() == [102]
-    batch.settle({Revision(102): b"b"})
-    assert [one.reply.result() for one in (made, changed, gone)] == [103, 104, 105]
-    for refused, key, current in (
+    assert [row[:4] for row in batch.rows] == [(103, "/c", 0, False), (104, "/c", 103, False), (105, "/a", 101, True)]
+    assert revisions == {"/b": 102, "/c": 104}
+    assert batch.conflicting_revisions() == [102]
+    batch.resolve({Revision(102): b"b"})
+    assert [pending.future.result() for pending in (created, changed, deleted)] == [103, 104, 105]
+    for rejected, key, current in (
         (late, "/c", Entry("/c", b"2", Revision(104))),
         (stale, "/a", None),
-        (guarded, "/b", Entry("/b", b"b", Revision(102))),
+        (conditional, "/b", Entry("/b", b"b", Revision(102))),
     ):
         with pytest.raises(Conflict) as conflict:
-            refused.reply.result()
+            rejected.future.result()
         assert (conflict.value.key, conflict.value.current) == (key, current)
 
 
-async def test_what_was_not_committed_is_taken_back() -> None:
-    standing = dict(STANDING)
-    batch = Batch(standing, Revision(102))
+async def test_failed_batch_is_rolled_back() -> None:
+    revisions = dict(REVISIONS)
+    batch = Batch(revisions, Revision(102))
     writes = [
         write("/c", b"1", ABSENT),
         write("/c", None, 103),
@@ -57,24 +57,24 @@ async def test_what_was_not_committed_is_taken_back() -> None:
         write("/a", None, 104),
         write("/b", b"", 7),
     ]
-    for one in writes:
-        batch.decide(one)
-    writes[0].reply.cancel()
+    for pending in writes:
+        batch.add(pending)
+    writes[0].future.cancel()
     batch.fail(OSError("no disk"))
-    assert standing == STANDING
-    for one in writes[1:]:
+    assert revisions == REVISIONS
+    for pending in writes[1:]:
         with pytest.raises(OSError, match="no disk"):
-            one.reply.result()
+            pending.future.result()
 
 
-async def test_it_is_full_of_many_or_of_large_ones() -> None:
+async def test_batch_is_limited_by_count_and_size() -> None:
     batch = Batch({}, Revision(100))
-    batch.decide(write("/a", b"x" * SIZE, ABSENT))
+    batch.add(write("/a", b"x" * SIZE, ABSENT))
     assert not batch.full
-    batch.decide(write("/b", b"x", ABSENT))
+    batch.add(write("/b", b"x", ABSENT))
     assert batch.full
     batch = Batch({}, Revision(100))
     for number in range(COUNT):
         assert not batch.full
-        batch.decide(write(f"/{number}", b"", ABSENT))
+        batch.add(write(f"/{number}", b"", ABSENT))
     assert batch.full

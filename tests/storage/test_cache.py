@@ -1,7 +1,8 @@
+"""Reads, writes, watches and callbacks of the watch cache."""
+
 from __future__ import annotations
 
 import asyncio
-import logging
 import tracemalloc
 from collections.abc import Callable
 from pathlib import Path
@@ -27,7 +28,6 @@ from crdkit.storage.types import (
     EventKind,
     FutureRevision,
     Page,
-    Precondition,
     Revision,
     WatchOverflow,
 )
@@ -40,49 +40,13 @@ async def test_a_write_can_be_read_when_it_returns(cache: Cache) -> None:
     assert (cache.get("/a"), cache.revision, len(cache)) == (None, second, 0)
 
 
-async def test_after_a_refusal_the_cause_can_be_read(cache: Cache) -> None:
+async def test_conflicting_write_is_visible_after_a_conflict(cache: Cache) -> None:
     first = await cache.put("/a", b"1", expected=ABSENT)
     results = await asyncio.gather(
         cache.put("/a", b"2", expected=first), cache.put("/a", b"3", expected=first), return_exceptions=True
     )
     assert isinstance(results[1], Conflict)
     assert cache.get("/a") == results[1].current == Entry("/a", b"2", Revision(first + 1))
-
-
-async def test_what_is_put_in_turn_are_changes_of_their_own(cache: Cache) -> None:
-    with cache.watch("/a") as subscription:
-        first = await cache.put_in_turn(
-            "/a", [b"1", b"2", b"3"], expected=ABSENT, preconditions=[Precondition("/b", ABSENT)]
-        )
-        told = [
-            (event.value, event.revision, event.previous and event.previous.value)
-            for event in await subscription.next()
-        ]
-    assert told == [(b"1", first, None), (b"2", first + 1, b"1"), (b"3", first + 2, b"2")]
-    assert (cache.get("/a"), cache.revision) == (Entry("/a", b"3", Revision(first + 2)), first + 2)
-    assert (await cache.list_at("/a", at=Revision(first + 1))).entries == [Entry("/a", b"2", Revision(first + 1))]
-    await cache.put("/a", b"4", expected=Revision(first + 2))
-
-
-async def test_of_what_is_put_in_turn_all_is_refused_or_nothing(cache: Cache) -> None:
-    first = await cache.put("/a", b"1", expected=ABSENT)
-    attempts = (("/a", ABSENT, []), ("/b", ABSENT, [Precondition("/a", Revision(first + 1))]))
-    for key, expected, preconditions in attempts:
-        with pytest.raises(Conflict) as refused:
-            await cache.put_in_turn(key, [b"2", b"3"], expected=expected, preconditions=preconditions)
-        assert refused.value.current == Entry("/a", b"1", first)
-    assert (cache.revision, len(cache)) == (first, 1)
-
-
-async def test_who_writes_at_the_same_time_meets_the_last_of_what_is_put_in_turn(cache: Cache) -> None:
-    first, other, late = await asyncio.gather(
-        cache.put_in_turn("/a", [b"1", b"2"], expected=ABSENT),
-        cache.put("/b", b"1", expected=ABSENT),
-        cache.put("/a", b"3", expected=ABSENT),
-        return_exceptions=True,
-    )
-    assert isinstance(late, Conflict)
-    assert (other, late.current) == (first + 2, Entry("/a", b"2", Revision(first + 1)))
 
 
 async def test_a_list_is_in_order_and_in_pages(cache: Cache) -> None:
@@ -113,9 +77,7 @@ async def test_an_earlier_state_can_be_listed(cache: Cache) -> None:
     st.lists(st.tuples(st.sampled_from(["/x/a", "/x/b", "/x/c", "/x/cc", "/y/a"]), st.booleans()), max_size=25),
     st.data(),
 )
-async def test_earlier_states_are_told_as_the_driver_tells_them(
-    steps: list[tuple[str, bool]], data: st.DataObject
-) -> None:
+async def test_snapshots_match_the_driver(steps: list[tuple[str, bool]], data: st.DataObject) -> None:
     driver = MemoryDriver()
     cache = Cache(driver)
     await cache.start()
@@ -134,18 +96,17 @@ async def test_earlier_states_are_told_as_the_driver_tells_them(
 
 
 async def test_a_watch_begins_where_a_list_ends(cache: Cache) -> None:
-    """Ordered, once, none missing: whatever is written around the list."""
     keys = [f"/x/{number:03}" for number in range(200)]
     writes = [asyncio.ensure_future(cache.put(key, b"", expected=ABSENT)) for key in keys]
     await writes[50]
     page = cache.list("/x/")
     with cache.watch("/x/", after=page.revision) as events:
         await asyncio.gather(*writes)
-        told: list[Event] = []
-        while len(told) + len(page.entries) < len(keys):
-            told += await anext(events)
-    assert [event.revision for event in told] == list(range(page.revision + 1, INITIAL_REVISION + 201))
-    assert {entry.key for entry in page.entries} | {event.key for event in told} == set(keys)
+        received: list[Event] = []
+        while len(received) + len(page.entries) < len(keys):
+            received += await anext(events)
+    assert [event.revision for event in received] == list(range(page.revision + 1, INITIAL_REVISION + 201))
+    assert {entry.key for entry in page.entries} | {event.key for event in received} == set(keys)
 
 
 async def test_a_watch_resumes_from_any_revision(cache: Cache) -> None:
@@ -156,7 +117,7 @@ async def test_a_watch_resumes_from_any_revision(cache: Cache) -> None:
             assert [event.revision for event in await anext(events)] == list(range(after + 1, INITIAL_REVISION + 6))
 
 
-async def test_a_watch_tells_its_prefix_alone(cache: Cache) -> None:
+async def test_watch_is_limited_to_its_prefix(cache: Cache) -> None:
     with cache.watch("/x/a") as events, cache.watch("/y/") as others:
         for key in ("/x/a", "/x/b", "/x/ab", "/y", "/x/a/deep"):
             await cache.put(key, b"", expected=ABSENT)
@@ -164,7 +125,7 @@ async def test_a_watch_tells_its_prefix_alone(cache: Cache) -> None:
         assert others.idle
 
 
-async def test_events_tell_what_stood_before(cache: Cache) -> None:
+async def test_events_include_the_previous_entry(cache: Cache) -> None:
     with cache.watch("") as events:
         first = await cache.put("/a", b"1", expected=ABSENT)
         second = await cache.put("/a", b"2", expected=first)
@@ -176,13 +137,13 @@ async def test_events_tell_what_stood_before(cache: Cache) -> None:
         ]
 
 
-async def test_a_watch_from_before_the_history_is_refused(driver: MemoryDriver) -> None:
+async def test_watch_before_the_history_is_compacted(driver: MemoryDriver) -> None:
     cache = Cache(driver, history_count=2)
     await cache.start()
     revisions = [await cache.put(f"/{number}", b"", expected=ABSENT) for number in range(4)]
-    with pytest.raises(Compacted) as refused:
+    with pytest.raises(Compacted) as raised:
         cache.watch("", after=revisions[0])
-    assert refused.value.oldest == revisions[1]
+    assert raised.value.oldest == revisions[1]
     with cache.watch("", after=revisions[1]) as events:
         assert [event.revision for event in await anext(events)] == revisions[2:]
     with pytest.raises(FutureRevision):
@@ -191,7 +152,7 @@ async def test_a_watch_from_before_the_history_is_refused(driver: MemoryDriver) 
 
 
 async def test_the_history_is_bounded_by_the_bytes_that_it_keeps() -> None:
-    """What stands is there anyway: only what was replaced counts, and a little for each event."""
+    """Only replaced values and a per-event overhead count; current values are in memory anyway."""
     cache = Cache(MemoryDriver(), history_size=2_500)
     await cache.start()
     start = cache.revision
@@ -203,28 +164,28 @@ async def test_the_history_is_bounded_by_the_bytes_that_it_keeps() -> None:
         revisions.append(
             await cache.put("/0", bytes(1_000), expected=revisions[-1] if len(revisions) > 4 else revisions[0])
         )
-    with pytest.raises(Compacted) as refused:
+    with pytest.raises(Compacted) as raised:
         cache.watch("", after=start)
-    assert start < refused.value.oldest < revisions[-1]
-    with cache.watch("", after=refused.value.oldest) as events:
+    assert start < raised.value.oldest < revisions[-1]
+    with cache.watch("", after=raised.value.oldest) as events:
         assert [event.previous and len(event.previous.value) for event in await anext(events)] == [1_000, 1_000]
     await cache.close()
 
 
-@pytest.mark.parametrize("owed", [BufferLimit(count=2), BufferLimit(size=25)])
-async def test_a_slow_watcher_is_overrun_and_the_others_are_not(cache: Cache, owed: BufferLimit) -> None:
-    with cache.watch("", owed=owed) as slow, cache.watch("") as patient:
+@pytest.mark.parametrize("limit", [BufferLimit(count=2), BufferLimit(size=25)])
+async def test_only_the_slow_watcher_overflows(cache: Cache, limit: BufferLimit) -> None:
+    with cache.watch("", limit=limit) as slow, cache.watch("") as unlimited:
         for number in range(3):
             await cache.put(f"/{number}", bytes(10), expected=ABSENT)
         with pytest.raises(WatchOverflow):
             await anext(slow)
-        assert len(await anext(patient)) == 3
+        assert len(await anext(unlimited)) == 3
         with pytest.raises(WatchOverflow):
             await slow.next()
 
 
 @pytest.mark.parametrize("size", [1, 100_000])
-async def test_what_waits_is_taken_a_batch_at_a_time(cache: Cache, size: int) -> None:
+async def test_buffered_events_are_read_in_batches(cache: Cache, size: int) -> None:
     before = cache.revision
     with cache.watch("/a") as slow:
         revisions = [await cache.put(f"/a/{number}", bytes(size), expected=ABSENT) for number in range(250)]
@@ -238,14 +199,14 @@ async def test_what_waits_is_taken_a_batch_at_a_time(cache: Cache, size: int) ->
         late.close()
 
 
-async def test_a_deletion_is_as_large_as_what_went(cache: Cache) -> None:
+async def test_deletion_counts_the_deleted_value(cache: Cache) -> None:
     revisions = [await cache.put(f"/{number}", bytes(100_000), expected=ABSENT) for number in range(5)]
-    with cache.watch("", owed=BufferLimit(size=450_000)) as slow, cache.watch("") as patient:
+    with cache.watch("", limit=BufferLimit(size=450_000)) as slow, cache.watch("") as unlimited:
         for number, revision in enumerate(revisions):
             await cache.delete(f"/{number}", expected=revision)
         with pytest.raises(WatchOverflow):
             await anext(slow)
-        assert [len(await anext(patient)) for _ in range(3)] == [2, 2, 1]
+        assert [len(await anext(unlimited)) for _ in range(3)] == [2, 2, 1]
 
 
 async def test_one_event_larger_than_a_batch_is_a_batch(cache: Cache) -> None:
@@ -255,11 +216,11 @@ async def test_one_event_larger_than_a_batch_is_a_batch(cache: Cache) -> None:
         assert [[event.key for event in await anext(events)] for _ in range(2)] == [["/a"], ["/b"]]
 
 
-async def test_history_that_a_watch_begins_with_is_not_counted_as_owed(cache: Cache) -> None:
+async def test_backlog_does_not_count_against_the_buffer_limit(cache: Cache) -> None:
     before = cache.revision
     for number in range(5):
         await cache.put(f"/{number}", bytes(10), expected=ABSENT)
-    with cache.watch("", after=before, owed=BufferLimit(count=2)) as events:
+    with cache.watch("", after=before, limit=BufferLimit(count=2)) as events:
         for number in range(5, 7):
             await cache.put(f"/{number}", bytes(10), expected=ABSENT)
         assert len(await anext(events)) == 7
@@ -275,7 +236,7 @@ async def test_a_wait_for_events_may_be_limited(cache: Cache) -> None:
         assert [event.key for event in await events.next(within=60) or []] == ["/a"]
 
 
-async def test_a_closed_subscription_ends_after_what_waits(cache: Cache) -> None:
+async def test_closed_subscription_drains_its_buffer(cache: Cache) -> None:
     events = cache.watch("")
     await cache.put("/a", b"", expected=ABSENT)
     events.close()
@@ -297,7 +258,7 @@ async def test_closing_ends_a_waiting_subscription(cache: Cache) -> None:
         await cache.wait_for_revision(Revision(999))
 
 
-async def test_a_callback_sees_each_event_before_any_reader_is_answered(cache: Cache) -> None:
+async def test_callback_runs_before_the_write_returns(cache: Cache) -> None:
     index: dict[str, Revision] = {}
     end = cache.subscribe("/x/", lambda event: index.update({event.key: event.revision}))
     revision = await cache.put("/x/a", b"", expected=ABSENT)
@@ -308,17 +269,16 @@ async def test_a_callback_sees_each_event_before_any_reader_is_answered(cache: C
     assert index == {"/x/a": revision}
 
 
-async def test_a_failing_callback_concerns_itself_alone(cache: Cache, caplog: pytest.LogCaptureFixture) -> None:
+async def test_failing_callback_does_not_affect_others(cache: Cache, caplog: pytest.LogCaptureFixture) -> None:
     cache.subscribe("", lambda event: 1 // (event.revision - event.revision))
     seen: list[str] = []
     cache.subscribe("", lambda event: seen.append(event.key))
-    with caplog.at_level(logging.CRITICAL + 1):
-        await cache.put("/a", b"", expected=ABSENT)
+    await cache.put("/a", b"", expected=ABSENT)
     assert seen == ["/a"]
-    assert "a subscriber of the cache failed on /a" in caplog.text or not caplog.records
+    assert "a subscriber of the cache failed on /a" in caplog.text
 
 
-async def test_a_restarted_cache_knows_state_and_history(tmp_path: Path) -> None:
+async def test_restart_loads_state_and_history(tmp_path: Path) -> None:
     cache = Cache(await SqliteDriver.open(tmp_path))
     await cache.start()
     first = await cache.put("/a", b"1", expected=ABSENT)
@@ -333,7 +293,7 @@ async def test_a_restarted_cache_knows_state_and_history(tmp_path: Path) -> None
     await cache.close()
 
 
-async def test_what_is_written_past_the_cache_is_seen() -> None:
+async def test_direct_driver_writes_are_visible() -> None:
     driver = MemoryDriver()
     cache = Cache(driver)
     await cache.start()
@@ -345,7 +305,7 @@ async def test_what_is_written_past_the_cache_is_seen() -> None:
 
 
 class WritingDriver(MemoryDriver):
-    """A store that somebody writes to while the cache loads it."""
+    """A store that is written to while the cache loads it."""
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
         found = await super().recent(count=count, size=size)
@@ -353,7 +313,7 @@ class WritingDriver(MemoryDriver):
         return found
 
 
-async def test_what_is_written_while_the_state_is_loaded_is_seen() -> None:
+async def test_writes_during_loading_are_visible() -> None:
     driver = WritingDriver()
     await driver.put("/before", b"1", expected=ABSENT)
     cache = Cache(driver)
@@ -363,13 +323,13 @@ async def test_what_is_written_while_the_state_is_loaded_is_seen() -> None:
 
 
 class FailingDriver(MemoryDriver):
-    """A store that tells of changes which nobody can make sense of."""
+    """A store that reports malformed changes."""
 
-    def set_listener(self, told: Callable[[Change], object]) -> None:
-        super().set_listener(lambda change: told(Change(cast("str", 0), change.value, change.revision)))
+    def set_listener(self, listener: Callable[[Change], object]) -> None:
+        super().set_listener(lambda change: listener(Change(cast("str", 0), change.value, change.revision)))
 
 
-async def test_a_cache_that_lost_its_driver_says_so(caplog: pytest.LogCaptureFixture) -> None:
+async def test_cache_stops_after_a_driver_failure(caplog: pytest.LogCaptureFixture) -> None:
     cache = Cache(FailingDriver())
     await cache.start()
     events = cache.watch("")
@@ -378,7 +338,7 @@ async def test_a_cache_that_lost_its_driver_says_so(caplog: pytest.LogCaptureFix
     assert await events.next() is None
     with pytest.raises(AttributeError):
         await cache.put("/b", b"", expected=ABSENT)
-    assert "the store's changes can no longer be followed" in caplog.text
+    assert "the watch cache has stopped following the store" in caplog.text
     await cache.close()
 
 
@@ -400,8 +360,8 @@ async def test_ten_thousand_entries_stay_near_their_size(tmp_path: Path) -> None
     await cache.close()
 
 
-async def test_changes_need_not_follow_one_another() -> None:
-    """Another store may count revisions that are none of ours, or have several changes in one."""
+async def test_revisions_need_not_be_consecutive() -> None:
+    """A shared store may skip revisions, or change several keys in one."""
     cache = Cache(MemoryDriver())
     await cache.start()
     cache._apply(Change("/a", b"1", Revision(200)))
@@ -411,3 +371,9 @@ async def test_changes_need_not_follow_one_another() -> None:
     with cache.watch("", after=Revision(150)) as events:
         assert [event.revision for event in await anext(events)] == [200, 200, 207]
     await cache.close()
+
+
+async def test_abandoned_wait_for_a_future_revision_leaves_nothing(cache: Cache) -> None:
+    with pytest.raises(TimeoutError):
+        await asyncio.wait_for(cache.wait_for_revision(Revision(10**9)), 0.001)
+    assert not cache._waiting

@@ -1,4 +1,4 @@
-"""What every driver promises."""
+"""The contract that every driver must meet."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ from crdkit.storage.types import (
 
 
 def changes_of(driver: Driver, *, after: Revision) -> AsyncIterator[Change]:
-    """What a driver tells of what it does from now on, where it stands at that revision."""
+    """Return the changes of a driver that is now at revision ``after``."""
     if isinstance(driver, SharedDriver):
         return _followed(driver, after)
     assert isinstance(driver, LocalDriver)
-    told: list[Change] = []
-    driver.set_listener(told.append)
-    return _told(told)
+    reported: list[Change] = []
+    driver.set_listener(reported.append)
+    return _replay(reported)
 
 
 async def _followed(driver: SharedDriver, after: Revision) -> AsyncIterator[Change]:
@@ -42,8 +42,8 @@ async def _followed(driver: SharedDriver, after: Revision) -> AsyncIterator[Chan
             yield change
 
 
-async def _told(changes: list[Change]) -> AsyncIterator[Change]:
-    """What has been told already: a change is told before its write is answered."""
+async def _replay(changes: list[Change]) -> AsyncIterator[Change]:
+    """Yield recorded changes; a local driver reports each one before its write returns."""
     for change in changes:
         yield change
 
@@ -62,36 +62,36 @@ async def test_the_first_commit_comes_after_the_revision_of_an_empty_store(drive
     assert await driver.revision() == INITIAL_REVISION + 1
 
 
-async def test_what_is_put_can_be_read(driver: Driver) -> None:
+async def test_put_then_get(driver: Driver) -> None:
     revision = await driver.put("/a", b"\x00\xff", expected=ABSENT)
     assert await driver.get("/a") == Entry("/a", b"\x00\xff", revision)
     assert await driver.get("/b") is None
 
 
-async def test_a_stale_put_is_refused_and_shows_what_is_there(driver: Driver) -> None:
+async def test_stale_put_conflicts_with_the_current_entry(driver: Driver) -> None:
     first = await driver.put("/a", b"1", expected=ABSENT)
     second = await driver.put("/a", b"2", expected=first)
-    with pytest.raises(Conflict) as refused:
+    with pytest.raises(Conflict) as raised:
         await driver.put("/a", b"3", expected=first)
-    assert (refused.value.key, refused.value.current) == ("/a", Entry("/a", b"2", second))
+    assert (raised.value.key, raised.value.current) == ("/a", Entry("/a", b"2", second))
 
 
-async def test_a_put_of_what_is_not_there_is_refused(driver: Driver) -> None:
-    with pytest.raises(Conflict) as refused:
+async def test_update_of_a_missing_key_conflicts(driver: Driver) -> None:
+    with pytest.raises(Conflict) as raised:
         await driver.put("/a", b"1", expected=Revision(101))
-    assert (refused.value.key, refused.value.current) == ("/a", None)
-    assert str(refused.value) == "/a does not exist"
+    assert (raised.value.key, raised.value.current) == ("/a", None)
+    assert str(raised.value) == "/a does not exist"
 
 
-async def test_a_second_creation_is_refused(driver: Driver) -> None:
+async def test_second_creation_conflicts(driver: Driver) -> None:
     first = await driver.put("/a", b"1", expected=ABSENT)
-    with pytest.raises(Conflict) as refused:
+    with pytest.raises(Conflict) as raised:
         await driver.put("/a", b"2", expected=ABSENT)
-    assert refused.value.current == Entry("/a", b"1", first)
-    assert str(refused.value) == "/a stands at revision 101"
+    assert raised.value.current == Entry("/a", b"1", first)
+    assert str(raised.value) == "/a is at revision 101"
 
 
-async def test_a_deletion_compares_too(driver: Driver) -> None:
+async def test_stale_delete_conflicts(driver: Driver) -> None:
     (first,) = await fill(driver, "/a")
     second = await driver.put("/a", b"2", expected=first)
     with pytest.raises(Conflict):
@@ -102,12 +102,12 @@ async def test_a_deletion_compares_too(driver: Driver) -> None:
         await driver.delete("/a", expected=second)
 
 
-async def test_a_deletion_of_nothing_is_a_mistake(driver: Driver) -> None:
+async def test_delete_requires_a_revision(driver: Driver) -> None:
     with pytest.raises(ValueError, match="a deletion needs the revision that it deletes"):
         await driver.delete("/a", expected=ABSENT)
 
 
-async def test_a_deleted_key_is_created_anew(driver: Driver) -> None:
+async def test_deleted_key_can_be_recreated(driver: Driver) -> None:
     (first,) = await fill(driver, "/a")
     gone = await driver.delete("/a", expected=first)
     again = await driver.put("/a", b"2", expected=ABSENT)
@@ -118,7 +118,7 @@ async def test_a_deleted_key_is_created_anew(driver: Driver) -> None:
     ]
 
 
-async def test_a_refused_write_changes_nothing(driver: Driver) -> None:
+async def test_conflicting_write_changes_nothing(driver: Driver) -> None:
     (first,) = await fill(driver, "/a")
     with pytest.raises(Conflict):
         await driver.put("/a", b"2", expected=ABSENT)
@@ -127,56 +127,62 @@ async def test_a_refused_write_changes_nothing(driver: Driver) -> None:
 
 
 @pytest.mark.parametrize("deletes", [False, True])
-async def test_a_write_whose_guard_does_not_hold_is_refused(driver: Driver, deletes: bool) -> None:
-    target, guard = await fill(driver, "/a", "/guard")
-    moved = await driver.put("/guard", b"2", expected=guard)
-    preconditions = [Precondition("/guard", guard)]
+async def test_write_fails_if_a_precondition_does_not_hold(driver: Driver, deletes: bool) -> None:
+    target, dependency = await fill(driver, "/a", "/dependency")
+    moved = await driver.put("/dependency", b"2", expected=dependency)
+    preconditions = [Precondition("/dependency", dependency)]
     write = (
         driver.delete("/a", expected=target, preconditions=preconditions)
         if deletes
         else driver.put("/a", b"2", expected=target, preconditions=preconditions)
     )
-    with pytest.raises(Conflict) as refused:
+    with pytest.raises(Conflict) as raised:
         await write
-    assert (refused.value.key, refused.value.current) == ("/guard", Entry("/guard", b"2", moved))
+    assert (raised.value.key, raised.value.current) == ("/dependency", Entry("/dependency", b"2", moved))
     assert await driver.get("/a") == Entry("/a", b"/a", target)
 
 
-async def test_a_write_whose_guards_hold_is_made(driver: Driver) -> None:
-    (guard,) = await fill(driver, "/guard")
+async def test_write_succeeds_if_preconditions_hold(driver: Driver) -> None:
+    (dependency,) = await fill(driver, "/dependency")
     await driver.put(
-        "/a", b"2", expected=ABSENT, preconditions=[Precondition("/guard", guard), Precondition("/absent", ABSENT)]
+        "/a",
+        b"2",
+        expected=ABSENT,
+        preconditions=[Precondition("/dependency", dependency), Precondition("/absent", ABSENT)],
     )
-    with pytest.raises(Conflict) as refused:
+    with pytest.raises(Conflict) as raised:
         await driver.put(
-            "/b", b"2", expected=ABSENT, preconditions=[Precondition("/guard", guard), Precondition("/a", ABSENT)]
+            "/b",
+            b"2",
+            expected=ABSENT,
+            preconditions=[Precondition("/dependency", dependency), Precondition("/a", ABSENT)],
         )
-    assert refused.value.key == "/a"
+    assert raised.value.key == "/a"
 
 
 async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None:
-    """In one batch: the first creation wins, and it refuses the others alone."""
-    (guard,) = await fill(driver, "/guard")
+    """Within one batch the first creation wins, and only conflicting writes fail."""
+    (dependency,) = await fill(driver, "/dependency")
     results = await asyncio.gather(
         driver.put("/a", b"1", expected=ABSENT),
         driver.put("/a", b"2", expected=ABSENT),
-        driver.put("/b", b"3", expected=ABSENT, preconditions=[Precondition("/guard", guard)]),
-        driver.put("/guard", b"4", expected=guard),
-        driver.put("/c", b"5", expected=ABSENT, preconditions=[Precondition("/guard", guard)]),
+        driver.put("/b", b"3", expected=ABSENT, preconditions=[Precondition("/dependency", dependency)]),
+        driver.put("/dependency", b"4", expected=dependency),
+        driver.put("/c", b"5", expected=ABSENT, preconditions=[Precondition("/dependency", dependency)]),
         driver.put("/d", b"6", expected=ABSENT),
         return_exceptions=True,
     )
-    made = [result for result in results if isinstance(result, int)]
-    assert made == [guard + 1, guard + 2, guard + 3, guard + 4]
+    committed = [result for result in results if isinstance(result, int)]
+    assert committed == [dependency + 1, dependency + 2, dependency + 3, dependency + 4]
     assert [type(result) for result in results] == [int, Conflict, int, int, Conflict, int]
     lost, stale = results[1], results[4]
     assert isinstance(lost, Conflict)
     assert isinstance(stale, Conflict)
-    assert lost.current == Entry("/a", b"1", Revision(guard + 1))
-    assert (stale.key, stale.current) == ("/guard", Entry("/guard", b"4", Revision(guard + 3)))
+    assert lost.current == Entry("/a", b"1", Revision(dependency + 1))
+    assert (stale.key, stale.current) == ("/dependency", Entry("/dependency", b"4", Revision(dependency + 3)))
 
 
-async def test_a_write_given_up_by_its_caller_leaves_the_others_alone(driver: Driver) -> None:
+async def test_cancelled_write_does_not_affect_others(driver: Driver) -> None:
     first = asyncio.ensure_future(driver.put("/a", b"1", expected=ABSENT))
     second = asyncio.ensure_future(driver.put("/b", b"2", expected=ABSENT))
     await asyncio.wait([first], timeout=0)
@@ -185,14 +191,14 @@ async def test_a_write_given_up_by_its_caller_leaves_the_others_alone(driver: Dr
     assert await driver.get("/b") == Entry("/b", b"2", revision)
 
 
-async def test_a_read_gives_the_keys_under_a_prefix_in_the_order_of_their_bytes(driver: Driver) -> None:
+async def test_read_returns_keys_in_byte_order(driver: Driver) -> None:
     await fill(driver, "/x/b", "/x/a", "/x/a/1", "/x/ä", "/x/😀", "/x/\ufffd", "/xy", "/y/a", "/w")
     page = await driver.read("/x/")
     assert [entry.key for entry in page.entries] == ["/x/a", "/x/a/1", "/x/b", "/x/ä", "/x/\ufffd", "/x/😀"]
     assert (page.revision, page.more, page.remaining) == (await driver.revision(), False, 0)
 
 
-async def test_pages_join_to_the_whole(driver: Driver) -> None:
+async def test_pagination(driver: Driver) -> None:
     await fill(driver, *(f"/x/{number:02}" for number in range(7)), "/y")
     first = await driver.read("/x/", limit=3)
     second = await driver.read("/x/", at=first.revision, after="/x/02", limit=3)
@@ -205,7 +211,7 @@ async def test_pages_join_to_the_whole(driver: Driver) -> None:
     assert [(page.more, page.remaining) for page in (first, second, third)] == [(True, 4), (True, 1), (False, 0)]
 
 
-async def test_a_state_of_the_past_can_be_read(driver: Driver) -> None:
+async def test_read_at_an_earlier_revision(driver: Driver) -> None:
     first, _ = await fill(driver, "/x/a", "/x/b")
     then = await driver.revision()
     await driver.put("/x/a", b"2", expected=first)
@@ -222,23 +228,23 @@ async def past(driver: Driver, at: Revision, *keys: str) -> object:
     return type(page)([entry for entry in entries if entry is not None], at)
 
 
-async def test_what_is_yet_to_come_cannot_be_read(driver: Driver) -> None:
+async def test_future_revision_cannot_be_read(driver: Driver) -> None:
     (revision,) = await fill(driver, "/a")
     for future in (driver.get("/a", at=Revision(revision + 1)), driver.read("", at=Revision(revision + 1))):
-        with pytest.raises(FutureRevision) as refused:
+        with pytest.raises(FutureRevision) as raised:
             await future
-        assert refused.value.current == revision
+        assert raised.value.current == revision
     with pytest.raises(FutureRevision):
         await driver.compact(Revision(revision + 1))
 
 
 async def test_revision_one_is_too_old(driver: Driver) -> None:
-    with pytest.raises(Compacted) as refused:
+    with pytest.raises(Compacted) as raised:
         await driver.read("", at=Revision(1))
-    assert refused.value.oldest == INITIAL_REVISION
+    assert raised.value.oldest == INITIAL_REVISION
 
 
-async def test_changes_are_told_once_and_in_order(driver: Driver) -> None:
+async def test_changes_are_reported_once_and_in_order(driver: Driver) -> None:
     first, second = await fill(driver, "/x/a", "/x/b")
     changes = changes_of(driver, after=second)
     await fill(driver, "/y/other")
@@ -253,7 +259,7 @@ async def test_changes_are_told_once_and_in_order(driver: Driver) -> None:
     ]
 
 
-async def test_many_changes_at_once_are_all_told(driver: Driver) -> None:
+async def test_burst_of_changes_is_reported_in_full(driver: Driver) -> None:
     count = 1_200
     changes = changes_of(driver, after=INITIAL_REVISION)
     await asyncio.gather(*(driver.put(f"/{number}", b"", expected=ABSENT) for number in range(count)))
@@ -262,16 +268,16 @@ async def test_many_changes_at_once_are_all_told(driver: Driver) -> None:
     )
 
 
-async def test_compaction_forgets_what_was_replaced_and_no_more(driver: Driver) -> None:
+async def test_compaction_only_drops_superseded_values(driver: Driver) -> None:
     kept, replaced, gone = await fill(driver, "/kept", "/replaced", "/gone")
     deleted = await driver.delete("/gone", expected=gone)
     middle = await driver.put("/replaced", b"2", expected=replaced)
     last = await driver.put("/replaced", b"3", expected=middle)
     await driver.compact(middle)
-    await driver.compact(deleted)  # goes no further back
-    with pytest.raises(Compacted) as refused:
+    await driver.compact(deleted)  # an earlier revision has no effect
+    with pytest.raises(Compacted) as raised:
         await driver.get("/replaced", at=deleted)
-    assert refused.value.oldest == middle
+    assert raised.value.oldest == middle
     assert [await driver.get("/replaced", at=at) for at in (middle, last)] == [
         Entry("/replaced", b"2", middle),
         Entry("/replaced", b"3", last),
@@ -280,7 +286,7 @@ async def test_compaction_forgets_what_was_replaced_and_no_more(driver: Driver) 
     assert await driver.get("/gone") is None
 
 
-async def test_the_revision_stays_when_all_is_forgotten(driver: Driver) -> None:
+async def test_revision_survives_full_compaction(driver: Driver) -> None:
     (first,) = await fill(driver, "/a")
     gone = await driver.delete("/a", expected=first)
     await driver.compact(gone)
@@ -289,7 +295,7 @@ async def test_the_revision_stays_when_all_is_forgotten(driver: Driver) -> None:
     assert await fill(driver, "/a") == [gone + 1]
 
 
-async def test_recent_events_know_what_stood_before(driver: Driver) -> None:
+async def test_recent_events_include_the_previous_entry(driver: Driver) -> None:
     first, _ = await fill(driver, "/a", "/b")
     second = await driver.put("/a", b"2", expected=first)
     gone = await driver.delete("/a", expected=second)
@@ -305,7 +311,7 @@ async def test_recent_events_know_what_stood_before(driver: Driver) -> None:
     assert (await driver.recent(count=100, size=1_000))[0] == INITIAL_REVISION
 
 
-async def test_what_is_closed_takes_no_writes(driver: Driver) -> None:
+async def test_closed_driver_rejects_writes(driver: Driver) -> None:
     changes = changes_of(driver, after=INITIAL_REVISION)
     await fill(driver, "/a")
     assert len(await take(changes, 1)) == 1

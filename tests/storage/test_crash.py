@@ -1,4 +1,4 @@
-"""An answer means that the write is on disk: processes are killed, and the log is cut where it was last flushed."""
+"""Durability: acknowledged writes survive a killed process and a log truncated at its last flush."""
 
 from __future__ import annotations
 
@@ -22,40 +22,40 @@ ROOT: Final = Path(__file__).parents[2]
 STRACE: Final = shutil.which("strace")
 
 
-class Answer(NamedTuple):
+class Ack(NamedTuple):
     key: str
     revision: Revision
     log_size: int
 
     @classmethod
-    def read(cls, line: str) -> Answer:
+    def read(cls, line: str) -> Ack:
         key, revision, size = line.split()
         return cls(key, Revision(int(revision)), int(size))
 
 
-def write_and_kill(directory: Path, *, writers: int, answers: int) -> list[Answer]:
-    """Run the writer until it has told so many answers, kill it in the midst of its writes, and give all that it told."""
+def write_and_kill(directory: Path, *, writers: int, acks: int) -> list[Ack]:
+    """Kill the writer mid-write after at least ``acks`` acknowledgements, and return all that it printed."""
     process = subprocess.Popen(
         [*PROGRAM, str(directory), str(writers), "0"], cwd=ROOT, stdout=subprocess.PIPE, text=True
     )
     assert process.stdout is not None
     with process.stdout as output:
-        told = [output.readline() for _ in range(answers)]
+        lines = [output.readline() for _ in range(acks)]
         process.send_signal(signal.SIGKILL)
-        told += [line for line in output if line.endswith("\n")]
+        lines += [line for line in output if line.endswith("\n")]
     process.wait()
-    return [Answer.read(line) for line in told]
+    return [Ack.read(line) for line in lines]
 
 
-def write_and_die(directory: Path, *, writers: int, answers: int, under: tuple[str, ...] = ()) -> list[Answer]:
-    """Run the writer, maybe under another program, until it kills itself after so many answers."""
-    command = [*under, *PROGRAM, str(directory), str(writers), str(answers)]
-    told = subprocess.run(command, cwd=ROOT, check=False, capture_output=True, text=True).stdout
-    return [Answer.read(line) for line in told.splitlines()]
+def write_and_die(directory: Path, *, writers: int, acks: int, under: tuple[str, ...] = ()) -> list[Ack]:
+    """Run the writer, optionally under another program, until it kills itself after ``acks`` acknowledgements."""
+    command = [*under, *PROGRAM, str(directory), str(writers), str(acks)]
+    lines = subprocess.run(command, cwd=ROOT, check=False, capture_output=True, text=True).stdout
+    return [Ack.read(line) for line in lines.splitlines()]
 
 
 async def stored(directory: Path) -> dict[str, Revision]:
-    """Tell what is in the store, having seen that each value is whole and no revision is missing."""
+    """Return each key's revision, after checking that all values are whole and no revision is missing."""
     driver = await SqliteDriver.open(directory)
     page = await driver.read("")
     await driver.close()
@@ -64,13 +64,13 @@ async def stored(directory: Path) -> dict[str, Revision]:
     return {entry.key: entry.revision for entry in page.entries}
 
 
-async def test_nothing_answered_is_lost_when_the_process_is_killed(tmp_path: Path) -> None:
-    answered: dict[str, Revision] = {}
+async def test_acknowledged_writes_survive_a_kill(tmp_path: Path) -> None:
+    acknowledged: dict[str, Revision] = {}
     for _ in range(3):
-        answers = write_and_kill(tmp_path, writers=16, answers=400)
-        assert not answered.keys() & {answer.key for answer in answers}
-        answered |= {answer.key: answer.revision for answer in answers}
-        assert answered.items() <= (await stored(tmp_path)).items()
+        acks = write_and_kill(tmp_path, writers=16, acks=400)
+        assert not acknowledged.keys() & {ack.key for ack in acks}
+        acknowledged |= {ack.key: ack.revision for ack in acks}
+        assert acknowledged.items() <= (await stored(tmp_path)).items()
 
 
 def cut(directory: Path, copy: Path, size: int) -> Path:
@@ -82,24 +82,24 @@ def cut(directory: Path, copy: Path, size: int) -> Path:
     return copy
 
 
-async def test_every_answer_is_in_the_log_as_it_stood_then(tmp_path: Path) -> None:
-    answers = write_and_die(tmp_path / "data", writers=4, answers=60)
-    assert len(answers) == 60
+async def test_writes_are_logged_before_acknowledgement(tmp_path: Path) -> None:
+    acks = write_and_die(tmp_path / "data", writers=4, acks=60)
+    assert len(acks) == 60
     for number in range(0, 60, 12):
-        kept = await stored(cut(tmp_path / "data", tmp_path / f"copy{number}", answers[number].log_size))
-        assert {answer.key for answer in answers[: number + 1]} <= kept.keys()
+        kept = await stored(cut(tmp_path / "data", tmp_path / f"copy{number}", acks[number].log_size))
+        assert {ack.key for ack in acks[: number + 1]} <= kept.keys()
 
 
-# What of the system's calls tells when which part of the log was flushed, and when an answer was given. A call that another thread
-# interrupted is two lines: "unfinished" and "resumed".
+# strace lines for log writes, flushes and acknowledgements. A call interrupted by another thread is split into an
+# "unfinished" and a "resumed" line.
 WRITTEN: Final = re.compile(r"pwrite64\(\d+<[^>]*state\.db-wal>, .*, (\d+), (\d+)(?:\)| <unfinished)")
 FLUSH: Final = re.compile(r"f(?:data)?sync\(\d+<[^>]*state\.db-wal>")
 FLUSHED: Final = re.compile(r"<\.\.\. f(?:data)?sync resumed>.*= 0$")
-ANSWERED: Final = re.compile(r'write\(1<[^>]*>, "(/\d+) ')
+ACKNOWLEDGED: Final = re.compile(r'write\(1<[^>]*>, "(/\d+) ')
 
 
 def flushed_sizes(trace: Path) -> Iterator[tuple[str, int]]:
-    """Tell for each answer how much of the log had been flushed when it was given."""
+    """Yield each acknowledged key with the number of log bytes flushed by then."""
     written = flushed = 0
     flushing: dict[str, int] = {}  # by thread
     for line in trace.read_text().splitlines():
@@ -112,12 +112,12 @@ def flushed_sizes(trace: Path) -> Iterator[tuple[str, int]]:
             flushing[thread] = written
         elif FLUSHED.search(line):
             flushed = max(flushed, flushing.pop(thread, 0))
-        elif match := ANSWERED.search(line):
+        elif match := ACKNOWLEDGED.search(line):
             yield match[1], flushed
 
 
 def can_trace() -> bool:
-    """Whether there is strace, and it may look into a process."""
+    """Return whether strace is installed and permitted."""
     return (
         STRACE is not None
         and subprocess.run([STRACE, "-o", "/dev/null", "true"], check=False, capture_output=True).returncode == 0
@@ -125,12 +125,12 @@ def can_trace() -> bool:
 
 
 @pytest.mark.skipif(not can_trace(), reason="needs strace, and the right to trace a process")
-async def test_every_answer_was_flushed_before_it_was_given(tmp_path: Path) -> None:
-    """The log is cut at what had been flushed when an answer was given: had that been too little, the write would be missing."""
+async def test_writes_are_flushed_before_acknowledgement(tmp_path: Path) -> None:
+    """Truncate the log to the size flushed at each acknowledgement; the write must still be there."""
     trace = tmp_path / "trace"
     calls = "trace=pwrite64,write,fsync,fdatasync"
     strace = (str(STRACE), "-f", "-y", "-s", "16", "-e", calls, "-o", str(trace))
-    write_and_die(tmp_path / "data", writers=4, answers=60, under=strace)
+    write_and_die(tmp_path / "data", writers=4, acks=60, under=strace)
     sizes = list(flushed_sizes(trace))
     assert len(sizes) == 60
     for number in range(0, 60, 12):

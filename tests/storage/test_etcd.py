@@ -1,4 +1,4 @@
-"""etcd as a store that others use too, and that fails: killed, stopped, compacted, set back."""
+"""The etcd driver with several servers, and when etcd is killed, frozen or compacted."""
 
 from __future__ import annotations
 
@@ -9,15 +9,16 @@ from collections.abc import AsyncIterator, Iterator
 import pytest
 
 from crdkit.storage.cache import Cache
-from crdkit.storage.errors import StorageError, Unavailable
+from crdkit.storage.errors import Corrupted, StorageError, Unavailable
 from crdkit.storage.etcd import client as calls
 from crdkit.storage.etcd import driver as driver_module
 from crdkit.storage.etcd import messages
-from crdkit.storage.etcd.client import Answer
+from crdkit.storage.etcd.client import Response
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.etcd.leader_election import KEY, LeaderElector
 from crdkit.storage.etcd.messages import Range
 from crdkit.storage.etcd.settings import BadEndpoint, Endpoint, EtcdSettings
+from crdkit.storage.expiry import TimeToLive
 from crdkit.storage.fencing import FenceLost, fence
 from crdkit.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Precondition, Revision
 from tests.storage.etcd import Etcd, needs_etcd, running
@@ -30,7 +31,7 @@ _numbers = itertools.count()
 
 @pytest.fixture
 def settings(etcd: Etcd) -> EtcdSettings:
-    """A root of the test's own; the history is left alone, as other tests have it too."""
+    """Use a unique prefix and no compaction, since tests share the etcd."""
     return etcd.settings(root=f"/test{next(_numbers)}", compacts=False)
 
 
@@ -53,7 +54,7 @@ async def caches(settings: EtcdSettings) -> AsyncIterator[list[Cache]]:
 
 
 async def raw_put(driver: EtcdDriver, key: str, value: bytes) -> Revision:
-    """What somebody else writes."""
+    """Write to etcd directly, as another program would."""
     body, _ = await driver.client.call(calls.TXN, messages.txn((), messages.put(key.encode(), value)))
     return Revision(messages.read_txn(body).revision)
 
@@ -74,7 +75,7 @@ async def events(cache: Cache, count: int, after: Revision) -> list[Event]:
 # Layout
 
 
-async def test_objects_stand_where_a_real_server_has_them(etcd: Etcd) -> None:
+async def test_key_layout_matches_kube_apiserver(etcd: Etcd) -> None:
     driver = await EtcdDriver.open(etcd.settings(compacts=False))
     await raw_put(driver, "compact_rev_key", b"7")
     key = "/registry/example.com/shirts/default/blue"
@@ -85,7 +86,7 @@ async def test_objects_stand_where_a_real_server_has_them(etcd: Etcd) -> None:
     await driver.close()
 
 
-async def test_another_root_takes_the_place_of_the_usual_one(driver: EtcdDriver, settings: EtcdSettings) -> None:
+async def test_custom_prefix(driver: EtcdDriver, settings: EtcdSettings) -> None:
     await driver.put("/registry/namespaces/default", b"{}", expected=ABSENT)
     assert await raw(driver, f"{settings.root}/namespaces/default") == {f"{settings.root}/namespaces/default": b"{}"}
     assert [entry.key for entry in (await driver.read("/registry/namespaces/")).entries] == [
@@ -94,17 +95,19 @@ async def test_another_root_takes_the_place_of_the_usual_one(driver: EtcdDriver,
 
 
 class OnlyA:
-    """Reads one directory, and what can be read of it."""
+    """Handles one directory and cannot decode a question mark."""
 
-    def is_read(self, key: str) -> bool:
+    def handles(self, key: str) -> bool:
         return key.startswith("/registry/a/")
 
-    def shown(self, key: str, value: bytes) -> bytes | None:
-        return None if value == b"?" else value.upper()
+    def decode(self, key: str, value: bytes) -> bytes:
+        if value == b"?":
+            raise ValueError("not JSON")
+        return value.upper()
 
 
-async def test_what_is_not_ours_is_passed_over(settings: EtcdSettings) -> None:
-    driver = await EtcdDriver.open(settings, forms=OnlyA())
+async def test_unhandled_and_unreadable_keys_are_skipped(settings: EtcdSettings) -> None:
+    driver = await EtcdDriver.open(settings, decoder=OnlyA())
     after = await driver.revision()
     await asyncio.gather(
         *(raw_put(driver, f"{settings.root}/{top}/{number:04}", b"x") for top in ("0", "b") for number in range(1_100))
@@ -116,17 +119,47 @@ async def test_what_is_not_ours_is_passed_over(settings: EtcdSettings) -> None:
         ("/registry/a/3", b"Y"),
     ]
     assert [change.value for change in await take(changes_of(driver, after=after), 2)] == [b"X", b"Y"]
-    with pytest.raises(Conflict) as refused:
+    with pytest.raises(Conflict) as raised:
         await driver.put("/registry/a/2", b"z", expected=ABSENT)
-    assert refused.value.current is not None
-    assert refused.value.current.value == b"?"
+    assert raised.value.current is not None
+    assert raised.value.current.value == b"?"
     await driver.close()
+
+
+@pytest.mark.parametrize("before_start", [True, False])
+async def test_unreadable_value_is_an_error_until_it_is_overwritten(settings: EtcdSettings, before_start: bool) -> None:
+    driver = await EtcdDriver.open(settings, decoder=OnlyA())
+    cache, etcd_key = Cache(driver), f"{settings.root}/a/1"
+    await raw_put(driver, etcd_key, b"?" if before_start else b"x")
+    await cache.start()
+    if not before_start:
+        await cache.wait_for_revision(await raw_put(driver, etcd_key, b"?"))
+    message = f"cannot read the value of etcd key {etcd_key}: not JSON"
+    with pytest.raises(Corrupted, match=message):
+        cache.get("/registry/a/1")
+    with pytest.raises(Corrupted, match=message):
+        cache.require_readable("/registry/a/")
+    with pytest.raises(Corrupted, match=message):
+        await cache.put("/registry/a/1", b"x", expected=ABSENT)
+    await cache.wait_for_revision(await raw_put(driver, etcd_key, b"y"))
+    assert cache.get("/registry/a/1").value == b"Y"
+    await cache.close()
+
+
+async def test_keys_expire_after_their_writer_has_stopped(settings: EtcdSettings, caches: list[Cache]) -> None:
+    start = caches[0].revision
+    writer = await EtcdDriver.open(settings, ttl=TimeToLive("/registry/events/", 1))
+    for key in ("/registry/events/a", "/registry/other"):
+        await writer.put(key, b"", expected=ABSENT)
+    await writer.close()
+    assert (await events(caches[0], 3, start))[2].kind is EventKind.DELETE
+    assert [entry.key for entry in caches[0].list("").entries] == ["/registry/other"]
 
 
 # Several servers
 
 
-async def test_what_one_server_writes_another_reads(caches: list[Cache]) -> None:
+async def test_servers_read_each_others_writes(caches: list[Cache]) -> None:
     here, there = caches
     revision = ABSENT
     for number in range(50):
@@ -137,15 +170,15 @@ async def test_what_one_server_writes_another_reads(caches: list[Cache]) -> None
         assert entry.value == b"%d" % number
 
 
-async def test_keys_of_others_keep_nobody_waiting(caches: list[Cache], driver: EtcdDriver) -> None:
+async def test_unrelated_keys_advance_the_revision(caches: list[Cache], driver: EtcdDriver) -> None:
     revision = await raw_put(driver, "/elsewhere", b"")
     async with asyncio.timeout(2):
         await caches[0].catch_up()
     assert caches[0].revision >= revision
 
 
-async def count_up(cache: Cache, times: int, seen: list[int]) -> int:
-    """Add one as often as asked for, by compare-and-swap; tell how often that was lost."""
+async def increment(cache: Cache, times: int, seen: list[int]) -> int:
+    """Increment a counter by compare-and-swap and return the number of conflicts."""
     lost = done = 0
     while done < times:
         entry = cache.get("/registry/count")
@@ -162,7 +195,7 @@ async def count_up(cache: Cache, times: int, seen: list[int]) -> int:
 
 async def test_no_update_is_lost_among_servers(caches: list[Cache]) -> None:
     seen: list[int] = []
-    lost = await asyncio.gather(*(count_up(cache, 40, seen) for cache in caches for _ in range(2)))
+    lost = await asyncio.gather(*(increment(cache, 40, seen) for cache in caches for _ in range(2)))
     assert sum(lost) > 0
     assert sorted(seen) == list(range(1, 161))
     for cache in caches:
@@ -172,23 +205,23 @@ async def test_no_update_is_lost_among_servers(caches: list[Cache]) -> None:
         assert entry.value == b"160"
 
 
-async def test_reads_never_go_back(caches: list[Cache]) -> None:
-    """A register is linearizable: who begins to read after a write was answered, anywhere, sees it or a later one."""
-    answered = 0
+async def test_reads_are_linearizable(caches: list[Cache]) -> None:
+    """A read that starts after a write was acknowledged by any server sees that write or a later one."""
+    acknowledged = 0
     running = True
 
     async def write() -> None:
-        nonlocal answered, running
+        nonlocal acknowledged, running
         revision = ABSENT
         for number in range(1, 101):
             revision = await caches[number % 2].put("/registry/register", b"%d" % number, expected=revision)
-            answered = number
+            acknowledged = number
         running = False
 
     async def read(cache: Cache) -> int:
         reads = 0
         while running:
-            least = answered
+            least = acknowledged
             await cache.catch_up()
             entry = cache.get("/registry/register")
             assert (int(entry.value) if entry else 0) >= least
@@ -199,7 +232,7 @@ async def test_reads_never_go_back(caches: list[Cache]) -> None:
     assert min(reads) > 0
 
 
-async def test_watches_of_all_servers_tell_the_same(caches: list[Cache]) -> None:
+async def test_all_servers_see_the_same_events(caches: list[Cache]) -> None:
     after = caches[0].revision
     await asyncio.gather(
         *(caches[number % 2].put(f"/registry/{number}", b"", expected=ABSENT) for number in range(100))
@@ -209,106 +242,110 @@ async def test_watches_of_all_servers_tell_the_same(caches: list[Cache]) -> None
     assert len({event.key for event in here}) == 100
 
 
-async def test_a_write_is_fenced_by_what_it_leans_on(caches: list[Cache]) -> None:
-    """A definition goes through one server while another still writes by it."""
+async def test_preconditions_hold_across_servers(caches: list[Cache]) -> None:
+    """One server deletes a CRD while another is still creating its custom resources."""
     here, there = caches
-    definition = await here.put("/registry/definition", b"", expected=ABSENT)
+    crd = await here.put("/registry/crd", b"", expected=ABSENT)
     await there.catch_up()
-    guard = Precondition("/registry/definition", definition)
-    gone = asyncio.create_task(here.delete("/registry/definition", expected=definition))
-    made = await asyncio.gather(
-        *(there.put(f"/registry/object/{number}", b"", expected=ABSENT, preconditions=[guard]) for number in range(50)),
+    precondition = Precondition("/registry/crd", crd)
+    gone = asyncio.create_task(here.delete("/registry/crd", expected=crd))
+    results = await asyncio.gather(
+        *(
+            there.put(f"/registry/object/{number}", b"", expected=ABSENT, preconditions=[precondition])
+            for number in range(50)
+        ),
         return_exceptions=True,
     )
     end = await gone
-    assert all(isinstance(each, Conflict) or (isinstance(each, int) and each < end) for each in made)
+    assert all(isinstance(each, Conflict) or (isinstance(each, int) and each < end) for each in results)
     with pytest.raises(Conflict):
-        await there.put("/registry/object/late", b"", expected=ABSENT, preconditions=[guard])
+        await there.put("/registry/object/late", b"", expected=ABSENT, preconditions=[precondition])
 
 
 # Failures
 
 
 @pytest.fixture
-def own() -> Iterator[Etcd]:
+def private_etcd() -> Iterator[Etcd]:
     """An etcd that the test may kill."""
     with running() as etcd:
         yield etcd
 
 
 @pytest.fixture
-async def cache(own: Etcd) -> AsyncIterator[Cache]:
-    cache = Cache(await EtcdDriver.open(own.settings()))
+async def cache(private_etcd: Etcd) -> AsyncIterator[Cache]:
+    cache = Cache(await EtcdDriver.open(private_etcd.settings()))
     await cache.start()
     yield cache
     await cache.close()
 
 
-async def test_nothing_answered_is_lost_when_etcd_is_killed(own: Etcd, cache: Cache) -> None:
+async def test_acknowledged_writes_survive_an_etcd_kill(private_etcd: Etcd, cache: Cache) -> None:
     after = cache.revision
-    answered: list[str] = []
+    acknowledged: list[str] = []
     enough = asyncio.Event()
 
     async def write(writer: int) -> None:
         for number in range(60):
             key = f"/registry/{writer}/{number}"
             await cache.put(key, b"", expected=ABSENT)
-            answered.append(key)
-            if len(answered) == 60:
+            acknowledged.append(key)
+            if len(acknowledged) == 60:
                 enough.set()
 
     writers = [asyncio.create_task(write(writer)) for writer in range(4)]
     await enough.wait()
-    own.kill()
-    own.start()
+    private_etcd.kill()
+    private_etcd.start()
     await asyncio.gather(*writers)
-    assert len(answered) == 240
+    assert len(acknowledged) == 240
     await cache.catch_up()
-    assert {entry.key for entry in cache.list("").entries} == set(answered)
-    told = await events(cache, 240, after)
-    assert [event.revision for event in told] == sorted({event.revision for event in told})
-    assert {event.key for event in told} == set(answered)
+    assert {entry.key for entry in cache.list("").entries} == set(acknowledged)
+    received = await events(cache, 240, after)
+    assert [event.revision for event in received] == sorted({event.revision for event in received})
+    assert {event.key for event in received} == set(acknowledged)
 
 
-async def test_an_etcd_that_is_gone_is_told_of_in_time(
-    own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(calls, "_ATTEMPT", 0.2)
+async def test_frozen_etcd_times_out(private_etcd: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(calls, "_ATTEMPT_TIMEOUT", 0.2)
     monkeypatch.setattr(calls.Client.call, "__kwdefaults__", {"seconds": 0.6})
     revision = await cache.put("/registry/a", b"1", expected=ABSENT)
-    own.pause()
+    private_etcd.pause()
     began = asyncio.get_running_loop().time()
-    with pytest.raises(Unavailable, match=r"^etcd at 127\.0\.0\.1:\d+ does not answer: Deadline Exceeded$"):
+    with pytest.raises(Unavailable, match=r"^etcd at 127\.0\.0\.1:\d+ is not responding: Deadline Exceeded$"):
         await cache.catch_up()
     with pytest.raises(Unavailable):
         await cache.put("/registry/a", b"2", expected=revision)
     assert asyncio.get_running_loop().time() - began < 2
     assert cache.get("/registry/a") is not None
-    own.resume()
-    await asyncio.sleep(0.1)
+    private_etcd.resume()
+    monkeypatch.undo()
     await cache.catch_up()
 
 
-async def test_a_history_that_is_gone_makes_the_cache_begin_anew(
-    own: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch
+async def test_cache_reloads_after_missing_compacted_changes(
+    private_etcd: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(driver_module, "RESUME", 1.0)
+    monkeypatch.setattr(driver_module, "RESUME_DELAY", 1.0)
     gone = await cache.put("/registry/gone", b"1", expected=ABSENT)
     await cache.put("/registry/kept", b"1", expected=ABSENT)
     before = cache.revision
-    told: list[tuple[EventKind, str, bytes]] = []
-    cache.subscribe("", lambda event: told.append((event.kind, event.key, event.value)))
+    received: list[tuple[EventKind, str, bytes]] = []
+    cache.subscribe("", lambda event: received.append((event.kind, event.key, event.value)))
     watch = cache.watch("")
-    own.kill()
-    own.start()
-    # Before the cache is back, somebody writes, deletes and compacts.
-    other = await EtcdDriver.open(own.settings())
+    private_etcd.kill()
+    private_etcd.start()
+    # Write, delete and compact before the cache reconnects.
+    other = await EtcdDriver.open(private_etcd.settings())
     await other.delete("/registry/gone", expected=gone)
     new = await other.put("/registry/new", b"2", expected=ABSENT)
     await other.compact(new)
     await cache.catch_up()
     assert [entry.key for entry in cache.list("").entries] == ["/registry/kept", "/registry/new"]
-    assert sorted(told, key=str) == [(EventKind.DELETE, "/registry/gone", b""), (EventKind.PUT, "/registry/new", b"2")]
+    assert sorted(received, key=str) == [
+        (EventKind.DELETE, "/registry/gone", b""),
+        (EventKind.PUT, "/registry/new", b"2"),
+    ]
     assert await watch.next() is None
     with pytest.raises(Compacted):
         cache.watch("", after=before)
@@ -318,15 +355,13 @@ async def test_a_history_that_is_gone_makes_the_cache_begin_anew(
     await other.close()
 
 
-async def test_a_write_whose_answer_was_lost_is_not_refused(
-    driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The first attempt was carried out, and only the second one is answered."""
+async def test_write_with_a_lost_response_succeeds(driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The first attempt commits, but only the retry gets a response."""
     call = driver.client.call
 
-    async def twice(method: str, request: bytes) -> Answer:
+    async def twice(method: str, request: bytes) -> Response:
         await call(method, request)
-        return Answer((await call(method, request)).body, first=False)
+        return Response((await call(method, request)).body, first=False)
 
     monkeypatch.setattr(driver.client, "call", twice)
     first = await driver.put("/registry/a", b"1", expected=ABSENT)
@@ -336,47 +371,47 @@ async def test_a_write_whose_answer_was_lost_is_not_refused(
     assert await driver.get("/registry/a") is None
 
 
-async def test_a_write_of_unknown_outcome_is_no_conflict(driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The first attempt was carried out or not, another server wrote after it, and only the second attempt is answered."""
+async def test_write_with_an_unknown_outcome_is_not_a_conflict(
+    driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Another server writes between the first attempt and the retry."""
     first = await driver.put("/registry/a", b"1", expected=ABSENT)
-    guard = await driver.put("/registry/guard", b"1", expected=ABSENT)
+    precondition = await driver.put("/registry/dependency", b"1", expected=ABSENT)
     other = await EtcdDriver.open(
         EtcdSettings(endpoints=driver.client._settings.endpoints, root=driver.client._settings.root, compacts=False)
     )
     call = driver.client.call
 
-    async def late(method: str, request: bytes) -> Answer:
+    async def late(method: str, request: bytes) -> Response:
         await call(method, request)
         entry = await other.get("/registry/a")
         assert entry is not None
         await other.put("/registry/a", b"theirs", expected=entry.revision)
-        return Answer((await call(method, request)).body, first=False)
+        return Response((await call(method, request)).body, first=False)
 
-    async def again(method: str, request: bytes) -> Answer:
-        return Answer((await call(method, request)).body, first=False)
+    async def again(method: str, request: bytes) -> Response:
+        return Response((await call(method, request)).body, first=False)
 
     monkeypatch.setattr(driver.client, "call", late)
-    with pytest.raises(
-        Unavailable, match="has not answered the first attempt to write /registry/a, which others have written since"
-    ):
+    with pytest.raises(Unavailable, match="outcome of a write to /registry/a is unknown"):
         await driver.put("/registry/a", b"mine", expected=first)
     monkeypatch.setattr(driver.client, "call", again)
-    with pytest.raises(Unavailable, match="has not answered the first attempt"):
+    with pytest.raises(Unavailable, match="outcome of a write to /registry/a is unknown"):
         await driver.delete("/registry/a", expected=first)
     entry = await other.get("/registry/a")
     assert entry is not None
-    with pytest.raises(Conflict) as refused:  # which is certain: the entry itself stands where it stood
+    with pytest.raises(Conflict) as raised:  # the key is unchanged, so the outcome is known
         await driver.put(
             "/registry/a",
             b"mine",
             expected=entry.revision,
-            preconditions=[Precondition("/registry/guard", Revision(guard - 1))],
+            preconditions=[Precondition("/registry/dependency", Revision(precondition - 1))],
         )
-    assert refused.value.key == "/registry/guard"
+    assert raised.value.key == "/registry/dependency"
     await other.close()
 
 
-async def test_a_member_that_does_not_answer_is_passed_over(etcd: Etcd) -> None:
+async def test_client_fails_over_to_a_live_member(etcd: Etcd) -> None:
     settings = etcd.settings(root="/failover", compacts=False)
     dead = Endpoint.parse("http://127.0.0.1:1")
     driver = await EtcdDriver.open(
@@ -387,60 +422,58 @@ async def test_a_member_that_does_not_answer_is_passed_over(etcd: Etcd) -> None:
     await driver.close()
 
 
-async def test_an_etcd_that_is_not_there_is_told_of_at_the_start(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unreachable_etcd_fails_at_start(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver_module, "OPEN_SECONDS", 0.3)
-    with pytest.raises(Unavailable, match=r"^etcd at 127\.0\.0\.1:1, localhost:1 does not answer: "):
+    with pytest.raises(Unavailable, match=r"^etcd at 127\.0\.0\.1:1, localhost:1 is not responding: "):
         await EtcdDriver.open(EtcdSettings(endpoints=(Endpoint("127.0.0.1:1", False), Endpoint("localhost:1", False))))
 
 
-async def test_values_that_etcd_refuses_are_told_of(driver: EtcdDriver) -> None:
+async def test_oversized_value_is_reported(driver: EtcdDriver) -> None:
     with pytest.raises(StorageError, match="request is too large"):
         await driver.put("/registry/a", b"x" * 2_000_000, expected=ABSENT)
 
 
-# Work that one server does
+# Leader election
 
 
-class Worker:
-    """Notes the guard that it works under."""
+class Candidate:
+    """Records its fence while it is the leader."""
 
     def __init__(self, driver: EtcdDriver, name: str) -> None:
-        self.guard: Precondition | None = None
-        self.begun = asyncio.Event()
-        self.leadership = LeaderElector(
-            driver, name, begin=self._begin, end=self._end, seconds=2, renewal=0.3, retry=0.05
-        )
+        self.precondition: Precondition | None = None
+        self.elected = asyncio.Event()
+        self.elector = LeaderElector(driver, name, begin=self._begin, end=self._end, seconds=2, renewal=0.3, retry=0.05)
 
-    async def _begin(self, guard: Precondition) -> None:
-        self.guard = guard
-        self.begun.set()
+    async def _begin(self, precondition: Precondition) -> None:
+        self.precondition = precondition
+        self.elected.set()
 
     async def _end(self) -> None:
-        self.guard = None
+        self.precondition = None
 
 
-async def test_one_server_works_and_another_takes_over(settings: EtcdSettings) -> None:
+async def test_leadership_passes_to_another_server(settings: EtcdSettings) -> None:
     drivers = [await EtcdDriver.open(settings) for _ in range(2)]
     caches = [Cache(driver) for driver in drivers]
     for cache in caches:
         await cache.start()
-    one, other = (Worker(driver, name) for driver, name in zip(drivers, ("one", "other"), strict=True))
-    one.leadership.start()
-    await one.begun.wait()
-    other.leadership.start()
-    guard = one.guard
-    assert guard is not None
-    with fence(guard):
+    one, other = (Candidate(driver, name) for driver, name in zip(drivers, ("one", "other"), strict=True))
+    one.elector.start()
+    await one.elected.wait()
+    other.elector.start()
+    precondition = one.precondition
+    assert precondition is not None
+    with fence(precondition):
         revision = await caches[0].put("/registry/work", b"1", expected=ABSENT)
     await asyncio.sleep(0.5)
-    assert not other.begun.is_set()
-    await one.leadership.stop()
-    await asyncio.wait_for(other.begun.wait(), 5)
-    with fence(guard), pytest.raises(FenceLost, match="another server has taken this work over"):
+    assert not other.elected.is_set()
+    await one.elector.stop()
+    await asyncio.wait_for(other.elected.wait(), 5)
+    with fence(precondition), pytest.raises(FenceLost, match="another server has become the leader"):
         await caches[0].put("/registry/work", b"2", expected=revision)
-    assert other.guard is not None
+    assert other.precondition is not None
     assert (await drivers[0].get(KEY)) is not None
-    await other.leadership.stop()
+    await other.elector.stop()
     assert await drivers[0].get(KEY) is None
     for cache in caches:
         await cache.close()
@@ -463,12 +496,12 @@ async def test_what_a_callback_begins_is_fenced_too(caches: list[Cache]) -> None
     assert isinstance(await outcomes.get(), FenceLost)
 
 
-# Addresses
+# Endpoints
 
 
-def test_addresses() -> None:
-    told = [Endpoint.parse(text) for text in ("https://etcd:2380", "10.0.0.1", "http://[::1]:1")]
-    assert told == [Endpoint("etcd:2380", True), Endpoint("10.0.0.1:2379", False), Endpoint("[::1]:1", False)]
-    for text in ("ftp://etcd", "https://", "http://etcd:x", "http://etcd/path"):
-        with pytest.raises(BadEndpoint, match="is no address of an etcd"):
-            Endpoint.parse(text)
+def test_endpoint_parsing() -> None:
+    parsed = [Endpoint.parse(address) for address in ("https://etcd:2380", "10.0.0.1", "http://[::1]:1")]
+    assert parsed == [Endpoint("etcd:2380", True), Endpoint("10.0.0.1:2379", False), Endpoint("[::1]:1", False)]
+    for address in ("ftp://etcd", "https://", "http://etcd:x", "http://etcd/path"):
+        with pytest.raises(BadEndpoint, match="is not a valid etcd endpoint"):
+            Endpoint.parse(address)

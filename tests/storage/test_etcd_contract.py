@@ -1,4 +1,4 @@
-"""etcd's driver keeps every driver's promises."""
+"""The driver contract, run against etcd."""
 
 from __future__ import annotations
 
@@ -28,26 +28,26 @@ pytestmark = needs_etcd
 
 @pytest.fixture
 def etcd() -> Iterator[Etcd]:
-    """One that holds nothing yet."""
+    """Start an empty etcd."""
     with running() as etcd:
         yield etcd
 
 
 @pytest.fixture
 async def driver(etcd: Etcd) -> AsyncIterator[EtcdDriver]:
-    driver = await EtcdDriver.open(etcd.settings(), above="")
+    driver = await EtcdDriver.open(etcd.settings(), key_root="")
     yield driver
     await driver.close()
 
 
 async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None:
-    """Whichever comes first at etcd: one creation wins, and no write is made whose guard has moved."""
-    guard = await driver.put("/guard", b"", expected=ABSENT)
+    """In any arrival order, one creation wins and no write commits after its precondition has changed."""
+    dependency = await driver.put("/dependency", b"", expected=ABSENT)
     results = await asyncio.gather(
         *(driver.put("/a", b"%d" % number, expected=ABSENT) for number in range(5)),
-        driver.put("/guard", b"4", expected=guard),
+        driver.put("/dependency", b"4", expected=dependency),
         *(
-            driver.put(f"/{name}", b"5", expected=ABSENT, preconditions=[Precondition("/guard", guard)])
+            driver.put(f"/{name}", b"5", expected=ABSENT, preconditions=[Precondition("/dependency", dependency)])
             for name in "bcd"
         ),
         return_exceptions=True,
@@ -59,8 +59,7 @@ async def test_concurrent_writes_are_compared_one_by_one(driver: Driver) -> None
         assert isinstance(result, Conflict) if not isinstance(result, int) else result < moved
 
 
-async def test_who_follows_slowly_misses_nothing(driver: EtcdDriver) -> None:
-    """It is etcd that remembers what is owed: a tenth of what fills a queue here shows as much."""
+async def test_slow_follower_misses_nothing(driver: EtcdDriver) -> None:
     changes = changes_of(driver, after=INITIAL_REVISION)
     first = await driver.put("/a", b"", expected=ABSENT)
     assert (await anext(changes)).revision == first
@@ -69,7 +68,7 @@ async def test_who_follows_slowly_misses_nothing(driver: EtcdDriver) -> None:
     assert [change.revision for change in await take(changes, count)] == list(range(first + 1, first + count + 1))
 
 
-async def test_the_past_is_told_too_until_the_driver_is_closed(driver: EtcdDriver) -> None:
+async def test_follow_replays_history_and_ends_on_close(driver: EtcdDriver) -> None:
     first, second = await fill(driver, "/a", "/b")
     changes = changes_of(driver, after=first)
     assert await anext(changes) == Change("/b", b"/b", second)
@@ -80,7 +79,7 @@ async def test_the_past_is_told_too_until_the_driver_is_closed(driver: EtcdDrive
         await anext(changes)
 
 
-async def test_what_is_forgotten_or_yet_to_come_cannot_be_followed(driver: EtcdDriver) -> None:
+async def test_follow_rejects_compacted_and_future_revisions(driver: EtcdDriver) -> None:
     first, second, _ = await fill(driver, "/a", "/b", "/c")
     newest = await driver.delete("/a", expected=first)
     with pytest.raises(FutureRevision):

@@ -1,4 +1,4 @@
-"""A random walk on an etcd, compared with dictionaries."""
+"""The model-based test, run against etcd."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class EtcdMachine(StoreMachine):
         super().__init__()
 
     async def open(self) -> Driver:
-        return await EtcdDriver.open(self.etcd.settings(), above="")
+        return await EtcdDriver.open(self.etcd.settings(), key_root="")
 
     def teardown(self) -> None:
         super().teardown()

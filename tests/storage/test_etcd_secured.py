@@ -1,4 +1,4 @@
-"""etcd spoken to by TLS, by a user, and as a cluster that loses its leader."""
+"""etcd with TLS, with authentication, and as a cluster that loses its leader."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ pytestmark = needs_etcd
 
 
 def write_certificates(directory: Path) -> None:
-    """An authority and one certificate of it, for etcd and for whoever speaks to it."""
+    """Write a CA and one certificate that serves for both etcd and its client."""
     now = dt.datetime.now(dt.UTC)
     keys = {name: ec.generate_private_key(ec.SECP256R1()) for name in ("ca", "peer")}
     names = {name: x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]) for name in keys}
@@ -55,64 +55,64 @@ def write_certificates(directory: Path) -> None:
         )
 
 
-async def test_tls_with_certificates_both_ways(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_mutual_tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     write_certificates(tmp_path)
-    authority, certificate, key = tmp_path / "ca.crt", tmp_path / "peer.crt", tmp_path / "peer.key"
+    ca_file, certificate, key = tmp_path / "ca.crt", tmp_path / "peer.crt", tmp_path / "peer.key"
     options = (
         f"--cert-file={certificate}",
         f"--key-file={key}",
-        f"--trusted-ca-file={authority}",
+        f"--trusted-ca-file={ca_file}",
         "--client-cert-auth",
     )
     etcd = Etcd(*options, scheme="https")
     etcd.start()
     try:
-        settings = etcd.settings(authorities=authority, certificate=certificate, key=key)
+        settings = etcd.settings(ca_file=ca_file, certificate=certificate, key=key)
         driver = await EtcdDriver.open(settings)
         await driver.put("/registry/a", b"1", expected=ABSENT)
         await driver.close()
         monkeypatch.setattr(driver_module, "OPEN_SECONDS", 0.5)
-        with pytest.raises(StorageError, match="does not answer"):
+        with pytest.raises(StorageError, match="is not responding"):
             await EtcdDriver.open(replace(settings, certificate=None, key=None))
         with pytest.raises(StorageError, match="cannot be read: No such file or directory"):
-            await EtcdDriver.open(replace(settings, authorities=tmp_path / "nothing"))
+            await EtcdDriver.open(replace(settings, ca_file=tmp_path / "nothing"))
     finally:
         etcd.remove()
 
 
-def text(number: int, content: str) -> bytes:
+def string_field(number: int, content: str) -> bytes:
     return bytes((number << 3 | 2, len(content))) + content.encode()
 
 
-async def ask_for_users(driver: EtcdDriver) -> None:
-    """From now on etcd wants to know who asks: root, by a password."""
+async def enable_authentication(driver: EtcdDriver) -> None:
+    """Require authentication, with one root user."""
     for method, request in (
-        ("UserAdd", text(1, "root") + text(2, "secret")),
-        ("RoleAdd", text(1, "root")),
-        ("UserGrantRole", text(1, "root") + text(2, "root")),
+        ("UserAdd", string_field(1, "root") + string_field(2, "secret")),
+        ("RoleAdd", string_field(1, "root")),
+        ("UserGrantRole", string_field(1, "root") + string_field(2, "root")),
         ("AuthEnable", b""),
     ):
         await driver.client.call(f"/etcdserverpb.Auth/{method}", request)
 
 
-async def test_a_user_with_a_password() -> None:
+async def test_password_authentication() -> None:
     etcd = Etcd("--auth-token-ttl=1")
     etcd.start()
     try:
-        anybody = await EtcdDriver.open(etcd.settings())
-        await ask_for_users(anybody)
+        anonymous = await EtcdDriver.open(etcd.settings())
+        await enable_authentication(anonymous)
         with pytest.raises(StorageError, match="user name is empty"):
-            await anybody.put("/registry/a", b"1", expected=ABSENT)
-        await anybody.close()
+            await anonymous.put("/registry/a", b"1", expected=ABSENT)
+        await anonymous.close()
         settings = etcd.settings(username="root", password="secret")
         cache = Cache(await EtcdDriver.open(settings))
         await cache.start()
         try:
             await cache.put("/registry/a", b"1", expected=ABSENT)
-            etcd.kill()  # which makes it forget the tokens
+            etcd.kill()  # invalidates all tokens
             etcd.start()
             await cache.put("/registry/b", b"1", expected=ABSENT)
-            await asyncio.sleep(1.5)  # a token lives no longer than this
+            await asyncio.sleep(1.5)  # outlast the token's TTL
             await cache.put("/registry/c", b"1", expected=ABSENT)
         finally:
             await cache.close()
@@ -130,29 +130,25 @@ def cluster() -> Iterator[Cluster]:
     cluster.remove()
 
 
-async def ten_more(answered: set[str], more: asyncio.Event) -> None:
-    """Wait until ten more writes have been answered."""
-    wanted = len(answered) + 10
+async def ten_more(acknowledged: set[str], more: asyncio.Event) -> None:
+    """Wait for ten more acknowledged writes."""
+    wanted = len(acknowledged) + 10
     async with asyncio.timeout(15):
-        while len(answered) < wanted:
+        while len(acknowledged) < wanted:
             more.clear()
             await more.wait()
 
 
-async def test_a_cluster_loses_its_members_one_after_the_other(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Each is killed and comes back, so the leader is among them: all that was answered is there, and every watch is complete."""
-    monkeypatch.setattr(
-        client_module, "_ATTEMPT", 1.0
-    )  # what is sent on to a leader that has just died is not answered
+async def test_rolling_member_failures(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Restart each member, including the leader; no acknowledged write or watch event may be lost."""
+    monkeypatch.setattr(client_module, "_ATTEMPT_TIMEOUT", 1.0)  # requests forwarded to a dead leader hang
     endpoints = tuple(Endpoint.parse(member.endpoint) for member in cluster.members)
     settings = [EtcdSettings(endpoints=(*endpoints[turn:], *endpoints[:turn])) for turn in range(2)]
     caches = [Cache(await EtcdDriver.open(each)) for each in settings]
     for cache in caches:
         await cache.start()
     after = caches[0].revision
-    answered: set[str] = set()
+    acknowledged: set[str] = set()
     running = True
     more = asyncio.Event()
 
@@ -161,25 +157,25 @@ async def test_a_cluster_loses_its_members_one_after_the_other(
         while running:
             key = f"/registry/{writer}/{number}"
             await cache.put(key, b"", expected=ABSENT)
-            answered.add(key)
+            acknowledged.add(key)
             more.set()
             number += 1
 
     writers = [asyncio.create_task(write(caches[writer % 2], writer)) for writer in range(4)]
     for member in cluster.members:
         await asyncio.to_thread(member.kill)
-        await ten_more(answered, more)
+        await ten_more(acknowledged, more)
         await asyncio.to_thread(member.start)
-        await ten_more(answered, more)
+        await ten_more(acknowledged, more)
     running = False
     await asyncio.gather(*writers)
     for cache in caches:
         await cache.catch_up()
-        told: list[str] = []
+        received: list[str] = []
         with cache.watch("", after=after) as subscription:
             while not subscription.idle:
-                told += [event.key for event in await anext(subscription)]
-        assert sorted(told) == sorted(answered)
-        assert {entry.key for entry in cache.list("").entries} == answered
+                received += [event.key for event in await anext(subscription)]
+        assert sorted(received) == sorted(acknowledged)
+        assert {entry.key for entry in cache.list("").entries} == acknowledged
     for cache in caches:
         await cache.close()

@@ -1,4 +1,4 @@
-"""A random walk of operations, compared with dictionaries; the cache above the store is compared too."""
+"""Model-based tests: random operations on a driver and its cache, compared with dictionaries."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def change_of(event: Event) -> Change:
 
 
 class Model:
-    """Every state there was, and every change."""
+    """Records every state and change."""
 
     def __init__(self) -> None:
         self.states: dict[Revision, dict[str, Entry]] = {INITIAL_REVISION: {}}
@@ -55,7 +55,7 @@ class Model:
     def latest(self) -> dict[str, Entry]:
         return self.states[self.revision]
 
-    def standing(self, key: str) -> Revision:
+    def revision_of(self, key: str) -> Revision:
         return self.latest[key].revision if key in self.latest else ABSENT
 
     def commit(self, key: str, value: bytes | None) -> Revision:
@@ -110,43 +110,43 @@ class StoreMachine(RuleBasedStateMachine):
     @rule(key=KEYS, value=VALUES, through_cache=st.booleans())
     def put(self, key: str, value: bytes, through_cache: bool) -> None:
         async def write(writer: Cache | Driver) -> Revision:
-            return await writer.put(key, value, expected=self.model.standing(key))
+            return await writer.put(key, value, expected=self.model.revision_of(key))
 
         assert self.runner.run(write(self.cache if through_cache else self.driver)) == self.model.commit(key, value)
 
     @rule(key=KEYS)
     def delete(self, key: str) -> None:
-        expected = self.model.standing(key)
+        expected = self.model.revision_of(key)
         if expected != ABSENT:
             assert self.runner.run(self.cache.delete(key, expected=expected)) == self.model.commit(key, None)
 
     @rule(data=st.data(), key=KEYS)
-    def write_elsewhere(self, data: st.DataObject, key: str) -> None:
-        """A put that expects what was, or what never was."""
+    def put_with_wrong_revision(self, data: st.DataObject, key: str) -> None:
+        """Write with a stale or future revision."""
         expected = data.draw(st.sampled_from([ABSENT, Revision(self.model.revision + 1), self.model.revision]))
-        if expected == self.model.standing(key):
+        if expected == self.model.revision_of(key):
             return
-        with pytest.raises(Conflict) as refused:
+        with pytest.raises(Conflict) as raised:
             self.runner.run(self.cache.put(key, b"", expected=expected))
-        assert (refused.value.key, refused.value.current) == (key, self.model.latest.get(key))
+        assert (raised.value.key, raised.value.current) == (key, self.model.latest.get(key))
 
     @rule(data=st.data(), key=KEYS, other=KEYS, value=VALUES)
-    def put_guarded(self, data: st.DataObject, key: str, other: str, value: bytes) -> None:
-        standing = self.model.standing(other)
-        guard = Precondition(other, data.draw(st.sampled_from([standing, ABSENT, self.model.revision])))
-        write = self.cache.put(key, value, expected=self.model.standing(key), preconditions=[guard])
-        if guard.revision == standing:
+    def put_with_precondition(self, data: st.DataObject, key: str, other: str, value: bytes) -> None:
+        current = self.model.revision_of(other)
+        condition = Precondition(other, data.draw(st.sampled_from([current, ABSENT, self.model.revision])))
+        write = self.cache.put(key, value, expected=self.model.revision_of(key), preconditions=[condition])
+        if condition.revision == current:
             assert self.runner.run(write) == self.model.commit(key, value)
             return
-        with pytest.raises(Conflict) as refused:
+        with pytest.raises(Conflict) as raised:
             self.runner.run(write)
-        assert (refused.value.key, refused.value.current) == (other, self.model.latest.get(other))
+        assert (raised.value.key, raised.value.current) == (other, self.model.latest.get(other))
 
     @rule(values=st.lists(st.tuples(KEYS, VALUES), min_size=2, max_size=6, unique_by=lambda pair: pair[0]))
     def put_together(self, values: list[tuple[str, bytes]]) -> None:
         async def write() -> list[Revision]:
             return await asyncio.gather(
-                *(self.cache.put(key, value, expected=self.model.standing(key)) for key, value in values)
+                *(self.cache.put(key, value, expected=self.model.revision_of(key)) for key, value in values)
             )
 
         revisions = self.runner.run(write())
@@ -188,9 +188,9 @@ class StoreMachine(RuleBasedStateMachine):
         before = self.old(data)
         self.runner.run(self.driver.compact(before))
         if before > self.model.compacted:
-            with pytest.raises(Compacted) as refused:
+            with pytest.raises(Compacted) as raised:
                 self.runner.run(self.driver.read("", at=self.model.compacted))
-            assert refused.value.oldest == before
+            assert raised.value.oldest == before
         self.model.compacted = before
 
     @precondition(lambda self: self.restarts)

@@ -1,4 +1,4 @@
-"""What SQLite's driver does beside the contract: restarts, its files, its upkeep and its errors."""
+"""SQLite-specific behaviour: restarts, files, maintenance and errors."""
 
 from __future__ import annotations
 
@@ -46,29 +46,29 @@ async def test_history_and_revision_outlive_a_restart(tmp_path: Path) -> None:
     await driver.close()
 
 
-async def test_a_directory_has_one_process(tmp_path: Path) -> None:
+async def test_directory_is_locked(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
-    with pytest.raises(DirectoryInUse) as refused:
+    with pytest.raises(DirectoryInUse) as raised:
         await SqliteDriver.open(tmp_path)
-    assert str(refused.value) == f"the data directory {tmp_path} is in use by another process (pid {os.getpid()})"
+    assert str(raised.value) == f"the data directory {tmp_path} is in use by another process (pid {os.getpid()})"
     await driver.close()
     await (await SqliteDriver.open(tmp_path)).close()
 
 
-async def test_a_failure_of_the_upkeep_is_told_in_a_line(
+async def test_compaction_failure_is_logged_without_a_traceback(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     tried = asyncio.Event()
 
-    async def forget(_: SqliteDriver) -> None:
+    async def compact_expired(_: SqliteDriver) -> None:
         tried.set()
         raise DiskFull("the disk is full")
 
-    monkeypatch.setattr(SqliteDriver, "forget", forget)
+    monkeypatch.setattr(SqliteDriver, "compact_expired", compact_expired)
     driver = await SqliteDriver.open(tmp_path)
     await tried.wait()
     await driver.close()
-    assert caplog.messages == ["old history could not be removed; it is tried again: the disk is full"]
+    assert caplog.messages == ["compaction failed, will retry: the disk is full"]
     assert not caplog.records[0].exc_info
 
 
@@ -89,22 +89,22 @@ async def test_the_log_stays_within_its_bound(tmp_path: Path, monkeypatch: pytes
     assert not (tmp_path / "state.db-wal").exists()
 
 
-async def test_old_history_is_forgotten_in_the_background(tmp_path: Path) -> None:
+async def test_old_history_is_compacted(tmp_path: Path) -> None:
     now = 1_000.0
     driver = await SqliteDriver.open(tmp_path, retention=Retention(age=300), clock=lambda: now)
     first = await driver.put("/a", b"1", expected=ABSENT)
     second = await driver.put("/a", b"2", expected=first)
-    await driver.forget()
+    await driver.compact_expired()
     now += 301
     await driver.put("/a", b"3", expected=second)
-    await driver.forget()
-    with pytest.raises(Compacted) as refused:
+    await driver.compact_expired()
+    with pytest.raises(Compacted) as raised:
         await driver.get("/a", at=first)
-    assert refused.value.oldest == second
+    assert raised.value.oldest == second
     await driver.close()
 
 
-async def test_a_long_history_is_forgotten_in_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_long_history_is_compacted_in_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver_module, "COMPACTION_STEP", 7)
     driver = await SqliteDriver.open(tmp_path)
     revision = ABSENT
@@ -115,7 +115,7 @@ async def test_a_long_history_is_forgotten_in_steps(tmp_path: Path, monkeypatch:
     await driver.close()
 
 
-async def test_a_full_disk_refuses_writes_until_there_is_room(tmp_path: Path) -> None:
+async def test_writes_fail_until_disk_space_is_freed(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     revision = await driver.put("/a", b"1", expected=ABSENT)
     await on_writing_connection(driver, "PRAGMA max_page_count = 1")
@@ -126,7 +126,7 @@ async def test_a_full_disk_refuses_writes_until_there_is_room(tmp_path: Path) ->
     )
     path = tmp_path / "state.db"
     assert [(type(result), str(result)) for result in results] == [
-        (DiskFull, f"no room to write {path}: the disk is full")
+        (DiskFull, f"cannot write {path}: the disk is full")
     ] * 2
     assert await driver.get("/a") == Entry("/a", b"1", revision)
     await on_writing_connection(driver, "PRAGMA max_page_count = 1000000")
@@ -134,73 +134,73 @@ async def test_a_full_disk_refuses_writes_until_there_is_room(tmp_path: Path) ->
     await driver.close()
 
 
-async def test_a_file_that_may_not_be_written_is_told(tmp_path: Path) -> None:
+async def test_read_only_database(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     await on_writing_connection(driver, "PRAGMA query_only = ON")
-    with pytest.raises(ReadOnly, match=r"state\.db may not be written: attempt to write a readonly database"):
+    with pytest.raises(ReadOnly, match=r"state\.db is not writable: attempt to write a readonly database"):
         await driver.put("/a", b"1", expected=ABSENT)
     await driver.close()
 
 
 @pytest.mark.parametrize(
-    ("number", "kind", "text"),
+    ("number", "kind", "message"),
     [
-        (errno.EACCES, ReadOnly, "{} may not be written: Permission denied"),
-        (errno.EROFS, ReadOnly, "{} may not be written: Read-only file system"),
-        (errno.ENOSPC, DiskFull, "no room to write {}: the disk is full"),
+        (errno.EACCES, ReadOnly, "{} is not writable: Permission denied"),
+        (errno.EROFS, ReadOnly, "{} is not writable: Read-only file system"),
+        (errno.ENOSPC, DiskFull, "cannot write {}: the disk is full"),
         (errno.EMFILE, StorageError, "{}: Too many open files"),
     ],
 )
-async def test_what_the_system_refuses_is_told(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, number: int, kind: type[StorageError], text: str
+async def test_os_errors_are_converted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, number: int, kind: type[StorageError], message: str
 ) -> None:
-    def refuse(path: Path, flags: int, mode: int = 0o777) -> int:
+    def fail(path: Path, flags: int, mode: int = 0o777) -> int:
         raise OSError(number, os.strerror(number))
 
-    monkeypatch.setattr(connections.os, "open", refuse)
-    with pytest.raises(kind) as refused:
+    monkeypatch.setattr(connections.os, "open", fail)
+    with pytest.raises(kind) as raised:
         await SqliteDriver.open(tmp_path)
-    assert str(refused.value) == text.format(tmp_path)
+    assert str(raised.value) == message.format(tmp_path)
 
 
-async def test_what_is_no_database_is_told(tmp_path: Path) -> None:
+async def test_file_that_is_not_a_database(tmp_path: Path) -> None:
     (tmp_path / "state.db").write_bytes(b"no database" * 1_000)
-    with pytest.raises(Corrupted) as refused:
+    with pytest.raises(Corrupted) as raised:
         await SqliteDriver.open(tmp_path)
-    assert str(refused.value) == f"{tmp_path / 'state.db'} is damaged: file is not a database"
+    assert str(raised.value) == f"{tmp_path / 'state.db'} is corrupt: file is not a database"
 
 
-async def test_a_damaged_file_is_told(tmp_path: Path) -> None:
+async def test_corrupt_pages(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     await asyncio.gather(*(driver.put(f"/{number}", bytes(2_000), expected=ABSENT) for number in range(500)))
     await driver.close()
     path = tmp_path / "state.db"
     content = path.read_bytes()
     path.write_bytes(content[:8_192] + b"\xff" * (len(content) - 8_192))
-    with pytest.raises(Corrupted, match="is damaged: database disk image is malformed"):
+    with pytest.raises(Corrupted, match="is corrupt: database disk image is malformed"):
         await SqliteDriver.open(tmp_path)
     path.write_bytes(content)
     await (await SqliteDriver.open(tmp_path)).close()
 
 
-async def test_a_newer_format_is_refused(tmp_path: Path) -> None:
+async def test_newer_format_is_rejected(tmp_path: Path) -> None:
     await (await SqliteDriver.open(tmp_path)).close()
     connection = sqlite3.connect(tmp_path / "state.db")
     connection.execute("PRAGMA user_version = 9")
     connection.close()
-    with pytest.raises(UnknownFormat) as refused:
+    with pytest.raises(UnknownFormat) as raised:
         await SqliteDriver.open(tmp_path)
-    assert str(refused.value) == f"{tmp_path / 'state.db'} has format 9: this crdkit reads up to 1, use a newer one"
+    assert str(raised.value) == f"{tmp_path / 'state.db'} has format 9: this crdkit reads up to 2, use a newer one"
 
 
-async def test_a_directory_that_cannot_be_made_is_told(tmp_path: Path) -> None:
+async def test_directory_that_cannot_be_created(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(StorageError) as refused:
+    with pytest.raises(StorageError) as raised:
         await SqliteDriver.open(tmp_path / "file" / "data")
-    assert str(refused.value) == f"{tmp_path / 'file' / 'data'}: Not a directory"
+    assert str(raised.value) == f"{tmp_path / 'file' / 'data'}: Not a directory"
 
 
-async def test_a_closed_driver_reads_no_more(tmp_path: Path) -> None:
+async def test_closed_driver_rejects_reads(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     await driver.close()
     await driver.close()
@@ -209,7 +209,7 @@ async def test_a_closed_driver_reads_no_more(tmp_path: Path) -> None:
             await read
 
 
-async def test_writes_under_way_are_finished_before_closing(tmp_path: Path) -> None:
+async def test_close_finishes_pending_writes(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     writes = [asyncio.ensure_future(driver.put(f"/{number}", b"", expected=ABSENT)) for number in range(50)]
     await asyncio.wait(writes, timeout=0)
@@ -217,14 +217,14 @@ async def test_writes_under_way_are_finished_before_closing(tmp_path: Path) -> N
     assert [write.exception() for write in writes] == [None] * 50
 
 
-async def test_a_job_that_fails_is_answered(tmp_path: Path) -> None:
+async def test_failed_job_raises(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     with pytest.raises(StorageError, match="no such table: absent"):
         await on_writing_connection(driver, "SELECT * FROM absent")
     await driver.close()
 
 
-async def test_the_state_read_at_the_start_is_told_once_and_only_while_it_is_the_newest(tmp_path: Path) -> None:
+async def test_initial_state_is_only_reused_while_current(tmp_path: Path) -> None:
     driver = await SqliteDriver.open(tmp_path)
     first = await driver.put("/a", b"1", expected=ABSENT)
     second = await driver.put("/b", b"2", expected=ABSENT)

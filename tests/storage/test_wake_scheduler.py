@@ -1,4 +1,4 @@
-"""Watchers are woken at once after a quiet moment, and together while changes come fast."""
+"""Batching of watcher wake-ups."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from time import perf_counter
 
 from crdkit.storage.subscription import Watchers
 from crdkit.storage.types import Event, EventKind, Revision
-from crdkit.storage.wake_scheduler import LONGEST, WakeScheduler
+from crdkit.storage.wake_scheduler import MAX_PAUSE, WakeScheduler
 
 
-class Sleeper:
-    """Notes when it was woken, and is then busy for some time."""
+class Waiter:
+    """Records when it is woken, then keeps the CPU busy."""
 
     def __init__(self, busy: float = 0) -> None:
         self.woken: list[float] = []
@@ -24,28 +24,28 @@ class Sleeper:
 
 
 async def turn() -> None:
-    """Let all that is ready run, and what that makes ready."""
+    """Run the event loop for a few iterations."""
     for _ in range(3):
         await asyncio.sleep(0)
 
 
-async def test_after_a_quiet_moment_nobody_waits() -> None:
-    pace, sleeper = WakeScheduler(), Sleeper()
+async def test_idle_scheduler_wakes_immediately() -> None:
+    scheduler, waiter = WakeScheduler(), Waiter()
     for count in (1, 2):
-        pace.wake(sleeper)
+        scheduler.wake(waiter)
         await turn()
-        assert len(sleeper.woken) == count
+        assert len(waiter.woken) == count
         await asyncio.sleep(0.01)
 
 
-async def test_who_took_long_is_not_woken_again_before_others_had_their_time() -> None:
-    pace, sleeper = WakeScheduler(), Sleeper(busy=0.003)
-    pace.wake(sleeper)
+async def test_slow_round_delays_the_next() -> None:
+    scheduler, waiter = WakeScheduler(), Waiter(busy=0.003)
+    scheduler.wake(waiter)
     await turn()
-    pace.wake(sleeper)
-    pace.wake(sleeper)
-    await asyncio.sleep(5 * LONGEST)
-    first, second = sleeper.woken
+    scheduler.wake(waiter)
+    scheduler.wake(waiter)
+    await asyncio.sleep(5 * MAX_PAUSE)
+    first, second = waiter.woken
     assert second - first > 0.006
 
 
@@ -53,7 +53,7 @@ def put(key: str, revision: int) -> Event:
     return Event(EventKind.PUT, key, b"", Revision(revision), None)
 
 
-async def test_readers_get_what_comes_fast_in_order_and_once() -> None:
+async def test_bursts_are_delivered_once_and_in_order() -> None:
     watchers = Watchers()
     readers = [watchers.join("/a/") for _ in range(3)]
 
@@ -70,7 +70,7 @@ async def test_readers_get_what_comes_fast_in_order_and_once() -> None:
     assert await asyncio.gather(*reading) == [list(range(1, 200))] * 3
 
 
-async def test_a_reader_for_whom_there_is_nothing_sleeps_on() -> None:
+async def test_watcher_without_events_is_not_woken() -> None:
     watchers = Watchers()
     reader = watchers.join("/a/")
     waiting = asyncio.create_task(reader.next())

@@ -1,7 +1,7 @@
-"""A process to be killed: many writers at once on one store, each telling on standard output what was answered, and when.
+"""A process for the crash tests, which writes concurrently and prints each acknowledged write.
 
-A line is the key, the revision, and the size of the write-ahead log when the answer came. Given a number of answers, the process kills
-itself after that many.
+Each line has the key, its revision and the current size of the write-ahead log. Given a non-zero number of
+acknowledgements, the process kills itself after that many.
 """
 
 from __future__ import annotations
@@ -19,21 +19,21 @@ from crdkit.storage.types import ABSENT
 
 
 def value_of(key: str) -> bytes:
-    """Give the value that belongs to the key, so that a torn one shows."""
+    """Return a value derived from the key, so that a torn write is detectable."""
     return (key * 2_000)[:2_000].encode()
 
 
-async def write(directory: Path, writers: int, answers: int) -> None:
+async def write(directory: Path, writers: int, acks: int) -> None:
     cache = Cache(await SqliteDriver.open(directory))
     await cache.start()
     numbers = itertools.count(len(cache))
-    left = itertools.count(answers - 1, -1)
+    left = itertools.count(acks - 1, -1)
 
     async def writer() -> None:
         for number in numbers:
             key = f"/{number:06}"
             revision = await cache.put(key, value_of(key), expected=ABSENT)
-            size = os.stat(directory / "state.db-wal").st_size  # noqa: PTH116 - as close to the answer as can be
+            size = os.stat(directory / "state.db-wal").st_size  # noqa: PTH116  # must be fast
             os.write(1, f"{key} {revision} {size}\n".encode())
             if next(left) == 0:
                 os.kill(os.getpid(), signal.SIGKILL)

@@ -1,4 +1,4 @@
-"""Objects go when their owners have gone: asked of a registry with a collector beside it, as a client sees it."""
+"""The garbage collector, tested through the API."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ GHOST = "00000000-aaaa-bbbb-cccc-000000000001"
 HOLD = ["example.com/hold"]
 
 
-class Household:
-    """Kilns and config maps that own each other."""
+class Cluster:
+    """Creates and inspects Kilns and ConfigMaps that own each other."""
 
     def __init__(self, api: Api, collector: GarbageCollector) -> None:
         self.api, self.collector = api, collector
 
-    async def make(
+    async def create(
         self, name: str, *owners: dict[str, Any], of: Any = None, namespace: str = "default", **metadata: Any
     ) -> dict[str, Any]:
-        """Create an object; gives a reference to it."""
+        """Create an object and return an owner reference to it."""
         if owners:
             metadata["ownerReferences"] = list(owners)
         if of is None:
@@ -42,9 +42,9 @@ class Household:
         else:
             kind, api_version = "ConfigMap", "v1"
             body = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **metadata}}
-        answer = await self.api.ask("create", body=body, namespace=namespace, **({"of": of} if of else {}))
-        assert answer.code == 201, answer.body
-        return {"apiVersion": api_version, "kind": kind, "name": name, "uid": answer.body["metadata"]["uid"]}
+        response = await self.api.ask("create", body=body, namespace=namespace, **({"of": of} if of else {}))
+        assert response.code == 201, response.body
+        return {"apiVersion": api_version, "kind": kind, "name": name, "uid": response.body["metadata"]["uid"]}
 
     async def delete(self, name: str, policy: str = "") -> None:
         query = f"propagationPolicy={policy}" if policy else ""
@@ -54,19 +54,19 @@ class Household:
         assert (await self.api.ask("patch", name, {"metadata": metadata}, type=MERGE)).code == 200
 
     async def metadata(self, name: str) -> dict[str, Any]:
-        answer = await self.api.ask("get", name)
-        found: dict[str, Any] = answer.body["metadata"]
+        response = await self.api.ask("get", name)
+        found: dict[str, Any] = response.body["metadata"]
         return found
 
-    async def settled(self) -> None:
-        """Let the collector do all that is due."""
+    async def wait_until_idle(self) -> None:
+        """Wait until the collector is idle."""
         async with asyncio.timeout(5):
-            while not self.collector.idle:  # noqa: ASYNC110 (nothing tells of it)
+            while not self.collector.idle:  # noqa: ASYNC110
                 await asyncio.sleep(0)
 
-    async def left(self, **more: Any) -> list[str]:
-        """The names of the kilns that are left in the end."""
-        await self.settled()
+    async def remaining(self, **more: Any) -> list[str]:
+        """Return the names of the objects that remain once the collector is idle."""
+        await self.wait_until_idle()
         return [item["metadata"]["name"] for item in (await self.api.ask("list", **more)).body["items"]]
 
 
@@ -83,182 +83,182 @@ async def collector(registry: Registry) -> AsyncIterator[GarbageCollector]:
 
 
 @pytest.fixture
-async def house(registry: Registry, collector: GarbageCollector) -> Household:
+async def cluster(registry: Registry, collector: GarbageCollector) -> Cluster:
     api = Api(registry)
     await api.define()
-    return Household(api, collector)
+    return Cluster(api, collector)
 
 
-# In the background
+# Background deletion
 
 
-async def test_dependents_go_with_their_owner(house: Household) -> None:
-    a = await house.make("a")
-    b = await house.make("b", a)
-    await house.make("c", b)
-    await house.make("d", of=CONFIG_MAPS, namespace="default")
-    await house.make("e", b, of=CONFIG_MAPS, namespace="default")
-    assert await house.left() == ["a", "b", "c"]
-    await house.delete("a")
-    assert await house.left() == []
-    assert await house.left(of=CONFIG_MAPS, namespace="default") == ["d"]
-    assert len(house.collector._index) == 0
+async def test_dependents_are_deleted_with_their_owner(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    b = await cluster.create("b", a)
+    await cluster.create("c", b)
+    await cluster.create("d", of=CONFIG_MAPS, namespace="default")
+    await cluster.create("e", b, of=CONFIG_MAPS, namespace="default")
+    assert await cluster.remaining() == ["a", "b", "c"]
+    await cluster.delete("a")
+    assert await cluster.remaining() == []
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["d"]
+    assert len(cluster.collector._index) == 0
 
 
-async def test_an_owner_that_is_only_being_deleted_still_lives(house: Household) -> None:
-    await house.make("b", await house.make("a", finalizers=HOLD))
-    await house.delete("a")
-    assert await house.left() == ["a", "b"]
-    await house.patch("a", finalizers=None)
-    assert await house.left() == []
+async def test_terminating_owner_keeps_its_dependents(cluster: Cluster) -> None:
+    await cluster.create("b", await cluster.create("a", finalizers=HOLD))
+    await cluster.delete("a")
+    assert await cluster.remaining() == ["a", "b"]
+    await cluster.patch("a", finalizers=None)
+    assert await cluster.remaining() == []
 
 
 @pytest.mark.parametrize("wrong", [{"uid": GHOST}, {"name": "other"}, {"kind": "ConfigMap", "apiVersion": "v1"}])
-async def test_an_owner_that_is_not_where_it_is_said_to_be_is_absent(house: Household, wrong: dict[str, str]) -> None:
-    a = await house.make("a")
-    await house.make("b", {**a, **wrong})
-    assert await house.left() == ["a"]
+async def test_mismatched_reference_is_dangling(cluster: Cluster, wrong: dict[str, str]) -> None:
+    a = await cluster.create("a")
+    await cluster.create("b", {**a, **wrong})
+    assert await cluster.remaining() == ["a"]
 
 
-async def test_a_new_owner_of_the_old_name_adopts_nobody(house: Household) -> None:
-    await house.make("b", await house.make("a"), finalizers=HOLD)
-    await house.delete("a")
-    await house.make("a")
-    await house.settled()
-    assert (await house.metadata("b"))["deletionTimestamp"]
+async def test_recreated_owner_does_not_adopt(cluster: Cluster) -> None:
+    await cluster.create("b", await cluster.create("a"), finalizers=HOLD)
+    await cluster.delete("a")
+    await cluster.create("a")
+    await cluster.wait_until_idle()
+    assert (await cluster.metadata("b"))["deletionTimestamp"]
 
 
-async def test_the_reference_to_an_absent_owner_is_taken_away_where_another_lives(house: Household) -> None:
-    a, b = await house.make("a"), await house.make("b")
-    await house.make("c", a, b)
-    await house.delete("a")
-    await house.settled()
-    assert (await house.metadata("c"))["ownerReferences"] == [b]
+async def test_dangling_reference_is_removed_if_another_owner_exists(cluster: Cluster) -> None:
+    a, b = await cluster.create("a"), await cluster.create("b")
+    await cluster.create("c", a, b)
+    await cluster.delete("a")
+    await cluster.wait_until_idle()
+    assert (await cluster.metadata("c"))["ownerReferences"] == [b]
 
 
-async def test_who_let_go_of_its_owner_stays(house: Household) -> None:
-    await house.make("b", await house.make("a"))
-    await house.patch("b", ownerReferences=None)
-    await house.delete("a")
-    assert await house.left() == ["b"]
+async def test_object_that_dropped_its_reference_survives(cluster: Cluster) -> None:
+    await cluster.create("b", await cluster.create("a"))
+    await cluster.patch("b", ownerReferences=None)
+    await cluster.delete("a")
+    assert await cluster.remaining() == ["b"]
 
 
-async def test_two_that_own_each_other_stay_until_one_is_deleted(house: Household) -> None:
-    a = await house.make("a")
-    b = await house.make("b", a)
-    await house.patch("a", ownerReferences=[b])
-    assert await house.left() == ["a", "b"]
-    await house.delete("a")
-    assert await house.left() == []
+async def test_ownership_cycle_survives_until_one_is_deleted(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    b = await cluster.create("b", a)
+    await cluster.patch("a", ownerReferences=[b])
+    assert await cluster.remaining() == ["a", "b"]
+    await cluster.delete("a")
+    assert await cluster.remaining() == []
 
 
-# In the foreground
+# Foreground deletion
 
 
-async def test_an_owner_waits_for_those_that_block_it(house: Household) -> None:
-    a = await house.make("a")
-    b = await house.make("b", blocking(a))
-    await house.make("c", blocking(b), finalizers=HOLD)
-    await house.make("d", a, finalizers=HOLD)
-    await house.delete("a", "Foreground")
-    assert await house.left() == ["a", "b", "c", "d"]
-    assert (await house.metadata("b"))["finalizers"] == ["foregroundDeletion"]
-    assert (await house.metadata("d"))["deletionTimestamp"]
-    await house.patch("c", finalizers=None)
-    assert await house.left() == ["d"]
+async def test_owner_waits_for_blocking_dependents(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    b = await cluster.create("b", blocking(a))
+    await cluster.create("c", blocking(b), finalizers=HOLD)
+    await cluster.create("d", a, finalizers=HOLD)
+    await cluster.delete("a", "Foreground")
+    assert await cluster.remaining() == ["a", "b", "c", "d"]
+    assert (await cluster.metadata("b"))["finalizers"] == ["foregroundDeletion"]
+    assert (await cluster.metadata("d"))["deletionTimestamp"]
+    await cluster.patch("c", finalizers=None)
+    assert await cluster.remaining() == ["d"]
 
 
-async def test_those_in_between_go_from_the_last_to_the_first(house: Household) -> None:
-    a = await house.make("a")
-    b = await house.make("b", blocking(a))
-    c = await house.make("c", blocking(b))
-    since = (await house.api.ask("get", "c")).body["metadata"]["resourceVersion"]
-    await house.settled()
-    await house.delete("a", "Foreground")
-    assert await house.left() == []
-    events = await house.api.watch(f"resourceVersion={since}", count=5)
-    told = [(event["type"], event["object"]["metadata"]["name"]) for event in events]
-    assert told == [("MODIFIED", "a"), ("MODIFIED", "b"), ("DELETED", "c"), ("DELETED", "b"), ("DELETED", "a")]
+async def test_chain_is_deleted_leaf_first(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    b = await cluster.create("b", blocking(a))
+    c = await cluster.create("c", blocking(b))
+    since = (await cluster.api.ask("get", "c")).body["metadata"]["resourceVersion"]
+    await cluster.wait_until_idle()
+    await cluster.delete("a", "Foreground")
+    assert await cluster.remaining() == []
+    events = await cluster.api.watch(f"resourceVersion={since}", count=5)
+    received = [(event["type"], event["object"]["metadata"]["name"]) for event in events]
+    assert received == [("MODIFIED", "a"), ("MODIFIED", "b"), ("DELETED", "c"), ("DELETED", "b"), ("DELETED", "a")]
     assert c["uid"] == events[2]["object"]["metadata"]["uid"]
 
 
-async def test_it_does_not_wait_for_one_that_has_another_owner(house: Household) -> None:
-    a, other = await house.make("a"), await house.make("other")
-    await house.make("b", blocking(a), other)
-    await house.delete("a", "Foreground")
-    assert await house.left() == ["b", "other"]
-    assert (await house.metadata("b"))["ownerReferences"] == [other]
+async def test_dependent_with_another_owner_does_not_block(cluster: Cluster) -> None:
+    a, other = await cluster.create("a"), await cluster.create("other")
+    await cluster.create("b", blocking(a), other)
+    await cluster.delete("a", "Foreground")
+    assert await cluster.remaining() == ["b", "other"]
+    assert (await cluster.metadata("b"))["ownerReferences"] == [other]
 
 
-async def test_nor_for_one_that_blocks_no_more(house: Household) -> None:
-    a = await house.make("a")
-    await house.make("b", blocking(a), finalizers=HOLD)
-    await house.delete("a", "Foreground")
-    await house.settled()
-    await house.patch("b", ownerReferences=[a])
-    assert await house.left() == ["b"]
+async def test_unblocked_dependent_releases_its_owner(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    await cluster.create("b", blocking(a), finalizers=HOLD)
+    await cluster.delete("a", "Foreground")
+    await cluster.wait_until_idle()
+    await cluster.patch("b", ownerReferences=[a])
+    assert await cluster.remaining() == ["b"]
 
 
-async def test_two_that_wait_for_each_other_go(house: Household) -> None:
-    a = await house.make("a")
-    b = await house.make("b", blocking(a))
-    await house.patch("a", ownerReferences=[blocking(b)])
-    await house.delete("a", "Foreground")
-    assert await house.left() == []
+async def test_blocking_cycle_is_broken(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    b = await cluster.create("b", blocking(a))
+    await cluster.patch("a", ownerReferences=[blocking(b)])
+    await cluster.delete("a", "Foreground")
+    assert await cluster.remaining() == []
 
 
-async def test_one_that_waits_for_itself_stays_until_its_finalizer_is_taken(house: Household) -> None:
-    a = await house.make("a")
-    await house.patch("a", ownerReferences=[blocking(a)])
-    await house.delete("a", "Foreground")
-    assert await house.left() == ["a"]
-    await house.patch("a", finalizers=None)
-    assert await house.left() == []
+async def test_self_blocking_object_needs_its_finalizer_removed(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    await cluster.patch("a", ownerReferences=[blocking(a)])
+    await cluster.delete("a", "Foreground")
+    assert await cluster.remaining() == ["a"]
+    await cluster.patch("a", finalizers=None)
+    assert await cluster.remaining() == []
 
 
-async def test_another_policy_ends_the_waiting(house: Household) -> None:
-    a = await house.make("a")
-    await house.make("b", blocking(a), finalizers=HOLD)
-    await house.delete("a", "Foreground")
-    await house.settled()
-    await house.delete("a", "Background")
-    assert await house.left() == ["b"]
+async def test_background_delete_overrides_foreground(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    await cluster.create("b", blocking(a), finalizers=HOLD)
+    await cluster.delete("a", "Foreground")
+    await cluster.wait_until_idle()
+    await cluster.delete("a", "Background")
+    assert await cluster.remaining() == ["b"]
 
 
-# With orphans
+# Orphaning
 
 
-async def test_orphans_lose_their_reference_and_stay(house: Household) -> None:
-    a, other = await house.make("a"), await house.make("other")
-    b = await house.make("b", a)
-    await house.make("c", blocking(a), other)
-    await house.make("d", b)
-    await house.delete("a", "Orphan")
-    assert await house.left() == ["b", "c", "d", "other"]
-    assert "ownerReferences" not in await house.metadata("b")
-    assert (await house.metadata("c"))["ownerReferences"] == [other]
-    assert (await house.metadata("d"))["ownerReferences"] == [b]
+async def test_orphans_lose_their_reference_and_stay(cluster: Cluster) -> None:
+    a, other = await cluster.create("a"), await cluster.create("other")
+    b = await cluster.create("b", a)
+    await cluster.create("c", blocking(a), other)
+    await cluster.create("d", b)
+    await cluster.delete("a", "Orphan")
+    assert await cluster.remaining() == ["b", "c", "d", "other"]
+    assert "ownerReferences" not in await cluster.metadata("b")
+    assert (await cluster.metadata("c"))["ownerReferences"] == [other]
+    assert (await cluster.metadata("d"))["ownerReferences"] == [b]
 
 
-async def test_a_dependent_with_the_finalizer_leaves_its_own_behind(house: Household) -> None:
-    b = await house.make("b", await house.make("a"), finalizers=["orphan"])
-    await house.make("c", b)
-    await house.delete("a")
-    assert await house.left() == ["c"]
-    assert "ownerReferences" not in await house.metadata("c")
+async def test_orphan_finalizer_stops_the_cascade(cluster: Cluster) -> None:
+    b = await cluster.create("b", await cluster.create("a"), finalizers=["orphan"])
+    await cluster.create("c", b)
+    await cluster.delete("a")
+    assert await cluster.remaining() == ["c"]
+    assert "ownerReferences" not in await cluster.metadata("c")
 
 
 # Namespaces
 
 
-async def test_an_owner_in_another_namespace_is_absent_and_told_of(house: Household) -> None:
-    await house.api.ask(
+async def test_cross_namespace_owner_is_absent_and_reported(cluster: Cluster) -> None:
+    await cluster.api.ask(
         "create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES
     )
-    a = await house.make("a")
-    await house.make("b", a, namespace="n")
-    assert await house.left(namespace="n") == []
-    (event,) = (await house.api.ask("list", of=EVENTS, namespace="n")).body["items"]
+    a = await cluster.create("a")
+    await cluster.create("b", a, namespace="n")
+    assert await cluster.remaining(namespace="n") == []
+    (event,) = (await cluster.api.ask("list", of=EVENTS, namespace="n")).body["items"]
     assert event["message"] == (
         f'ownerRef [{GROUP}/v1/Kiln, namespace: n, name: a, uid: {a["uid"]}] does not exist in namespace "n"'
     )
@@ -269,108 +269,108 @@ async def test_an_owner_in_another_namespace_is_absent_and_told_of(house: Househ
     )
 
 
-async def test_an_object_in_no_namespace_is_not_collected_with_one_in_a_namespace(house: Household) -> None:
-    a = await house.make("a")
+async def test_cluster_scoped_object_with_a_namespaced_owner_is_kept(cluster: Cluster) -> None:
+    a = await cluster.create("a")
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n", "ownerReferences": [a]}}
-    await house.api.ask("create", body=body, of=NAMESPACES)
-    await house.settled()
-    await house.api.ask("patch", "n", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, of=NAMESPACES)
-    await house.settled()
-    (event,) = (await house.api.ask("list", of=EVENTS, namespace="default")).body["items"]
+    await cluster.api.ask("create", body=body, of=NAMESPACES)
+    await cluster.wait_until_idle()
+    await cluster.api.ask("patch", "n", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, of=NAMESPACES)
+    await cluster.wait_until_idle()
+    (event,) = (await cluster.api.ask("list", of=EVENTS, namespace="default")).body["items"]
     assert (
         event["message"]
         == f'ownerRef [{GROUP}/v1/Kiln, namespace: , name: a, uid: {a["uid"]}] does not exist in namespace ""'
     )
-    await house.delete("a")
-    await house.settled()
-    assert (await house.api.ask("get", "n", of=NAMESPACES)).body["metadata"]["ownerReferences"] == [a]
+    await cluster.delete("a")
+    await cluster.wait_until_idle()
+    assert (await cluster.api.ask("get", "n", of=NAMESPACES)).body["metadata"]["ownerReferences"] == [a]
 
 
-async def test_an_owner_in_no_namespace_counts_everywhere(house: Household) -> None:
-    found = (await house.api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS)).body["metadata"]
+async def test_cluster_scoped_owner_is_valid_in_any_namespace(cluster: Cluster) -> None:
+    found = (await cluster.api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS)).body["metadata"]
     owner = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
         "name": found["name"],
         "uid": found["uid"],
     }
-    await house.make("a", owner, of=CONFIG_MAPS, namespace="default")
-    assert await house.left(of=CONFIG_MAPS, namespace="default") == ["a"]
-    await house.api.ask("delete", found["name"], of=DEFINITIONS)
-    await house.api.until(404, "get", found["name"], of=DEFINITIONS)
-    assert await house.left(of=CONFIG_MAPS, namespace="default") == []
+    await cluster.create("a", owner, of=CONFIG_MAPS, namespace="default")
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["a"]
+    await cluster.api.ask("delete", found["name"], of=DEFINITIONS)
+    await cluster.api.until(404, "get", found["name"], of=DEFINITIONS)
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
 
 
-# Kinds that come and go
+# CRDs being created and deleted
 
 
-async def test_an_owner_of_an_unknown_kind_may_live_until_its_kind_is_known(house: Household) -> None:
+async def test_owner_of_an_unknown_kind_is_checked_once_it_is_served(cluster: Cluster) -> None:
     kettle = {"apiVersion": f"{GROUP}/v1", "kind": "Kettle", "name": "ghost", "uid": GHOST}
-    await house.make("a", kettle)
-    await house.make("b", {**kettle, "apiVersion": f"{GROUP}/v7", "kind": "Kiln"})
-    assert await house.left() == ["a", "b"]
+    await cluster.create("a", kettle)
+    await cluster.create("b", {**kettle, "apiVersion": f"{GROUP}/v7", "kind": "Kiln"})
+    assert await cluster.remaining() == ["a", "b"]
     other = definition(names={"plural": "kettles", "singular": "kettle", "kind": "Kettle", "listKind": "KettleList"})
     other["metadata"]["name"] = f"kettles.{GROUP}"
-    await house.api.ask("create", body=other, of=DEFINITIONS)
-    assert await house.left() == ["b"]
-    await house.delete("b")
-    assert len(house.collector._awaiting) == 0
+    await cluster.api.ask("create", body=other, of=DEFINITIONS)
+    assert await cluster.remaining() == ["b"]
+    await cluster.delete("b")
+    assert len(cluster.collector._awaiting) == 0
 
 
-async def test_what_a_deleted_definition_s_objects_owned_goes(house: Household) -> None:
-    a = await house.make("a")
-    await house.make("b", a, of=CONFIG_MAPS, namespace="default")
-    await house.api.ask("delete", f"kilns.{GROUP}", of=DEFINITIONS)
-    await house.api.until(404, "get", f"kilns.{GROUP}", of=DEFINITIONS)
-    assert await house.left(of=CONFIG_MAPS, namespace="default") == []
+async def test_crd_deletion_cascades_to_dependents(cluster: Cluster) -> None:
+    a = await cluster.create("a")
+    await cluster.create("b", a, of=CONFIG_MAPS, namespace="default")
+    await cluster.api.ask("delete", f"kilns.{GROUP}", of=DEFINITIONS)
+    await cluster.api.until(404, "get", f"kilns.{GROUP}", of=DEFINITIONS)
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
 
 
-# Starting, failing, idling
+# Start-up, retries and idling
 
 
-async def test_what_was_left_undone_is_done_at_the_start(house: Household, registry: Registry) -> None:
-    await house.collector.stop()
-    a, other, parent = await house.make("a"), await house.make("other"), await house.make("parent")
-    await house.make("b", a)
-    await house.make("c", a, other)
-    await house.make("child", blocking(parent))
-    await house.make("stray", {**a, "kind": "Kettle"})
-    await house.delete("a")
-    await house.delete("parent", "Foreground")
-    await house.delete("other", "Orphan")
-    assert await house.left() == ["b", "c", "child", "other", "parent", "stray"]
-    house.collector = GarbageCollector(registry)
-    await house.collector.start()
-    left = await house.left()
-    await house.collector.stop()
-    assert [name for name in left if name != "c"] == [
+async def test_pending_work_is_found_at_start(cluster: Cluster, registry: Registry) -> None:
+    await cluster.collector.stop()
+    a, other, parent = await cluster.create("a"), await cluster.create("other"), await cluster.create("parent")
+    await cluster.create("b", a)
+    await cluster.create("c", a, other)
+    await cluster.create("child", blocking(parent))
+    await cluster.create("stray", {**a, "kind": "Kettle"})
+    await cluster.delete("a")
+    await cluster.delete("parent", "Foreground")
+    await cluster.delete("other", "Orphan")
+    assert await cluster.remaining() == ["b", "c", "child", "other", "parent", "stray"]
+    cluster.collector = GarbageCollector(registry)
+    await cluster.collector.start()
+    remaining = await cluster.remaining()
+    await cluster.collector.stop()
+    assert [name for name in remaining if name != "c"] == [
         "stray"
-    ]  # c goes or stays: both its owners leave at the same time
+    ]  # c may or may not survive, since both its owners were deleted at once
 
 
-async def test_a_refused_deletion_is_tried_again(house: Household, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_rejected_deletion_is_retried(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(work_queue, "FIRST_PAUSE", 0.001)
-    asked: list[str] = []
+    attempts: list[str] = []
 
-    async def refuse_twice(store: Any, resource: Any, request: Any, options: Any, obj: Any) -> None:
+    async def reject_twice(store: Any, resource: Any, request: Any, options: Any, obj: Any) -> None:
         if request.user is USER:
-            asked.append(obj["metadata"]["name"])
-            if len(asked) < 3:
+            attempts.append(obj["metadata"]["name"])
+            if len(attempts) < 3:
                 raise forbidden(resource.about, obj["metadata"]["name"], "not now")
 
-    monkeypatch.setattr(deletion, "admit_deletion", refuse_twice)
-    await house.make("b", await house.make("a"))
-    await house.delete("a")
-    assert await house.left() == []
-    assert asked == ["b"] * 3
+    monkeypatch.setattr(deletion, "admit_deletion", reject_twice)
+    await cluster.create("b", await cluster.create("a"))
+    await cluster.delete("a")
+    assert await cluster.remaining() == []
+    assert attempts == ["b"] * 3
 
 
-async def test_nothing_runs_and_nothing_is_kept_while_nobody_owns_anybody(house: Household) -> None:
+async def test_no_state_is_kept_without_owner_references(cluster: Cluster) -> None:
     for number in range(20):
-        await house.make(f"a{number}")
-        await house.delete(f"a{number}")
-    await house.settled()
-    collector = house.collector
+        await cluster.create(f"a{number}")
+        await cluster.delete(f"a{number}")
+    await cluster.wait_until_idle()
+    collector = cluster.collector
     assert (len(collector._index), len(collector._awaiting), collector._reported, collector._work._workers) == (
         0,
         0,
@@ -379,12 +379,12 @@ async def test_nothing_runs_and_nothing_is_kept_while_nobody_owns_anybody(house:
     )
 
 
-async def test_events_are_not_looked_at(house: Household) -> None:
-    about = {"kind": "Kiln", "namespace": "default", "name": "x"}
+async def test_events_are_ignored(cluster: Cluster) -> None:
+    involved = {"kind": "Kiln", "namespace": "default", "name": "x"}
     metadata = {
         "name": "told",
         "ownerReferences": [{"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "name": "ghost", "uid": GHOST}],
     }
-    body = {"apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": about}
-    assert (await house.api.ask("create", body=body, of=EVENTS, namespace="default")).code == 201
-    assert await house.left(of=EVENTS, namespace="default") == ["told"]
+    body = {"apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": involved}
+    assert (await cluster.api.ask("create", body=body, of=EVENTS, namespace="default")).code == 201
+    assert await cluster.remaining(of=EVENTS, namespace="default") == ["told"]

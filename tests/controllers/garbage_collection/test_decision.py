@@ -1,4 +1,4 @@
-"""What is decided about an object, by how its owners stand."""
+"""The garbage collector's decision for each combination of owner states."""
 
 from __future__ import annotations
 
@@ -27,42 +27,42 @@ BLOCKED = Dependents(some=True, blocking=True)
 CYCLE = Dependents(some=True, blocking=True, waiting=True)
 
 
-def owned(*standings: Standing) -> list[Owner]:
-    return [Owner(uid, standing) for uid, standing in zip((A, B, C), standings, strict=False)]
+def owned(*states: Standing) -> list[Owner]:
+    return [Owner(uid, state) for uid, state in zip((A, B, C), states, strict=False)]
 
 
 @pytest.mark.parametrize(
-    ("owners", "dependents", "decided"),
+    ("owners", "dependents", "expected"),
     [
-        # Nobody owns it, or somebody still does
+        # No owners, or all present
         ((), NONE, KEEP),
         ((), BLOCKED, KEEP),
         ((LIVING,), NONE, KEEP),
         ((LIVING, LIVING), SOME, KEEP),
-        # Nobody does any more
+        # All owners absent
         ((ABSENT,), NONE, Delete()),
         ((ABSENT, ABSENT), BLOCKED, Delete()),
-        # Another owner still does
+        # Some owners present
         ((ABSENT, LIVING), NONE, Release(frozenset((A,)))),
         ((LIVING, ABSENT, WAITING), NONE, Release(frozenset((B, C)))),
         ((LIVING, WAITING), CYCLE, Release(frozenset((B,)))),
-        # An owner waits for it to go
+        # An owner in foreground deletion
         ((WAITING,), NONE, Delete()),
         ((WAITING,), SOME, Delete("Foreground")),
         ((WAITING, ABSENT), BLOCKED, Delete("Foreground")),
         ((WAITING,), CYCLE, Delete("Foreground", unblock=True)),
-        # It cannot be owned like that
+        # Invalid references
         ((IMPOSSIBLE,), NONE, KEEP),
         ((ABSENT, IMPOSSIBLE), NONE, KEEP),
         ((LIVING, ABSENT, IMPOSSIBLE), NONE, KEEP),
     ],
 )
-def test_of_an_object_that_lives(owners: tuple[Standing, ...], dependents: Dependents, decided: Decision) -> None:
-    assert decide({"name": "it"}, owned(*owners), dependents) == decided
+def test_live_object(owners: tuple[Standing, ...], dependents: Dependents, expected: Decision) -> None:
+    assert decide({"name": "it"}, owned(*owners), dependents) == expected
 
 
 @pytest.mark.parametrize(
-    ("finalizers", "dependents", "decided"),
+    ("finalizers", "dependents", "expected"),
     [
         (None, NONE, KEEP),
         (["example.com/hold"], BLOCKED, KEEP),
@@ -74,13 +74,13 @@ def test_of_an_object_that_lives(owners: tuple[Standing, ...], dependents: Depen
     ],
 )
 @pytest.mark.parametrize("owners", [(), (LIVING,), (ABSENT,), (WAITING,), (IMPOSSIBLE,)])
-def test_of_an_object_that_is_being_deleted(
-    finalizers: Any, dependents: Dependents, decided: Decision, owners: tuple[Standing, ...]
+def test_terminating_object(
+    finalizers: Any, dependents: Dependents, expected: Decision, owners: tuple[Standing, ...]
 ) -> None:
     metadata = {"name": "it", "deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": finalizers}
-    assert decide(metadata, owned(*owners), dependents) == decided
+    assert decide(metadata, owned(*owners), dependents) == expected
 
 
 @pytest.mark.parametrize("finalizer", ["orphan", "foregroundDeletion"])
-def test_a_finalizer_says_nothing_before_the_deletion(finalizer: str) -> None:
+def test_finalizers_have_no_effect_before_deletion(finalizer: str) -> None:
     assert decide({"finalizers": [finalizer]}, [], NONE) == KEEP

@@ -1,4 +1,4 @@
-"""Who depends on whom: which objects a write makes worth a look, and that nothing is remembered of what has gone."""
+"""The dependency index: which keys each write enqueues, and that deleted objects leave nothing behind."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ def index() -> Index:
 def metadata(
     uid: str, *owners: str, blocking: bool = True, waiting: bool = False, orphaning: bool = False
 ) -> dict[str, Any]:
-    made: dict[str, Any] = {"uid": uid}
+    result: dict[str, Any] = {"uid": uid}
     if owners:
-        made["ownerReferences"] = [{"uid": owner, "blockOwnerDeletion": blocking} for owner in owners]
+        result["ownerReferences"] = [{"uid": owner, "blockOwnerDeletion": blocking} for owner in owners]
     if waiting or orphaning:
-        made |= {"deletionTimestamp": "now", "finalizers": ["foregroundDeletion" if waiting else "orphan"]}
-    return made
+        result |= {"deletionTimestamp": "now", "finalizers": ["foregroundDeletion" if waiting else "orphan"]}
+    return result
 
 
-def test_an_object_with_owners_is_worth_a_look(index: Index) -> None:
+def test_object_with_owners_is_enqueued(index: Index) -> None:
     assert list(index.put("/a", metadata("A"))) == []
     assert list(index.put("/b", metadata("B", "A"))) == ["/b"]
     assert (index.dependents("A"), index.about("A")) == (["/b"], Dependents(some=True, blocking=True))
 
 
-def test_an_owner_that_goes_makes_its_dependents_worth_a_look(index: Index) -> None:
+def test_deleted_owner_enqueues_its_dependents(index: Index) -> None:
     index.put("/b", metadata("B", "A"))
     index.put("/c", metadata("C", "A", "X"))
     assert list(index.remove("/a", "A")) == ["/b", "/c"]
@@ -44,14 +44,14 @@ def test_an_owner_that_goes_makes_its_dependents_worth_a_look(index: Index) -> N
     assert not index.saw_deletion("A")
 
 
-def test_an_owner_that_begins_to_wait_makes_itself_and_its_dependents_worth_a_look(index: Index) -> None:
+def test_foreground_deletion_enqueues_owner_and_dependents(index: Index) -> None:
     index.put("/b", metadata("B", "A"))
     assert sorted(index.put("/a", metadata("A", waiting=True))) == ["/a", "/b"]
     assert list(index.put("/a", metadata("A", waiting=True))) == []
 
 
 @pytest.mark.parametrize("change", ["gone", "released", "unblocked"])
-def test_an_owner_is_worth_a_look_when_nothing_blocks_it_any_more(index: Index, change: str) -> None:
+def test_owner_is_enqueued_when_unblocked(index: Index, change: str) -> None:
     for key, uid in (("/b", "B"), ("/c", "C")):
         index.put(key, metadata(uid, "A"))
     index.put("/a", metadata("A", waiting=True))
@@ -67,19 +67,19 @@ def test_an_owner_is_worth_a_look_when_nothing_blocks_it_any_more(index: Index, 
     assert not index.about("A").blocking
 
 
-def test_two_that_wait_for_each_other_are_told(index: Index) -> None:
+def test_blocking_cycle_is_detected(index: Index) -> None:
     index.put("/a", metadata("A", "B", waiting=True))
     assert not index.about("A").waiting
     index.put("/b", metadata("B", "A"))
     assert index.about("B").waiting
 
 
-def test_an_object_that_orphans_is_worth_a_look_until_it_is_done(index: Index) -> None:
+def test_orphaning_owner_is_enqueued_on_every_write(index: Index) -> None:
     for _ in range(2):
         assert list(index.put("/a", metadata("A", orphaning=True))) == ["/a"]
 
 
-def test_a_finalizer_taken_by_hand_ends_the_waiting(index: Index) -> None:
+def test_removing_the_finalizer_ends_foreground_deletion(index: Index) -> None:
     index.put("/a", metadata("A", waiting=True))
     index.put("/b", metadata("B", "A"))
     assert sorted(index.put("/a", metadata("A"))) == ["/b"]
@@ -95,33 +95,34 @@ def test_an_object_that_owns_itself_leaves_nothing_behind(index: Index) -> None:
     assert not len(index)
 
 
-def test_nothing_is_left_of_a_random_walk(index: Index) -> None:
-    """Whatever objects come, change and go in whatever order: the counts are those of a plain recount, and in the end all is forgotten."""
-    chance = random.Random(7)
-    there: dict[str, dict[str, Any]] = {}
+def test_random_writes_match_a_recount_and_leave_nothing(index: Index) -> None:
+    rng = random.Random(7)
+    objects: dict[str, dict[str, Any]] = {}
     for _ in range(3000):
-        uid = chance.choice("ABCDEFGH")
-        if uid in there and chance.random() < 0.3:
+        uid = rng.choice("ABCDEFGH")
+        if uid in objects and rng.random() < 0.3:
             index.remove(f"/{uid}", uid)
-            del there[uid]
+            del objects[uid]
         else:
-            owners = chance.sample("ABCDEFGH", chance.randrange(3))
-            there[uid] = metadata(uid, *owners, blocking=chance.random() < 0.5, waiting=chance.random() < 0.3)
-            index.put(f"/{uid}", there[uid])
+            owners = rng.sample("ABCDEFGH", rng.randrange(3))
+            objects[uid] = metadata(uid, *owners, blocking=rng.random() < 0.5, waiting=rng.random() < 0.3)
+            index.put(f"/{uid}", objects[uid])
         for owner in "ABCDEFGH":
             found = {
-                key: one for key, one in there.items() if owner in [it["uid"] for it in one.get("ownerReferences", ())]
+                key: obj
+                for key, obj in objects.items()
+                if owner in [reference["uid"] for reference in obj.get("ownerReferences", ())]
             }
-            blocking = any(one["ownerReferences"][0]["blockOwnerDeletion"] for one in found.values())
-            waiting = any("deletionTimestamp" in one for one in found.values())
+            blocking = any(obj["ownerReferences"][0]["blockOwnerDeletion"] for obj in found.values())
+            waiting = any("deletionTimestamp" in obj for obj in found.values())
             assert index.about(owner) == Dependents(some=bool(found), blocking=blocking, waiting=waiting)
             assert sorted(index.dependents(owner)) == [f"/{key}" for key in sorted(found)]
-    for uid in there:
+    for uid in objects:
         index.remove(f"/{uid}", uid)
     assert not len(index)
 
 
-def test_who_waits_for_a_definition_is_taken_once() -> None:
+def test_keys_waiting_for_a_crd_are_released_once() -> None:
     awaiting = Awaiting()
     awaiting.add("example.com", "/a")
     awaiting.add("example.com", "/b")

@@ -1,4 +1,4 @@
-"""Lists: selectors, pages, versions, and the texts that are kept."""
+"""Lists: selectors, pagination, resource versions, tables and the list cache."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ async def fill(api: Api, *kilns: str) -> None:
         await api.ask("create", body=kiln(name, metadata={"labels": {"tier": name}}))
 
 
-async def test_pages_show_the_state_of_the_first(api: Api) -> None:
+async def test_pages_share_one_snapshot(api: Api) -> None:
     await fill(api, "a", "b", "c")
     first = await api.ask("list", query="limit=1")
     assert first.body["metadata"]["remainingItemCount"] == 2
@@ -52,22 +52,20 @@ async def test_a_page_of_selected_objects_is_filled(api: Api) -> None:
 @pytest.mark.parametrize(
     "selector", ["labelSelector=tier+notin+(b{}),tier+in+(b,c)", "fieldSelector=metadata.name=c{}"]
 )
-async def test_a_long_selector_is_read_beside_other_requests(
-    api: Api, monkeypatch: pytest.MonkeyPatch, selector: str
-) -> None:
+async def test_long_selector_is_parsed_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch, selector: str) -> None:
     await fill(api, "a", "b", "c")
     threads = threads_of(monkeypatch, listing, "list_options")
     more = "".join(f",metadata.name!=x{number}" if selector[0] == "f" else f",x{number}" for number in range(1000))
-    for text in ("", more):
-        assert names((await api.ask("list", query=selector.format(text))).body) == ["c"]
+    for padding in ("", more):
+        assert names((await api.ask("list", query=selector.format(padding))).body) == ["c"]
     assert threads == [True, False]
 
 
 async def test_numbers_are_read_before_selectors(api: Api) -> None:
     await api.define()
     for verb in ("list", "watch", "deletecollection"):
-        answer = await api.ask(verb, query="labelSelector=a+b&fieldSelector=c&limit=few&timeoutSeconds=long")
-        assert (answer.code, answer.message) == (400, 'strconv.ParseInt: parsing "long": invalid syntax')
+        response = await api.ask(verb, query="labelSelector=a+b&fieldSelector=c&limit=few&timeoutSeconds=long")
+        assert (response.code, response.message) == (400, 'strconv.ParseInt: parsing "long": invalid syntax')
 
 
 async def test_an_earlier_state_can_be_listed(api: Api) -> None:
@@ -78,7 +76,7 @@ async def test_an_earlier_state_can_be_listed(api: Api) -> None:
     assert names(exact.body) == ["a"]
 
 
-async def test_fields_that_are_not_selectable_are_refused(api: Api) -> None:
+async def test_unsupported_field_selector_is_rejected(api: Api) -> None:
     await fill(api, "a", "b")
     assert names((await api.ask("list", query="fieldSelector=metadata.name%3Db")).body) == ["b"]
     assert (
@@ -86,7 +84,7 @@ async def test_fields_that_are_not_selectable_are_refused(api: Api) -> None:
     ).message == "field label not supported: spec.heat"
 
 
-async def test_a_list_that_is_kept_follows_every_change(api: Api, registry: Registry) -> None:
+async def test_cached_list_reflects_every_write(api: Api, registry: Registry) -> None:
     await fill(api, "a", "b")
     for _ in range(3):
         assert names((await api.ask("list")).body) == ["a", "b"]
@@ -100,47 +98,47 @@ async def test_a_list_that_is_kept_follows_every_change(api: Api, registry: Regi
     assert names((await api.ask("list", namespace="kube-system")).body) == []
 
 
-async def test_after_a_write_a_list_is_made_anew_where_it_changed(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
     await api.ask("list")
-    made: list[int] = []
+    encoded: list[int] = []
 
-    class Noting(list_cache._EncodedChunk):
+    class RecordingChunk(list_cache._EncodedChunk):
         def __init__(self, items: ListItems) -> None:
             super().__init__(items)
-            made.append(self.size)
+            encoded.append(self.size)
 
-    monkeypatch.setattr(list_cache, "_EncodedChunk", Noting)
+    monkeypatch.setattr(list_cache, "_EncodedChunk", RecordingChunk)
     whole = sum(len(json.dumps(item)) for item in (await api.ask("list", query="resourceVersion=0")).body["items"])
-    assert made == []
+    assert encoded == []
     for name in ("k000", "k150", "k299"):
         await api.ask("patch", name, {"spec": {"heat": 1}}, type=MERGE)
         await api.ask("list", query="resourceVersion=0&limit=10")
-    assert len(made) == 3
-    assert max(made) < whole / 4
+    assert len(encoded) == 3
+    assert max(encoded) < whole / 4
 
 
-async def test_the_text_of_what_has_changed_is_not_kept(api: Api, registry: Registry) -> None:
+async def test_invalidated_chunks_are_freed(api: Api, registry: Registry) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
     for _ in range(2):
         await api.ask("list")
-    kept, size = [place() for place in registry.store.lists._sizes], registry.store.lists.size
-    assert size == sum(piece.size for piece in kept if piece is not None)
-    places = [weakref.ref(piece) for piece in kept if piece is not None and len(piece.items._entries)]
-    del kept
+    cached, size = [reference() for reference in registry.store.lists._sizes], registry.store.lists.size
+    assert size == sum(chunk.size for chunk in cached if chunk is not None)
+    references = [weakref.ref(chunk) for chunk in cached if chunk is not None and len(chunk.items._entries)]
+    del cached
     for number in range(300):
         await api.ask("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)
-    assert [place() for place in places] == [None] * len(places)
+    assert [reference() for reference in references] == [None] * len(references)
     await api.ask("list")
     assert registry.store.lists.size == sum(registry.store.lists._sizes.values()) < size * 1.5
 
 
-async def test_a_long_list_is_the_same_however_it_is_asked_for(api: Api, registry: Registry) -> None:
-    """Its pieces are kept, made anew where something has changed, or made as they are sent."""
+async def test_large_list_is_the_same_whole_selected_or_paged(api: Api, registry: Registry) -> None:
+    """Covers cached, invalidated and uncached chunks."""
     await api.define(schema={"type": "object", "x-kubernetes-preserve-unknown-fields": True})
-    text = "x" * 40_000
+    padding = "x" * 40_000
     for number in range(150):
-        await api.ask("create", body=kiln(f"k{number:03}", spec={"text": text}))
+        await api.ask("create", body=kiln(f"k{number:03}", spec={"text": padding}))
     expected = [(await api.ask("get", f"k{number:03}")).body for number in range(150)]
     for number in (7, 8, 149):
         assert (await api.ask("list")).body["items"] == expected
@@ -158,7 +156,7 @@ async def test_a_long_list_is_the_same_however_it_is_asked_for(api: Api, registr
     assert registry.store.lists.size <= MAX_BYTES
 
 
-async def test_a_table_has_the_columns_of_the_definition(api: Api) -> None:
+async def test_table_has_the_printer_columns(api: Api) -> None:
     column = {"name": "Heat", "type": "integer", "jsonPath": ".spec.heat"}
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {
@@ -171,19 +169,19 @@ async def test_a_table_has_the_columns_of_the_definition(api: Api) -> None:
     await api.define(versions=[version])
     await api.ask("create", body=kiln(spec={"heat": 7.9}))
     table = (await api.ask("list", form=("Table", "v1"))).body
-    assert [head["name"] for head in table["columnDefinitions"]] == ["Name", "Heat"]
+    assert [header["name"] for header in table["columnDefinitions"]] == ["Name", "Heat"]
     assert [row["cells"] for row in table["rows"]] == [["a", 7]]
     assert table["rows"][0]["object"]["kind"] == "PartialObjectMetadata"
 
 
-async def test_no_page_of_a_token_of_ones_own_leads_elsewhere(api: Api) -> None:
+async def test_continue_token_cannot_escape_its_prefix(api: Api) -> None:
     await fill(api, "a")
-    answer = await api.ask("list", query="continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTAsInN0YXJ0IjoiLi4vYSJ9")
-    assert (answer.code, answer.message) == (400, "invalid continue token: continue key is not valid: ../a")
+    response = await api.ask("list", query="continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTAsInN0YXJ0IjoiLi4vYSJ9")
+    assert (response.code, response.message) == (400, "invalid continue token: continue key is not valid: ../a")
 
 
 @pytest.mark.parametrize(
-    ("token", "why"),
+    ("token", "message"),
     [
         ("[]", "json: cannot unmarshal array into Go value of type storage.continueToken"),
         ("null", "server does not recognize this encoded version "),
@@ -192,14 +190,16 @@ async def test_no_page_of_a_token_of_ones_own_leads_elsewhere(api: Api) -> None:
         ('{"v": 5}', "json: cannot unmarshal number into Go struct field continueToken.v of type string"),
     ],
 )
-async def test_a_token_of_ones_own_must_have_its_form(api: Api, token: str, why: str) -> None:
+async def test_malformed_continue_token(api: Api, token: str, message: str) -> None:
     await api.define()
-    answer = await api.ask("list", query="continue=" + base64.urlsafe_b64encode(token.encode()).decode().rstrip("="))
-    assert (answer.code, answer.message) == (400, f"invalid continue token: continue key is not valid: {why}")
+    response = await api.ask("list", query="continue=" + base64.urlsafe_b64encode(token.encode()).decode().rstrip("="))
+    assert (response.code, response.message) == (400, f"invalid continue token: continue key is not valid: {message}")
 
 
-@pytest.mark.parametrize(("moment", "cell"), [("", "<unknown>"), ("null", "<unknown>"), ("0", "<invalid>"), (5, None)])
-async def test_a_column_of_dates_that_are_none(api: Api, moment: Any, cell: Any) -> None:
+@pytest.mark.parametrize(
+    ("timestamp", "cell"), [("", "<unknown>"), ("null", "<unknown>"), ("0", "<invalid>"), (5, None)]
+)
+async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: Any) -> None:
     column = {"name": "When", "type": "date", "jsonPath": ".spec.when"}
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {
@@ -210,6 +210,6 @@ async def test_a_column_of_dates_that_are_none(api: Api, moment: Any, cell: Any)
         "additionalPrinterColumns": [column],
     }
     await api.define(versions=[version])
-    await api.ask("create", body=kiln(spec={"when": moment}))
+    await api.ask("create", body=kiln(spec={"when": timestamp}))
     table = await api.ask("get", "a", form=("Table", "v1"))
     assert table.body["rows"][0]["cells"] == ["a", cell]

@@ -10,7 +10,7 @@ MINUTE, HOUR, DAY = 60, 3600, 86400
 
 
 @pytest.mark.parametrize(
-    ("seconds", "text"),
+    ("seconds", "expected"),
     [
         (-5, "<invalid>"),
         (-0.5, "0s"),
@@ -26,5 +26,5 @@ MINUTE, HOUR, DAY = 60, 3600, 86400
         (9 * 365 * DAY, "9y"),
     ],
 )
-def test_a_duration_is_told_in_one_or_two_units(seconds: float, text: str) -> None:
-    assert human_duration(seconds) == text
+def test_duration_has_one_or_two_units(seconds: float, expected: str) -> None:
+    assert human_duration(seconds) == expected

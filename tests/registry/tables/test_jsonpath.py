@@ -1,4 +1,4 @@
-"""JSONPath, as kubectl's dialect."""
+"""The JSONPath dialect of printer columns."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ OBJECT = {
 
 
 @pytest.mark.parametrize(
-    ("path", "found"),
+    ("path", "expected"),
     [
         (".spec.parts[0].kind", ["lid"]),
         (".spec.parts[-1].extra", [True]),
@@ -36,18 +36,29 @@ OBJECT = {
         (".spec.parts.kind", []),
     ],
 )
-def test_a_path_leads_to_its_values(path: str, found: list[Any]) -> None:
-    assert JSONPath(path).find(OBJECT) == found
+def test_find(path: str, expected: list[Any]) -> None:
+    assert JSONPath(path).find(OBJECT) == expected
 
 
-@pytest.mark.parametrize("path", [".spec.parts[9].kind", ".spec[0]", ".spec.parts[0:9]"])
-def test_a_path_that_does_not_fit_fails(path: str) -> None:
+@pytest.mark.parametrize("path", [".spec.parts[9].kind", ".spec[0]", ".spec.parts[0:9]", ".spec.parts[?(@<@)]"])
+def test_failed_lookup(path: str) -> None:
     with pytest.raises(LookupFailed):
         JSONPath(path).find(OBJECT)
     assert JSONPath(path).first(OBJECT) == (False, None)
 
 
-@pytest.mark.parametrize("path", [".spec.parts[", ".spec.parts[x]", "#spec"])
-def test_a_text_that_is_no_path_is_refused(path: str) -> None:
+@pytest.mark.parametrize(
+    "path", [".spec.parts[", ".spec.parts[x]", "#spec", ".a[-]", ".a[1:-]", f".a[{'9' * 50}]", ".a[?(@[?(@.b)])]"]
+)
+def test_invalid_path(path: str) -> None:
     with pytest.raises(JSONPathError):
         JSONPath(path)
+
+
+@pytest.mark.parametrize("step", ["[0,0]", ".."])
+def test_exponential_path_exceeds_its_budget(step: str) -> None:
+    nested: list[Any] = []
+    for _ in range(50):
+        nested = [nested]
+    with pytest.raises(LookupFailed, match="too many values"):
+        JSONPath(step * 40).find(nested)

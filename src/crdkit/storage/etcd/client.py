@@ -38,7 +38,7 @@ _ATTEMPT_TIMEOUT: Final = 4.0
 """Seconds before failing over to the next member."""
 _RETRY_DELAY: Final = 0.1
 """Seconds between attempts."""
-_INVALID_TOKEN: Final = "invalid auth token"
+_AUTH_EXPIRED: Final = "invalid auth token"
 _REQUIRE_LEADER: Final = ("hasleader", "true")
 """Makes a partitioned member end its streams, so that they are reopened on another."""
 
@@ -202,7 +202,7 @@ class Client:
 
     def _prepare_retry(self, error: grpc.aio.AioRpcError, member: int) -> bool:
         """Switch member or drop the token as the error requires, and return whether a retry may succeed."""
-        if _INVALID_TOKEN in (error.details() or ""):
+        if _AUTH_EXPIRED in (error.details() or ""):
             self.forget_token()
             return True
         if error.code() in _RETRYABLE or "too many requests" in (error.details() or ""):
@@ -217,7 +217,7 @@ class Client:
         match error.code():
             case grpc.StatusCode.OUT_OF_RANGE:
                 return OutOfRange(details)
-            case code if code in _RETRYABLE or _INVALID_TOKEN in details:
+            case code if code in _RETRYABLE or _AUTH_EXPIRED in details:
                 return Unavailable(f"etcd at {self._names} is not responding: {details}")
             case grpc.StatusCode.RESOURCE_EXHAUSTED if "space" in details:
                 return DiskFull(f"no space left in etcd at {self._names}: {details}")
