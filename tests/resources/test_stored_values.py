@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import logging
 
 import pytest
 
@@ -18,7 +17,7 @@ KEY = "/registry/apiextensions.k8s.io/customresourcedefinitions/shirts.example.c
 
 
 def shown(key: str, value: bytes) -> object:
-    found = FORMS.shown(key, value)
+    found = FORMS.decode(key, value)
     return None if found is None else json.loads(found)
 
 
@@ -145,27 +144,24 @@ def test_built_in_kinds_come_as_protobuf() -> None:
 
 
 def test_json_is_read_as_it_is() -> None:
-    assert FORMS.shown("/registry/example.com/shirts/a/b", b'{"a":1}\n') == b'{"a":1}'
-    assert (
-        FORMS.shown(KEY, b'{"apiVersion":"apiextensions.k8s.io/v1"}\n') == b'{"apiVersion":"apiextensions.k8s.io/v1"}'
-    )
+    value = b'{"apiVersion":"example.com/v1","kind":"Shirt","metadata":{"name":"b"}}'
+    assert FORMS.decode("/registry/example.com/shirts/a/b", value + b"\n") == value
 
 
 @pytest.mark.parametrize(
     ("key", "value", "why"),
     [
         ("/registry/secrets/a/b", b"k8s:enc:aescbc:v1:key:xxx", "it is encrypted"),
+        ("/registry/secrets/a/b", b"{x", "invalid character"),
+        ("/registry/secrets/a/b", b"{}", "missing or malformed field"),
         ("/registry/secrets/a/b", b"??", "it is neither JSON nor protobuf"),
         ("/registry/secrets/a/b", b"k8s\0\xff", "unexpected EOF"),
         ("/registry/example.com/pods/a/b", b"k8s\0\x0a\x0a\x0a\x02v1\x12\x04Kite", "v1 Kite is not known"),
     ],
 )
-def test_what_cannot_be_read_is_left_out_and_told(
-    key: str, value: bytes, why: str, caplog: pytest.LogCaptureFixture
-) -> None:
-    with caplog.at_level(logging.WARNING):
-        assert FORMS.shown(key, value) is None
-    assert caplog.messages == [f"what is stored at {key} cannot be read, and is left out: {why}"]
+def test_unreadable_value_is_an_error(key: str, value: bytes, why: str) -> None:
+    with pytest.raises(ValueError, match=why):
+        FORMS.decode(key, value)
 
 
 @pytest.mark.parametrize(
@@ -182,4 +178,4 @@ def test_what_cannot_be_read_is_left_out_and_told(
     ],
 )
 def test_which_keys_are_read(key: str, is_read: bool) -> None:
-    assert FORMS.is_read(key) is is_read
+    assert FORMS.handles(key) is is_read

@@ -5,23 +5,17 @@ What is written here is JSON and, of definitions, v1: both can be read by a real
 
 from __future__ import annotations
 
-import logging
 from typing import Final
 
 from crdkit.crd import decoding, defaulting, v1beta1
 from crdkit.gocompat import json
-from crdkit.gocompat.json import JsonError
-from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, KINDS
 from crdkit.scheme.protobuf import envelope
 from crdkit.scheme.protobuf.envelope import MAGIC
 from crdkit.scheme.types import type_name_for_kind
-
-logger = logging.getLogger(__name__)
 
 _TOP: Final = "/registry/"
 _OURS: Final = frozenset(kind.prefix.removeprefix(_TOP).partition("/")[0] for kind in KINDS if kind.prefix)
@@ -40,20 +34,22 @@ class StoredValueDecoder:
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
 
-    def is_read(self, key: str) -> bool:
+    def handles(self, key: str) -> bool:
         """Whether a key may be an object's: a built-in kind's, or one of a group as definitions have it, with a dot."""
         directory = key[len(_TOP) :].partition("/")[0]
         return directory in _OURS or ("." in directory and directory not in _OTHERS)
 
-    def shown(self, key: str, value: bytes) -> bytes | None:
-        """The value in our own form; None (and a line in the log) for one that cannot be read."""
-        if value[:1] == b"{" and not key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
-            return value.removesuffix(b"\n")
+    def decode(self, key: str, value: bytes) -> bytes:
+        """Convert a stored value to JSON. Raises `ValueError` if it is corrupt, encrypted or of an unknown kind."""
         try:
-            return self._read(key, value)
-        except (Unreadable, ProtobufError, JsonError, DecodeError, KeyError, TypeError) as error:
-            logger.warning("what is stored at %s cannot be read, and is left out: %s", key, error)
-            return None
+            if value[:1] != b"{" or key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
+                value = self._read(key, value)
+            obj = json.decode(value)
+            if not all(isinstance(field, str) for field in (obj["apiVersion"], obj["kind"], obj["metadata"]["name"])):
+                raise ValueError("apiVersion, kind and metadata.name must be strings")
+        except (KeyError, TypeError) as error:
+            raise ValueError(f"missing or malformed field: {error}") from error
+        return value.removesuffix(b"\n")
 
     def _read(self, key: str, value: bytes) -> bytes:
         if value.startswith(MAGIC):
