@@ -61,7 +61,7 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
 def test_options_that_do_not_go_together() -> None:
     where = ("--etcd-endpoints", "http://127.0.0.1:1")
     for arguments, told in (
-        (("--memory", *where), "--memory and --etcd-endpoints exclude each other"),
+        (("--memory", *where), "--memory and --etcd-endpoints are mutually exclusive"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
         (("--etcd-certfile", __file__, *where), "--etcd-certfile and --etcd-keyfile belong together"),

@@ -174,7 +174,7 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
     with serving(tmp_path, "--http") as (process, _):
         command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(tmp_path)]
         done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
-    told = f"the data directory {tmp_path / 'store'} is in use by another process (pid {process.pid}); --data-dir takes another one"
+    told = f"the data directory {tmp_path / 'store'} is in use by another process (pid {process.pid}); choose another with --data-dir"
     assert (done.returncode, done.stderr) == (1, f"Error: {told}\n")
 
 
@@ -186,14 +186,14 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
             ["--token-file", "{tmp}/broken.csv"],
             "token file '{tmp}/broken.csv' must have at least 3 columns (token, user name, user uid), found 1",
         ),
-        (["--port", "{taken}"], "cannot serve on 127.0.0.1:{taken}: the address is in use; --port takes another one"),
+        (["--port", "{taken}"], "cannot serve on 127.0.0.1:{taken}: the address is in use; choose another with --port"),
         (
             ["--port", "0", "--audit-log-path", "{tmp}/none/audit.log"],
             "cannot serve: {tmp}/none/audit.log: No such file or directory",
         ),
         (
             ["--ready-file", "{tmp}/none/ready"],
-            "Invalid value for --ready-file: {tmp}/none/ready: there is no directory {tmp}/none",
+            "Invalid value for --ready-file: directory {tmp}/none does not exist",
         ),
         (
             ["--service-resolver", "x"],
@@ -202,7 +202,7 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
         (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be switched; these can:"),
         (
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
-            "cannot serve: {tmp}/broken.csv: there are no certificates in it",
+            "cannot serve: {tmp}/broken.csv: no PEM certificates found",
         ),
     ],
 )

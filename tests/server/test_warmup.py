@@ -1,21 +1,20 @@
-"""What is tried after the start succeeds, and nothing is left of it where objects are kept."""
+"""The warm-up after start-up."""
 
 from __future__ import annotations
 
-from crdkit.meta.version import V1_33
-from crdkit.resources.registry import Registry
+import subprocess
+import sys
+
+SCRIPT = """
+import asyncio, sys
+from crdkit.meta.version import DEFAULT
 from crdkit.server.warmup import warm_up
-from crdkit.storage.cache import Cache
-from crdkit.storage.memory import MemoryDriver
+print("crdkit.cel.environment" in sys.modules)
+asyncio.run(warm_up(DEFAULT))
+print("crdkit.cel.environment" in sys.modules)
+"""
 
 
-async def test_a_rehearsal_leaves_nothing_behind() -> None:
-    cache = Cache(MemoryDriver())
-    await cache.start()
-    registry = Registry(cache, V1_33)
-    await registry.start()
-    before = cache.revision
-    await warm_up(registry)
-    assert (cache.revision, registry.crds.all()) == (before, [])
-    await registry.stop()
-    await cache.close()
+def test_warm_up_loads_cel() -> None:
+    result = subprocess.run([sys.executable, "-c", SCRIPT], capture_output=True, text=True, check=False)
+    assert (result.stdout.split(), result.stderr) == (["False", "True"], "")

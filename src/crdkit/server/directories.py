@@ -1,37 +1,49 @@
-"""Where a server keeps its state, its certificates and its kubeconfig."""
+"""The layout of the data directory, and how credentials are written to it."""
 
 from __future__ import annotations
 
+import contextlib
 import os
-import sys
+import threading
 from pathlib import Path
 from typing import Final
 
-NAME: Final = "crdkit"
 STORE: Final = "store"
-"""The directory within the data directory that objects are kept in."""
+ADMIN_TOKEN: Final = "admin.token"  # noqa: S105 (a file name)
 CERTIFICATES: Final = "certificates"
-"""Another one in it, with the files that follow."""
-AUTHORITY: Final = "ca.crt"
-CERTIFICATE: Final = "server.crt"
-"""With its key."""
-HOSTS: Final = "hosts.json"
-"""The names and addresses that the certificate is for."""
+
+# Files in the certificates directory.
+CA_FILE: Final = "ca.crt"
+CERTIFICATE_FILE: Final = "server.crt"
+"""The serving certificate and its private key."""
+HOSTS_FILE: Final = "hosts.json"
+"""The host names and addresses in the serving certificate."""
 
 
 def default_data_directory() -> Path:
-    """The place that the platform has for an application's data."""
-    if sys.platform == "win32":
-        return Path(os.environ.get("LOCALAPPDATA") or Path.home() / "AppData" / "Local") / NAME
-    if sys.platform == "darwin":
-        return Path.home() / "Library" / "Application Support" / NAME
-    return Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local" / "share") / NAME
+    """Return the user's data directory for crdkit: on Linux, ``~/.local/share/crdkit``."""
+    import platformdirs  # noqa: PLC0415 (start-up time)
+
+    return platformdirs.user_data_path("crdkit", appauthor=False)
 
 
 def default_cache_directory() -> Path:
-    """The place for what can be made again."""
-    if sys.platform == "win32":
-        return default_data_directory() / "cache"
-    if sys.platform == "darwin":
-        return Path.home() / "Library" / "Caches" / NAME
-    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / NAME
+    """Return the user's cache directory for crdkit: on Linux, ``~/.cache/crdkit``."""
+    import platformdirs  # noqa: PLC0415 (start-up time)
+
+    return platformdirs.user_cache_path("crdkit", appauthor=False)
+
+
+def write_private(path: Path, content: bytes) -> None:
+    """Atomically write a file with mode 0600. On failure, leave nothing behind and raise an `OSError` naming it."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    temporary = path.with_name(f".{path.name}.{os.getpid()}.{threading.get_ident()}")
+    try:
+        temporary.unlink(missing_ok=True)
+        with open(temporary, "xb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
+            file.write(content)
+        temporary.replace(path)
+    except OSError as error:
+        with contextlib.suppress(OSError):
+            temporary.unlink()
+        raise OSError(error.errno, error.strerror, str(path)) from error

@@ -1,4 +1,4 @@
-"""A server that has a process to itself: its event loop, its signals, its memory."""
+"""Runs a server that owns its process: the event loop, signals and memory tuning."""
 
 from __future__ import annotations
 
@@ -9,62 +9,81 @@ import sys
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.server.allocation import tune_allocation
-from crdkit.server.run import Address, Server, Settings
+from crdkit.server.run import Address, Server
+from crdkit.server.settings import Settings
+from crdkit.server.warmup import warm_up
 
-STOP: Final = (signal.SIGINT, signal.SIGTERM)
-COLLECT_AFTER: Final = (10_000, 5, 200)
-"""Nothing else runs during a collection: frequent ones of what is young are short, and of what is old there are few."""
+GC_THRESHOLDS: Final = (10_000, 5, 200)
+"""A collection pauses every request, so full collections are made rare."""
+MMAP_THRESHOLD_BYTES: Final = 192 * 1024
+"""Larger than the chunks of a list response, and smaller than the buffer of a TLS connection."""
+
+# Parameters of mallopt(3).
+_M_MMAP_THRESHOLD: Final = -3
+_M_ARENA_MAX: Final = -8
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:
-    """The fastest loop that the platform has."""
+    """Return an event loop that can run a server: uvloop where it is available."""
     if sys.platform == "win32":
-        return asyncio.new_event_loop()
-    import uvloop  # noqa: PLC0415 (there is none on Windows)
+        return asyncio.SelectorEventLoop()  # the default loop lacks add_reader
+    import uvloop  # noqa: PLC0415 (not available on Windows)
 
     loop: asyncio.AbstractEventLoop = uvloop.new_event_loop()
     return loop
 
 
-def run(settings: Settings, ready: Callable[[Address], object]) -> None:
-    """Serve until SIGTERM or SIGINT; ``ready`` is called once clients can come. Raises `OSError` where it cannot be served."""
-    tune_allocation()
+def run(settings: Settings, on_ready: Callable[[Address], object]) -> None:
+    """Serve until SIGTERM or SIGINT, calling ``on_ready`` once clients can connect.
+
+    Raises `OSError` or `StorageError` if the server cannot start.
+    """
+    _tune_malloc()
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_serve(settings, ready))
+        runner.run(_serve(settings, on_ready))
 
 
-async def _serve(settings: Settings, ready: Callable[[Address], object]) -> None:
-    server = Server(settings)
+async def _serve(settings: Settings, on_ready: Callable[[Address], object]) -> None:
     stop = asyncio.Event()
-    _on_signals(stop)
-    ready(await server.start())
-    _collect_seldom()
-    settling = asyncio.create_task(_settle(server), name="settling")
-    await stop.wait()
-    settling.cancel()
-    await server.stop()
+    _handle_signals(stop)
+    server = Server(settings)
+    address = await server.start()
+    tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
+    try:
+        on_ready(address)
+        await stop.wait()
+    finally:
+        tuning.cancel()
+        await server.stop()
 
 
-def _on_signals(stop: asyncio.Event) -> None:
+def _handle_signals(stop: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
-    for number in STOP:
+    for number in (signal.SIGINT, signal.SIGTERM):
         try:
             loop.add_signal_handler(number, stop.set)
         except NotImplementedError:  # Windows
             signal.signal(number, lambda *_: loop.call_soon_threadsafe(stop.set))
 
 
-def _collect_seldom() -> None:
-    """Look for garbage not as for short scripts, and not among what stands now."""
+async def _warm_up_and_tune_gc(settings: Settings) -> None:
+    """Warm up, collect the garbage of start-up once, and exclude what survives from later collections."""
     gc.freeze()
-    gc.set_threshold(*COLLECT_AFTER)
+    gc.set_threshold(*GC_THRESHOLDS)
     gc.enable()
-
-
-async def _settle(server: Server) -> None:
-    """Once nobody waits for the start any more, look after memory: take away once what it has left; what stands then stays."""
-    await server.warm()
+    await warm_up(settings.kube)
     gc.unfreeze()
     gc.collect()
     gc.freeze()
+
+
+def _tune_malloc() -> None:
+    """Reduce fragmentation in glibc: use one arena for all threads, and return large blocks to the system."""
+    if sys.platform != "linux":
+        return
+    import ctypes  # noqa: PLC0415 (needed only on Linux)
+
+    mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
+    if mallopt is not None:
+        mallopt(_M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES)
+        mallopt(_M_ARENA_MAX, 1)

@@ -1,4 +1,4 @@
-"""What a first definition and a first object need is loaded soon after the start, so that they need not wait for it."""
+"""Creates a sample CRD and custom resource in a throwaway registry, so that a client's first ones are fast."""
 
 from __future__ import annotations
 
@@ -6,16 +6,16 @@ import asyncio
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import run_in_thread
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Request
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
+from crdkit.storage.memory import MemoryDriver
 
-AFTER: Final = 0.1
-"""Seconds: who comes at once is answered first."""
+DELAY_SECONDS: Final = 0.1
+"""Lets the first requests after start-up run without competition."""
 
 _GROUP: Final = "crdkit.example.com"
 _SCHEMA: Final[JsonObject] = {
@@ -46,7 +46,7 @@ _SCHEMA: Final[JsonObject] = {
         "status": {"type": "object", "properties": {"size": {"type": "integer"}}},
     },
 }
-_DEFINITION: Final[JsonObject] = {
+_CRD: Final[JsonObject] = {
     "apiVersion": CUSTOM_RESOURCE_DEFINITION.api_version,
     "kind": CUSTOM_RESOURCE_DEFINITION.kind,
     "metadata": {"name": f"samples.{_GROUP}"},
@@ -76,49 +76,25 @@ _OBJECT: Final[JsonObject] = {
 }
 
 
-async def warm_up(registry: Registry) -> None:
-    """Load it in a worker thread, and try it in another: what is tried has work for the workers."""
-    await asyncio.sleep(AFTER)
-    await run_in_thread(_load, registry.kube)
-    await asyncio.to_thread(lambda: asyncio.run(_rehearse(registry.kube)))
+async def warm_up(kube: KubeVersion) -> None:
+    """Trigger the imports and CEL set-up that the first writes need, in another thread."""
+    await asyncio.sleep(DELAY_SECONDS)
+    await asyncio.to_thread(lambda: asyncio.run(_create_samples(kube)))
 
 
-def _load(kube: KubeVersion) -> None:
-    from crdkit.cel.environment import environment  # noqa: PLC0415
-    from crdkit.crd import validation  # noqa: PLC0415
-    from crdkit.schema.rules import checks  # noqa: PLC0415
-    from crdkit.schema.rules import rule_set as ruleset  # noqa: PLC0415
-
-    del checks, ruleset, validation
-    environment(kube)
-    environment(kube, stored=True)
-
-
-async def _rehearse(kube: KubeVersion) -> None:
-    """Have a registry of its own take a definition and an object: what is computed for that stays."""
-    from crdkit.storage.memory import MemoryDriver  # noqa: PLC0415 (not needed beside another store)
-
+async def _create_samples(kube: KubeVersion) -> None:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube)
     await registry.start()
     try:
-        await registry.handle(
-            _creation(
-                (
-                    CUSTOM_RESOURCE_DEFINITION.group,
-                    CUSTOM_RESOURCE_DEFINITION.version,
-                    CUSTOM_RESOURCE_DEFINITION.plural,
-                ),
-                _DEFINITION,
-            )
-        )
-        await registry.handle(_creation((_GROUP, "v1", "samples"), _OBJECT))
+        await registry.handle(_create_request("customresourcedefinitions", _CRD))
+        await registry.handle(_create_request("samples", _OBJECT))
     finally:
         await registry.stop()
         await cache.close()
 
 
-def _creation(place: tuple[str, str, str], obj: JsonObject) -> Request:
-    group, version, plural = place
+def _create_request(plural: str, obj: JsonObject) -> Request:
+    group, version = obj["apiVersion"].split("/")
     return Request("create", group, version, plural, content_type="application/json", body=json.encode(obj))

@@ -24,8 +24,9 @@ from crdkit.server.endpoints import target
 from crdkit.server.endpoints.messages import Headers, HttpRequest
 from crdkit.server.http.tls import GeneratedCertificate
 from crdkit.server.process import new_event_loop
-from crdkit.server.run import LOOPBACK, Address, Settings
+from crdkit.server.run import Address
 from crdkit.server.run import Server as _Server
+from crdkit.server.settings import LOOPBACK, Settings
 from crdkit.testing import manifests
 from crdkit.testing.manifests import Manifest
 
@@ -157,15 +158,13 @@ class Server:
         self._loop, self._stop = asyncio.get_running_loop(), asyncio.Event()
         settings = Settings(
             directory=self._directory,
-            identity=self._identity,
+            certificate=self._identity if self._tls else None,
             port=self._port,
-            encrypted=self._tls,
             in_memory=True,
             tokens=self._tokens,
             kube=self._kube,
             controllers=self._controllers,
             namespace_grace=0,
-            warmed=False,
         )
         self._server = _Server(settings)
         try:
@@ -189,14 +188,14 @@ class Server:
         return await self._answer(method, decoded, query, headers, content)
 
     async def _answer(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
-        outgoing = await self._server.application.answer(HttpRequest(method, path, query, headers, content))
-        body = outgoing.body.joined() if isinstance(outgoing.body, ChunkedBody) else outgoing.body
+        response = await self._server.application.handle(HttpRequest(method, path, query, headers, content))
+        body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
         if not isinstance(body, bytes):
             await body.aclose()
             msg = f"{path} is a watch: open it by a client"
             raise ValueError(msg)  # noqa: TRY004 (the path is at fault, not a type)
-        is_json = b"application/json" in outgoing.head
-        return Response(outgoing.code, json.decode(body) if is_json else body.decode())
+        is_json = response.content_type.startswith("application/json")
+        return Response(response.code, json.decode(body) if is_json else body.decode())
 
     async def _apply(self, obj: Mapping[str, Any]) -> JsonObject:
         collection, name = self._place(obj)

@@ -6,8 +6,8 @@ from crdkit.crd.model import CRD
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, NAMESPACE, storage_version_hash
-from crdkit.server.discovery import aggregated, documents
-from crdkit.server.discovery.documents import Catalog
+from crdkit.server.discovery import documents
+from crdkit.server.discovery.catalog import Catalog, build_catalog
 from tests.server.kites import kite, version
 
 STATUS: JsonObject = {"status": {}}
@@ -15,14 +15,14 @@ SCALE: JsonObject = {"scale": {"specReplicasPath": ".spec.lines", "statusReplica
 READ_AND_WRITE = ["get", "patch", "update"]
 
 
-def catalogue(*definitions: CRD) -> Catalog:
-    return Catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
+def catalog(*definitions: CRD) -> Catalog:
+    return build_catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
 
 
 def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> None:
     names = ("v1alpha1", "foo", "v2beta1", "v2", "v10", "bar", "v10beta3")
     served = [version(name, storage=name == "foo") for name in names]
-    document = documents.group(catalogue(kite(*served, version("v3", served=False))), "example.com")
+    document = documents.api_group(catalog(kite(*served, version("v3", served=False))), "example.com")
     assert document is not None
     assert [each["version"] for each in document["versions"]] == [
         "v10",
@@ -37,27 +37,27 @@ def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> N
 
 
 def test_a_group_counts_definitions_whose_names_are_not_accepted() -> None:
-    found = catalogue(kite(conditions=()))
-    assert documents.group(found, "example.com") is not None
+    found = catalog(kite(conditions=()))
+    assert documents.api_group(found, "example.com") is not None
     assert documents.resource_list(found, "example.com", "v1") is None
-    assert aggregated.document(found, V1_36)["items"][1:] == []
+    assert documents.aggregated(found, V1_36, core=False)["items"][1:] == []
 
 
 def test_a_group_without_served_versions_is_not_there() -> None:
-    found = catalogue(kite(version(served=False)))
-    assert documents.group(found, "example.com") is None
+    found = catalog(kite(version(served=False)))
+    assert documents.api_group(found, "example.com") is None
     assert [each["name"] for each in documents.group_list(found)["groups"]] == ["apiextensions.k8s.io"]
 
 
 def test_built_in_groups_come_first() -> None:
-    found = catalogue(kite(group="b.example.com"), kite(group="a.example.com"))
+    found = catalog(kite(group="b.example.com"), kite(group="a.example.com"))
     names = [each["name"] for each in documents.group_list(found)["groups"]]
     assert names == ["apiextensions.k8s.io", "a.example.com", "b.example.com"]
 
 
 def test_a_resource_and_its_subresources() -> None:
     made = kite(version(subresources={**STATUS, **SCALE}), shortNames=["kt"], categories=["toys"])
-    document = documents.resource_list(catalogue(made), "example.com", "v1")
+    document = documents.resource_list(catalog(made), "example.com", "v1")
     assert document == {
         "kind": "APIResourceList",
         "apiVersion": "v1",
@@ -89,13 +89,13 @@ def test_a_resource_and_its_subresources() -> None:
 
 def test_a_terminating_resource_cannot_be_written() -> None:
     made = kite(conditions=("Established", "Terminating"))
-    document = documents.resource_list(catalogue(made), "example.com", "v1")
+    document = documents.resource_list(catalog(made), "example.com", "v1")
     assert document is not None
     assert document["resources"][0]["verbs"] == ["delete", "deletecollection", "get", "list", "watch"]
 
 
 def test_the_core_group_names_no_api_version() -> None:
-    document = documents.builtin_resource_list(catalogue(), "", "v1")
+    document = documents.resource_list(catalog(), "", "v1")
     assert document is not None
     assert list(document) == ["kind", "groupVersion", "resources"]
     assert [each["name"] for each in document["resources"]] == [
@@ -107,7 +107,7 @@ def test_the_core_group_names_no_api_version() -> None:
 
 def test_aggregated_tells_of_every_resource() -> None:
     made = kite(version(subresources=SCALE), scope="Cluster")
-    items = aggregated.document(catalogue(made), V1_36)["items"]
+    items = documents.aggregated(catalog(made), V1_36, core=False)["items"]
     assert [each["metadata"] for each in items] == [{"name": "apiextensions.k8s.io"}, {"name": "example.com"}]
     assert items[1]["versions"] == [
         {
@@ -134,4 +134,4 @@ def test_aggregated_tells_of_every_resource() -> None:
 
 
 def test_aggregated_metadata_of_1_33_has_no_creation_time() -> None:
-    assert aggregated.core_document(catalogue(), V1_33)["items"][0]["metadata"] == {"creationTimestamp": None}
+    assert documents.aggregated(catalog(), V1_33, core=True)["items"][0]["metadata"] == {"creationTimestamp": None}

@@ -90,16 +90,16 @@ def test_other_forms_are_asked_for_by_parameters(accept: str, form: ResponseForm
         with pytest.raises(StatusError):
             negotiation.for_objects(accept)
     else:
-        assert negotiation.for_objects(accept).form == form
+        assert negotiation.for_objects(accept).response_format == form
 
 
 def test_a_watch_cannot_be_yaml() -> None:
     with pytest.raises(StatusError) as refused:
-        negotiation.check_streamed(negotiation.for_objects(YAML))
+        negotiation.stream_type(negotiation.for_objects(YAML))
     assert str(refused.value) == (
         "only the following media types are accepted: application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
     )
-    assert negotiation.check_streamed(negotiation.for_objects("application/json;stream=watch")).type == JSON
+    assert negotiation.stream_type(negotiation.for_objects("application/json;stream=watch")) == JSON
 
 
 def test_an_error_is_json_where_nothing_else_is_left() -> None:
@@ -136,7 +136,7 @@ def test_other_types_of_a_body_are_unsupported(content_type: str) -> None:
 
 
 def test_patches_have_types_of_their_own() -> None:
-    assert negotiation.check_patch_type("application/merge-patch+json; charset=utf-8") == "application/merge-patch+json"
+    negotiation.check_patch_type("application/merge-patch+json; charset=utf-8")
     with pytest.raises(StatusError) as refused:
         negotiation.check_patch_type("application/strategic-merge-patch+json")
     assert str(refused.value) == (

@@ -6,12 +6,10 @@ import gzip
 import json
 import zlib
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from crdkit.gocompat import json as go_json
-from crdkit.server import durations
 from crdkit.server.endpoints import rendering, warnings
 
 VALUES = st.recursive(
@@ -56,28 +54,3 @@ def test_too_many_warnings_are_cut() -> None:
     values = warnings.header_values([f"{number}{'x' * 1000}" for number in range(50)])
     assert len(values) == 16
     assert {len(value) for value in values} == {len('299 - ""') + 256}
-
-
-@pytest.mark.parametrize(
-    ("text", "seconds"),
-    [("10s", 10), ("1h30m", 5400), ("-1.5s", -1.5), ("1ns", 1e-9), ("0", 0), ("1.5h", 5400), (".5s", 0.5), ("+5s", 5)],
-)
-def test_durations_are_read_as_go_writes_them(text: str, seconds: float) -> None:
-    assert durations.parse(text) == pytest.approx(seconds)
-
-
-@pytest.mark.parametrize(
-    ("text", "message"),
-    [
-        ("abc", 'time: invalid duration "abc"'),
-        ("5", 'time: missing unit in duration "5"'),
-        ("5x", 'time: unknown unit "x" in duration "5x"'),
-        ("", 'time: invalid duration ""'),
-        ("-", 'time: invalid duration "-"'),
-        ("9999999999999h", 'time: invalid duration "9999999999999h"'),
-    ],
-)
-def test_what_is_no_duration_is_refused_in_gos_words(text: str, message: str) -> None:
-    with pytest.raises(durations.DurationError) as refused:
-        durations.parse(text)
-    assert str(refused.value) == message

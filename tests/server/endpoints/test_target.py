@@ -12,7 +12,7 @@ def test_escapes_of_a_path_are_decoded() -> None:
 
 
 def test_a_broken_escape_in_a_path_is_refused() -> None:
-    with pytest.raises(target.MalformedTarget):
+    with pytest.raises(target.MalformedPathError):
         target.split(b"/kites/%zz")
 
 
@@ -27,10 +27,5 @@ def test_a_broken_escape_in_a_path_is_refused() -> None:
     ],
 )
 def test_what_cannot_be_read_in_a_query_is_ignored(query: str, values: dict[str, list[str]]) -> None:
-    parsed = target.parse_query(query)
+    parsed = target.parse_query(query.encode())
     assert {name: list(parsed.all(name)) for name in parsed} == values
-
-
-def test_a_target_in_absolute_form_is_read_by_its_path() -> None:
-    path, query = target.split(b"http://example.com/apis?x=1")
-    assert (path, query.first("x")) == ("/apis", "1")

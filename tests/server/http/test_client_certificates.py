@@ -16,7 +16,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from crdkit.server.run import Server, Settings
+from crdkit.server.http.tls import GeneratedCertificate
+from crdkit.server.run import Server
+from crdkit.server.settings import Settings
 
 REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 
@@ -76,7 +78,15 @@ async def guarded(tmp_path: Path) -> AsyncIterator[tuple[str, Path]]:
     key, root = ec.generate_private_key(ec.SECP256R1()), name("authority")
     authority = issue(tmp_path, root, key, root, authority=True)
     carol = issue(tmp_path, root, key, name("carol", "dev"))
-    server = Server(Settings(directory=tmp_path / "server", port=0, in_memory=True, client_authorities=authority))
+    server = Server(
+        Settings(
+            directory=tmp_path / "server",
+            port=0,
+            certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
+            in_memory=True,
+            client_ca_file=authority,
+        )
+    )
     address = await server.start()
     yield address.url, carol
     await server.stop(seconds=1)
@@ -98,7 +108,15 @@ async def test_without_one_a_client_is_anonymous(guarded: tuple[str, Path]) -> N
 
 
 async def test_everybody_may_do_everything_where_roles_do_not_count(tmp_path: Path) -> None:
-    server = Server(Settings(directory=tmp_path, port=0, in_memory=True, rbac=False))
+    server = Server(
+        Settings(
+            directory=tmp_path,
+            port=0,
+            certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
+            in_memory=True,
+            rbac=False,
+        )
+    )
     address = await server.start()
     try:
         code, created = await ask(

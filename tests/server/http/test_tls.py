@@ -15,10 +15,10 @@ from crdkit.server.http.tls import GeneratedCertificate
 SERVE = """
 import sys
 from pathlib import Path
-from crdkit.server.http.tls import Identity
+from crdkit.server.http.tls import GeneratedCertificate
 if {alone}:
     sys.executable = "/nowhere/python"
-Identity(Path({directory!r}), "127.0.0.1").serving_context()
+GeneratedCertificate(Path({directory!r}), "127.0.0.1").load()
 print("cryptography" in sys.modules)
 """
 
@@ -58,5 +58,5 @@ def test_an_identity_that_nobody_would_trust_is_made_anew(tmp_path: Path, name: 
 
 def authority_of(directory: Path) -> bytes:
     identity = GeneratedCertificate(directory, "127.0.0.1")
-    identity.serving_context()
+    identity.load()
     return identity.ca_file.read_bytes()

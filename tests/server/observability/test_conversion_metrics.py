@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.conversion.metrics import CALL_FAILED, SUCCESS, CallLabels, ConversionMetrics
-from crdkit.server import conversions
+from crdkit.server.observability.exposition import conversion_metrics
 
 
 def test_calls_are_told_by_definition_and_by_outcome() -> None:
@@ -13,7 +13,7 @@ def test_calls_are_told_by_definition_and_by_outcome() -> None:
     calls.observe(CallLabels("kites.example.com", "v1", "v2", CALL_FAILED), 30.5)
     told = {
         (sample.name, *sample.labels.values()): sample.value
-        for family in conversions.families(calls.series())
+        for family in conversion_metrics(calls.series())
         for sample in family.samples
         if not sample.name.endswith("_sum")
     }

@@ -8,8 +8,9 @@ from typing import cast
 import pytest
 
 from crdkit.registry.request import Query
+from crdkit.server.endpoints.messages import Headers, HttpRequest
 from crdkit.server.observability import health
-from crdkit.server.observability.health import BEGIN, HOOKS, Health
+from crdkit.server.observability.health import BASIC_CHECKS, HOOKS, HealthHandler
 from crdkit.storage.cache import Cache
 from crdkit.storage.errors import Unavailable
 
@@ -32,7 +33,9 @@ class Store:
 async def ask(
     path: str, query: str = "", *, stopping: bool = False, store: Store | None = None
 ) -> tuple[int, str] | None:
-    answer = await Health(lambda: stopping, cast("Cache", store or Store())).answer(path, Query.parse(query))
+    handler = HealthHandler(cast("Cache", store or Store()))
+    handler.stopping = stopping
+    answer = await handler.handle(HttpRequest("GET", path, Query.parse(query), Headers(())))
     return None if answer is None else (answer.code, answer.body.decode())
 
 
@@ -43,7 +46,7 @@ async def test_all_is_well() -> None:
     assert await ask("/livez/etcd-readiness") is None
     assert await ask("/livez", "verbose") == (
         200,
-        "".join(f"[+]{check} ok\n" for check in BEGIN + HOOKS) + "livez check passed\n",
+        "".join(f"[+]{check} ok\n" for check in BASIC_CHECKS + HOOKS) + "livez check passed\n",
     )
 
 
@@ -62,7 +65,7 @@ async def test_a_store_that_fails_is_told_of_without_a_reason() -> None:
 
 
 async def test_a_store_that_hangs_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(health, "STORE_SECONDS", 0.01)
+    monkeypatch.setattr(health, "STORAGE_TIMEOUT", 0.01)
     assert await ask("/readyz/etcd", store=Store(hangs=True)) == (
         500,
         "internal server error: context deadline exceeded\n",

@@ -12,29 +12,30 @@ import pytest
 from crdkit.auth.user import User
 from crdkit.cli.main import main
 from crdkit.registry.request import Query
-from crdkit.server.endpoints.messages import Headers, HttpRequest
+from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse
 from crdkit.server.endpoints.request_info import parse
-from crdkit.server.exchange import Exchange
 from crdkit.server.observability.access_log import AccessLog
 from crdkit.server.observability.audit_log import AuditLog
-from crdkit.server.observability.log_writer import LineWriter, TurningFile
+from crdkit.server.observability.log_writer import LogWriter, RotatingFile
 from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
 from tests.server.conftest import KITES
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 
 
-def exchange(path: str = f"{KITES}/a", agent: bytes = b"kubectl/v1.36.0 (linux/amd64)", query: str = "") -> Exchange:
-    headers = Headers([(b"user-agent", agent), (b"audit-id", b"1-2-3")])
-    found = Exchange(HttpRequest("GET", path, Query.parse(query), headers, address="10.0.0.1"))
-    found.info, found.user = parse("GET", path, found.incoming.query), User("alice", ("dev", "ops"), "7")
-    return found
+def get_request(
+    path: str = f"{KITES}/a", agent: bytes = b"kubectl/v1.36.0 (linux/amd64)", query: str = ""
+) -> HttpRequest:
+    request = HttpRequest("GET", path, Query.parse(query), Headers([(b"user-agent", agent)]), client_address="10.0.0.1")
+    request.audit_id, request.info = "1-2-3", parse("GET", path, request.query)
+    request.user = request.authenticated_user = User("alice", ("dev", "ops"), "7")
+    return request
 
 
 def test_a_line_tells_who_asked_for_what_and_how_that_went(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     log = AccessLog()
-    log.note(exchange(agent=b"curl 8"), 200, 0.0123)
-    log.note(exchange("/version", agent=b'two words\n"\xff'), 403, 0.5)
+    log.observe(get_request(agent=b"curl 8"), HttpResponse(b"", 200), 0.0123)
+    log.observe(get_request("/version", agent=b'two words\n"\xff'), HttpResponse(b"", 403), 0.5)
     log.close()
     lines = TIME.sub("<time>", capfdbinary.readouterr().err.decode()).splitlines()
     assert lines == [
@@ -46,10 +47,10 @@ def test_a_line_tells_who_asked_for_what_and_how_that_went(capfdbinary: pytest.C
 def test_an_event_tells_a_request_at_the_level_of_metadata(tmp_path: Path) -> None:
     path = tmp_path / "audit.log"
     log = AuditLog(path)
-    asked = exchange(query="watch=1&fieldSelector=metadata.name%3Da")
-    asked.acts_as = User("bob")
-    asked.refusal = {"status": "Failure", "message": "no", "reason": "Forbidden"}
-    log.note(asked, 403, 0.25)
+    asked = get_request(query="watch=1&fieldSelector=metadata.name%3Da")
+    asked.user = User("bob")
+    status = {"status": "Failure", "message": "no", "reason": "Forbidden"}
+    log.observe(asked, HttpResponse(b"", 403, status=status), 0.25)
     log.close()
     (event,) = [json.loads(line) for line in path.read_text().splitlines()]
     received, answered = event.pop("requestReceivedTimestamp"), event.pop("stageTimestamp")
@@ -86,7 +87,7 @@ def test_what_does_not_fit_is_counted_and_dropped() -> None:
         began.set()
         goes_on.wait(5)
 
-    writer: LineWriter[bytes] = LineWriter(write, lambda line: line, most=2)
+    writer = LogWriter(write, max_bytes=10)
     writer.put(b"written\n")
     assert began.wait(5)
     for _ in range(5):
@@ -105,19 +106,19 @@ def test_a_full_disk_ends_nothing(caplog: pytest.LogCaptureFixture) -> None:
             raise OSError(28, "No space left on device")
         written.append(data)
 
-    writer: LineWriter[bytes] = LineWriter(write, lambda line: line)
+    writer = LogWriter(write)
     writer.put(b"lost\n")
     while not writer.dropped:
         pass
     writer.put(b"kept\n")
     writer.close()
     assert (writer.dropped, b"".join(written)) == (1, b"kept\n")
-    assert caplog.messages == ["lines of a log could not be written: [Errno 28] No space left on device"]
+    assert caplog.messages == ["cannot write log lines: [Errno 28] No space left on device"]
 
 
 def test_a_large_file_is_put_aside(tmp_path: Path) -> None:
     path = tmp_path / "log"
-    file = TurningFile(path, largest=10)
+    file = RotatingFile(path, max_bytes=10)
     for line in (b"one\n", b"two\n", b"three\n", b"four\n", b"five\n"):
         file.write(line)
     assert (path.read_bytes(), (tmp_path / "log.1").read_bytes()) == (b"four\nfive\n", b"three\n")
@@ -132,8 +133,12 @@ def log_of(path: Path) -> Path:
         ("v1beta1", b"old/0.1"),
         ("v1beta1", b"kubectl/1.30"),
     ):
-        log.note(exchange(f"/apis/example.com/{version}/namespaces/default/kites/a", agent=agent), 200, 0.001)
-    log.note(exchange("/apis/example.com/v1/namespaces/default/boats/a"), 200, 0.001)
+        log.observe(
+            get_request(f"/apis/example.com/{version}/namespaces/default/kites/a", agent=agent),
+            HttpResponse(b"", 200),
+            0.001,
+        )
+    log.observe(get_request("/apis/example.com/v1/namespaces/default/boats/a"), HttpResponse(b"", 200), 0.001)
     log.close()
     return path
 

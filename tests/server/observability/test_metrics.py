@@ -10,77 +10,76 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from crdkit.auth.user import User
 from crdkit.registry.request import Query
-from crdkit.server.endpoints.messages import Headers, HttpRequest
+from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse
 from crdkit.server.endpoints.request_info import parse
-from crdkit.server.exchange import Exchange
-from crdkit.server.observability.metrics import MOST_SERIES, SWEEP_EVERY, Key, Metrics
+from crdkit.server.observability.metrics import MAX_SERIES, SWEEP_EVERY, Metrics, RequestLabels
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client, kite, kite_crd
 
 
-def exchange(method: str, path: str, *headers: tuple[bytes, bytes], query: str = "", routed: bool = True) -> Exchange:
-    found = Exchange(HttpRequest(method, path, Query.parse(query), Headers(headers)))
-    found.info, found.routed = parse(method, path), routed
-    return found
+def http_request(
+    method: str, path: str, *headers: tuple[bytes, bytes], query: str = "", routed: bool = True
+) -> HttpRequest:
+    return HttpRequest(method, path, Query.parse(query), Headers(headers), info=parse(method, path), routed=routed)
 
 
-def noted(*exchanges: Exchange, code: int = 200) -> dict[Key, int]:
+def noted(*requests: HttpRequest, code: int = 200) -> dict[RequestLabels, int]:
     metrics = Metrics(lambda group, version, resource: (group, version, resource) == ("example.com", "v1", "kites"))
-    for one in exchanges:
-        metrics.note(one, code, 0.03)
+    for one in requests:
+        metrics.observe(one, HttpResponse(b"", code), 0.03)
     return {key: series.count for key, series in metrics.series().items()}
 
 
 def test_requests_are_counted_by_what_they_ask() -> None:
-    assert noted(exchange("GET", f"{KITES}/a"), exchange("GET", f"{KITES}/b"), exchange("GET", KITES)) == {
-        Key("get", "example.com", "v1", "kites", "", "resource", "", 200): 2,
-        Key("list", "example.com", "v1", "kites", "", "namespace", "", 200): 1,
+    assert noted(http_request("GET", f"{KITES}/a"), http_request("GET", f"{KITES}/b"), http_request("GET", KITES)) == {
+        RequestLabels("get", "example.com", "v1", "kites", "", "resource", "", 200): 2,
+        RequestLabels("list", "example.com", "v1", "kites", "", "namespace", "", 200): 1,
     }
 
 
 def test_apply_and_dry_run_are_told_apart() -> None:
-    applied = exchange(
+    applied = http_request(
         "PATCH", f"{KITES}/a", (b"content-type", b"application/apply-patch+yaml"), query="dryRun=All&dryRun=All"
     )
-    assert noted(applied) == {Key("apply", "example.com", "v1", "kites", "", "resource", "All", 200): 1}
+    assert noted(applied) == {RequestLabels("apply", "example.com", "v1", "kites", "", "resource", "All", 200): 1}
 
 
 @pytest.mark.parametrize(
     ("path", "key"),
     [
-        (f"{KITES}/a/zz", Key("get", "example.com", "v1", "kites", "", "", "", 404)),
-        ("/apis/example.com/v1/namespaces/default/made-up", Key("list", "", "", "", "", "", "", 404)),
-        ("/made/up", Key("get", "", "", "", "", "", "", 404)),
-        ("/healthz", Key("get", "", "", "", "/healthz", "", "", 404)),
+        (f"{KITES}/a/zz", RequestLabels("get", "example.com", "v1", "kites", "", "", "", 404)),
+        ("/apis/example.com/v1/namespaces/default/made-up", RequestLabels("list", "", "", "", "", "", "", 404)),
+        ("/made/up", RequestLabels("get", "", "", "", "", "", "", 404)),
+        ("/healthz", RequestLabels("get", "", "", "", "/healthz", "", "", 404)),
     ],
 )
-def test_what_clients_make_up_makes_no_series(path: str, key: Key) -> None:
-    assert noted(exchange("GET", path, routed=False), code=404) == {key: 1}
+def test_what_clients_make_up_makes_no_series(path: str, key: RequestLabels) -> None:
+    assert noted(http_request("GET", path, routed=False), code=404) == {key: 1}
 
 
 def test_a_request_is_put_below_the_next_bound() -> None:
     metrics = Metrics(lambda *_: True)
     for seconds in (0.001, 0.005, 0.03, 100):
-        metrics.note(exchange("GET", f"{KITES}/a"), 200, seconds)
+        metrics.observe(http_request("GET", f"{KITES}/a"), HttpResponse(b"", 200), seconds)
     (series,) = metrics.series().values()
     assert (series.buckets[0], series.buckets[2], series.buckets[-1], series.count) == (2, 1, 1, 4)
 
 
 def test_there_are_no_more_series_than_the_bound() -> None:
     metrics = Metrics(lambda *_: True)
-    for code in range(MOST_SERIES + 10):
-        metrics.note(exchange("GET", f"{KITES}/a"), code, 0.01)
-    assert len(metrics.series()) == MOST_SERIES
+    for code in range(MAX_SERIES + 10):
+        metrics.observe(http_request("GET", f"{KITES}/a"), HttpResponse(b"", code), 0.01)
+    assert len(metrics.series()) == MAX_SERIES
 
 
 def test_the_series_of_what_is_served_no_more_are_dropped() -> None:
     served = True
     metrics = Metrics(lambda *_: served)
     for code in range(SWEEP_EVERY - 1):
-        metrics.note(exchange("GET", f"{KITES}/a"), code, 0.01)
+        metrics.observe(http_request("GET", f"{KITES}/a"), HttpResponse(b"", code), 0.01)
     assert len(metrics.series()) == SWEEP_EVERY - 1
     served = False
-    metrics.note(exchange("GET", "/healthz"), 200, 0.01)
+    metrics.observe(http_request("GET", "/healthz"), HttpResponse(b"", 200), 0.01)
     assert [key.resource for key in metrics.series()] == [""]
 
 

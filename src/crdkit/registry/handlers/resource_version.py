@@ -6,7 +6,6 @@ import asyncio
 from typing import Final
 
 from crdkit.meta import errors
-from crdkit.meta.begun import within_task
 from crdkit.meta.status import StatusError, failure
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.metadata import parse_revision
@@ -33,7 +32,6 @@ async def wait_for(cache: Cache, revision: Revision) -> None:
     """Wait until the cache is at least at ``revision``. Raises `StatusError` (504) after `FUTURE_WAIT` seconds."""
     if cache.revision >= revision:
         return
-    await within_task()
     try:
         await asyncio.wait_for(cache.wait_for_revision(revision), FUTURE_WAIT)
     except TimeoutError as error:

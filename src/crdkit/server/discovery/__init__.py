@@ -1,0 +1,1 @@
+"""The documents that describe the server: API discovery, ``/version`` and the index of paths."""

@@ -1,7 +1,8 @@
-"""The documents that belong to no API: the version, the list of paths, and what is known of tokens' keys."""
+"""Serves the documents outside any API group: ``/``, ``/version`` and OpenID discovery."""
 
 from __future__ import annotations
 
+import platform
 import sys
 from typing import Final
 
@@ -14,73 +15,53 @@ from crdkit.server.endpoints.messages import JSON, HttpRequest, HttpResponse
 from crdkit.server.endpoints.routing import method_not_allowed
 from crdkit.server.observability import health
 
-ISSUER: Final = "https://kubernetes.default.svc.cluster.local"
-OPENID: Final = "/.well-known/openid-configuration"
-KEYS: Final = "/openid/v1/jwks"
-SERVED: Final = (
-    OPENID,
-    "/api",
-    "/api/v1",
-    "/apis",
-    "/apis/",
-    *health.PATHS,
-    "/metrics",
-    "/openapi/v2",
-    "/openapi/v3",
-    "/openapi/v3/",
-    KEYS,
-    "/version",
-)
-ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64", "arm64": "arm64", "AMD64": "amd64"}
+_ISSUER: Final = "https://kubernetes.default.svc.cluster.local"
+_OPENID_PATH: Final = "/.well-known/openid-configuration"
+_JWKS_PATH: Final = "/openid/v1/jwks"
+_API_PATHS: Final = ("/api", "/api/v1", "/apis", "/apis/", "/openapi/v2", "/openapi/v3", "/openapi/v3/")
+_OPENID_CONFIGURATION: Final = {
+    "issuer": _ISSUER,
+    "jwks_uri": _ISSUER + _JWKS_PATH,
+    "response_types_supported": ["id_token"],
+    "subject_types_supported": ["public"],
+    "id_token_signing_alg_values_supported": ["RS256"],
+}
+_GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-class RootDocuments:
-    """Answers ``/``, ``/version`` and the OpenID documents. No tokens are issued, so there are no keys to tell."""
+class RootHandler:
+    """Serves the root documents. The OpenID key set is empty because the server issues no tokens."""
 
-    def __init__(self, registry: Registry, kube: KubeVersion) -> None:
+    def __init__(self, registry: Registry) -> None:
         self._registry = registry
-        self._kube = kube
-        self._version = b""
 
-    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
-        match incoming.path:
-            case "/version" | "/version/":
-                return self._answer_version(incoming)
-            case "/" | "/index.html":
-                return HttpResponse(json.encode({"paths": self._paths()}))
-            case "/.well-known/openid-configuration":
-                return HttpResponse(json.encode(_openid()))
-            case "/openid/v1/jwks":
-                return HttpResponse(json.encode({"keys": []}), content_type="application/jwk-set+json")
-            case _:
-                return None
-
-    def _answer_version(self, incoming: HttpRequest) -> HttpResponse:
-        if incoming.method != "GET":
-            raise method_not_allowed()
-        if not negotiation.accepts_any(incoming.headers.get(b"accept"), (JSON,)):
-            raise negotiation.not_produced((JSON,))
-        self._version = self._version or json.encode(version_document(self._kube))
-        return HttpResponse(self._version)
+    async def handle(self, request: HttpRequest) -> HttpResponse | None:
+        """Return the document at the request's path, or None. Raises `StatusError` (405 or 406)."""
+        if request.path in ("/version", "/version/"):
+            if request.method != "GET":
+                raise method_not_allowed()
+            negotiation.check_route_produces(request.headers.get(b"accept"), (JSON,))
+            return HttpResponse(json.encode(_version_info(self._registry.kube)))
+        if request.path in ("/", "/index.html"):
+            return HttpResponse(json.encode({"paths": self._paths()}))
+        if request.path == _OPENID_PATH:
+            return HttpResponse(json.encode(_OPENID_CONFIGURATION))
+        if request.path == _JWKS_PATH:
+            return HttpResponse(json.encode({"keys": []}), content_type="application/jwk-set+json")
+        return None
 
     def _paths(self) -> list[str]:
-        paths = set(SERVED)
+        paths = {*_API_PATHS, *health.PATHS, _OPENID_PATH, _JWKS_PATH, "/metrics", "/version"}
         for kind in self._registry.kinds():
             if kind.group:
-                paths |= {f"/apis/{kind.group}", f"/apis/{kind.group}/{kind.version}"}
-        for definition in self._registry.crds.served():
-            paths |= {
-                f"/apis/{definition.group}",
-                *(f"/apis/{definition.group}/{v.name}" for v in definition.versions if v.served),
-            }
+                paths |= {f"/apis/{kind.group}", f"/apis/{kind.api_version}"}
+        for crd in self._registry.crds.served():
+            paths |= {f"/apis/{crd.group}", *(f"/apis/{version.api_version}" for version in crd.served_versions)}
         return sorted(paths)
 
 
-def version_document(kube: KubeVersion) -> JsonObject:
-    """What clients choose their behaviour by: it names the Kubernetes version that is spoken."""
-    import platform  # noqa: PLC0415 (asked for after the start)
-
-    major, minor = str(kube.major), str(kube.minor)
+def _version_info(kube: KubeVersion) -> JsonObject:
+    major, minor, machine = str(kube.major), str(kube.minor), platform.machine().lower()
     return {
         "major": major,
         "minor": minor,
@@ -94,15 +75,5 @@ def version_document(kube: KubeVersion) -> JsonObject:
         "buildDate": "1970-01-01T00:00:00Z",
         "goVersion": "none",
         "compiler": "gc",
-        "platform": f"{sys.platform}/{ARCHITECTURES.get(platform.machine(), platform.machine())}",
-    }
-
-
-def _openid() -> JsonObject:
-    return {
-        "issuer": ISSUER,
-        "jwks_uri": f"{ISSUER}{KEYS}",
-        "response_types_supported": ["id_token"],
-        "subject_types_supported": ["public"],
-        "id_token_signing_alg_values_supported": ["RS256"],
+        "platform": f"{sys.platform}/{_GO_ARCHITECTURES.get(machine, machine)}",
     }

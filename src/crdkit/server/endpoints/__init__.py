@@ -1,0 +1,1 @@
+"""Translation between HTTP and the registry: request parsing, routing, content negotiation and responses."""

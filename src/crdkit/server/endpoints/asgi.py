@@ -1,131 +1,107 @@
-"""The application as any ASGI server carries it."""
+"""Converts between ASGI messages and the requests and responses of the handler chain."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine, MutableMapping
-from typing import Any, Final, Protocol
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, MutableMapping
+from typing import Any, Final
 from urllib.parse import quote
 
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.meta.status import bad_request
 from crdkit.server.endpoints import target
-from crdkit.server.endpoints.messages import BODY_LIMIT, TEXT, Headers, HttpRequest, Outgoing, Stream
-from crdkit.server.underway import Outcome, Underway
+from crdkit.server.endpoints.messages import TEXT, Handler, Headers, HttpRequest, HttpResponse
+from crdkit.server.endpoints.watch_stream import WatchStream
 
 Scope = MutableMapping[str, Any]
 Message = MutableMapping[str, Any]
 Receive = Callable[[], Awaitable[Message]]
 Send = Callable[[Message], Awaitable[None]]
 
-BAD_REQUEST: Final = Outgoing(400, f"Content-Type: {TEXT}\r\nConnection: close\r\n".encode(), b"400 Bad Request")
+WRITE_BYTES: Final = 100 * 1024
+"""The most that is written at once, so that little is buffered for a client that does not read."""
 
 
-class Answerer(Protocol):
-    def begin(self, incoming: HttpRequest) -> Outcome | Underway:
-        """Answer as far as that goes without waiting for anybody: the answer, what is underway to it, or what a task has to await."""
-        ...
-
-    async def answer(self, incoming: HttpRequest) -> Outgoing: ...
-
-
-async def serve(application: Answerer, scope: Scope, receive: Receive, send: Send) -> None:
-    """Answer one ASGI connection."""
-    if scope["type"] == "lifespan":
-        await _live(receive, send)
-    elif scope["type"] == "http":
-        outgoing = await _answer(application, scope, receive)
-        with_body = scope["method"] != "HEAD"
-        body = outgoing.body
-        if isinstance(body, bytes | ChunkedBody):
-            await _send(outgoing, body, send, with_body=with_body)
-        else:
-            await _until_left(_stream(outgoing, body, send, with_body=with_body), receive)
-    else:
-        msg = f"no such protocol here: {scope['type']}"
-        raise NotImplementedError(msg)
-
-
-async def _live(receive: Receive, send: Send) -> None:
-    while True:
-        event = (await receive())["type"]
-        await send({"type": f"{event}.complete"})
-        if event == "lifespan.shutdown":
-            return
-
-
-async def _answer(application: Answerer, scope: Scope, receive: Receive) -> Outgoing:
-    raw_path = scope.get("raw_path") or quote(scope["path"]).encode()
-    query = scope.get("query_string", b"")
+async def serve(handler: Handler, scope: Scope, receive: Receive, send: Send) -> None:
+    """Serve one ASGI call. The request body is not received until the handler reads it."""
+    if scope["type"] != "http":
+        raise NotImplementedError(f"unsupported ASGI scope type: {scope['type']}")
     try:
-        path, parameters = target.split(raw_path + b"?" + query)
-    except target.MalformedTarget:
-        return BAD_REQUEST
-    body = await _read(receive)
-    client = scope.get("client") or ("",)
-    return await application.answer(
-        HttpRequest(scope["method"], path, parameters, Headers(list(scope["headers"])), body, address=client[0])
+        request = _request(scope, receive)
+    except target.MalformedPathError:
+        response = HttpResponse(b"400 Bad Request", 400, TEXT, cache_control="", headers=[("Connection", "close")])
+    else:
+        response = await handler(request)
+
+    body = response.body
+    if isinstance(body, WatchStream):
+        if scope["method"] == "HEAD":
+            body.end()
+        await _send_watch(response, body, receive, send)
+        return
+    await send(_response_start(response, ("Content-Length", str(len(body)))))
+    if not isinstance(body, bytes) or len(body) > WRITE_BYTES:
+        await _send_chunks([body] if isinstance(body, bytes) else body, send)
+        body = b""
+    await send({"type": "http.response.body", "body": body})
+
+
+def _request(scope: Scope, receive: Receive) -> HttpRequest:
+    client = scope.get("client")
+    return HttpRequest(
+        scope["method"],
+        target.decode_path(scope.get("raw_path") or quote(scope["path"]).encode()),
+        target.parse_query(scope["query_string"]),
+        Headers(scope["headers"]),
+        _receive_body(receive),
+        client_address=client[0] if client else "",
+        client_certificate=scope.get("state", {}).get("client_certificate"),
     )
 
 
-async def _read(receive: Receive) -> bytes | None:
-    """The body, or None where it is longer than a body may be."""
-    parts, size = [], 0
-    while True:
-        message = await receive()
-        part = message.get("body", b"")
-        size += len(part)
-        if size > BODY_LIMIT:
-            return None
-        parts.append(part)
+async def _receive_body(receive: Receive) -> AsyncIterator[bytes]:
+    while (message := await receive())["type"] == "http.request":
+        yield message.get("body", b"")
         if not message.get("more_body"):
-            return b"".join(parts)
+            return
+    raise bad_request("the client disconnected before the end of the request body")
 
 
-async def _send(outgoing: Outgoing, body: bytes | ChunkedBody, send: Send, *, with_body: bool) -> None:
-    headers = [*_headers(outgoing), (b"content-length", str(len(body)).encode())]
-    await send({"type": "http.response.start", "status": outgoing.code, "headers": headers})
-    if isinstance(body, bytes):
-        await send({"type": "http.response.body", "body": body if with_body else b""})
-        return
-    for piece in body if with_body else ():
-        await send({"type": "http.response.body", "body": piece, "more_body": True})
-    await send({"type": "http.response.body", "body": b""})
+def _response_start(response: HttpResponse, *extra_headers: tuple[str, str]) -> Message:
+    headers = (
+        ("Cache-Control", response.cache_control),
+        ("Content-Type", response.content_type),
+        *response.headers,
+        *extra_headers,
+    )
+    encoded = [(name.lower().encode(), value.encode("utf-8", "replace")) for name, value in headers if value]
+    return {"type": "http.response.start", "status": response.code, "headers": encoded}
 
 
-async def _stream(outgoing: Outgoing, body: Stream, send: Send, *, with_body: bool) -> None:
+async def _send_chunks(chunks: Iterable[bytes], send: Send) -> None:
+    unyielded = 0
+    for chunk in chunks:
+        for start in range(0, len(chunk), WRITE_BYTES):
+            part = chunk[start : start + WRITE_BYTES]
+            await send({"type": "http.response.body", "body": part, "more_body": True})
+            unyielded += len(part)
+            if unyielded >= WRITE_BYTES:  # `send` never yields to the event loop while the client keeps up
+                unyielded = 0
+                await asyncio.sleep(0)
+
+
+async def _send_watch(response: HttpResponse, stream: WatchStream, receive: Receive, send: Send) -> None:
+    monitor = asyncio.create_task(_end_on_disconnect(stream, receive))
     try:
-        await send({"type": "http.response.start", "status": outgoing.code, "headers": _headers(outgoing)})
-        await send({"type": "http.response.body", "body": b"", "more_body": True})
-        if with_body:
-            async for part in body:
-                await send({"type": "http.response.body", "body": part, "more_body": True})
+        await send(_response_start(response))
+        async for events in stream:
+            await _send_chunks([events], send)
         await send({"type": "http.response.body", "body": b""})
     finally:
-        await body.aclose()
+        monitor.cancel()
+        await stream.aclose()
 
 
-async def _until_left(stream: Coroutine[Any, Any, None], receive: Receive) -> None:
-    """Send until all is sent or the client has left."""
-    sending, leaving = asyncio.create_task(stream), asyncio.create_task(_left(receive))
-    try:
-        await asyncio.wait({sending, leaving}, return_when=asyncio.FIRST_COMPLETED)
-    finally:
-        sending.cancel()
-        leaving.cancel()
-        await asyncio.wait({sending, leaving})
-    if not sending.cancelled():
-        sending.result()
-
-
-async def _left(receive: Receive) -> None:
+async def _end_on_disconnect(stream: WatchStream, receive: Receive) -> None:
     while (await receive())["type"] != "http.disconnect":
         pass
-
-
-def _headers(outgoing: Outgoing) -> list[tuple[bytes, bytes]]:
-    return [_header(line) for line in outgoing.head.split(b"\r\n") if line]
-
-
-def _header(line: bytes) -> tuple[bytes, bytes]:
-    name, _, value = line.partition(b": ")
-    return name.lower(), value
+    stream.end()

@@ -1,112 +1,115 @@
-"""Requests and answers as they stand between a transport (`protocol`, or any ASGI server) and the application."""
+"""HTTP requests and responses as the handler chain sees them, and the interfaces of handlers and filters."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
-from typing import Final, Protocol
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from dataclasses import field
+from typing import Any, Final, Protocol
 
-from crdkit.auth.user import User
+from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
+from crdkit.server.endpoints.request_info import RequestInfo
+from crdkit.server.endpoints.watch_stream import WatchStream
 
 JSON: Final = "application/json"
 YAML: Final = "application/yaml"
 PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
 TEXT: Final = "text/plain; charset=utf-8"
-NO_CACHE: Final = "no-cache, private"
-IMPERSONATION: Final = (b"impersonate-user", b"impersonate-group", b"impersonate-uid", b"impersonate-extra-")
-"""How the fields begin that ask for another's rights."""
-BODY_LIMIT: Final = 3 * 1024 * 1024
-"""Bytes of a body (kube-apiserver's limit)."""
+MAX_BODY_BYTES: Final = 3 * 1024 * 1024
+"""The limit on a request body, as in kube-apiserver."""
+
+_UNRESOLVED: Final = RequestInfo(verb="", path="")
 
 
 class Headers:
-    """The header fields of a request: names in lower case, in the order they came. What every request is asked for stands ready.
+    """Request headers, built from ASGI's list of (lowercase name, value) pairs."""
 
-    A client sends much the same with each request, so a connection keeps them, and with them who that was found to be.
-    """
-
-    __slots__ = (
-        "_first", "accept", "audit_id", "authorization", "content_type", "expects_leave", "fields", "found", "impersonates", "user_agent",
-    )  # fmt: skip
+    __slots__ = ("_fields", "_first")
 
     def __init__(self, fields: Sequence[tuple[bytes, bytes]]) -> None:
-        self.fields = fields
+        self._fields = fields
         self._first = dict(reversed(fields))
-        self.accept = self.get(b"accept")
-        self.audit_id = self.get(b"audit-id")
-        self.authorization = self.get(b"authorization")
-        self.content_type = self.get(b"content-type")
-        self.user_agent = self.get(b"user-agent")
-        self.expects_leave = self.get(b"expect").lower() == "100-continue"
-        self.impersonates = any(name.startswith(IMPERSONATION) for name in self._first)
-        self.found: tuple[object, User] | None = None
-        """Who found whom by the Authorization field."""
 
     def get(self, name: bytes) -> str:
-        """The first field of that name, or the empty text."""
+        """Return the first value of a header, or an empty string."""
         value = self._first.get(name)
-        return value.decode("utf-8", "surrogateescape").strip(" \t") if value is not None else ""
+        return _decode(value) if value else ""
 
-    def all(self, name: bytes) -> list[str]:
-        return [value.decode("utf-8", "surrogateescape").strip(" \t") for key, value in self.fields if key == name]
+    def with_prefix(self, prefix: bytes) -> list[tuple[str, str]]:
+        """Return the headers whose names start with ``prefix``, in the order they were sent."""
+        return [(name.decode("latin-1"), _decode(value)) for name, value in self._fields if name.startswith(prefix)]
 
-    def starting(self, prefix: bytes) -> list[tuple[str, str]]:
-        """The fields whose names start so, in their order."""
-        return [
-            (name.decode("latin-1"), value.decode("utf-8", "surrogateescape").strip(" \t"))
-            for name, value in self.fields
-            if name.startswith(prefix)
-        ]
+
+def _decode(value: bytes) -> str:
+    return value.decode("utf-8", "surrogateescape").strip(" \t")
 
 
 @record(frozen=False)
 class HttpRequest:
-    """A request as a transport has read it. ``body`` is None when it was longer than a body may be."""
+    """A request, together with what the filters have determined about it so far."""
 
     method: str
     path: str
     query: Query
     headers: Headers
-    body: bytes | None = b""
-    certified: User | None = None
-    """Whom the client's certificate names, if it showed one."""
-    address: str = ""
-    """Where it came from, as far as the transport knows."""
+    body: bytes | AsyncIterator[bytes] = b""
+    """The body, or its chunks if it has not been read yet; use `read_body`."""
+    client_address: str = ""
+    client_certificate: tuple[Mapping[str, Any], bytes] | None = None
+    """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
 
+    audit_id: str = ""
+    info: RequestInfo = _UNRESOLVED
+    authenticated_user: User | None = None
+    user: User = ANONYMOUS
+    """The effective user: the authenticated one, or the one being impersonated."""
+    routed: bool = False
+    """Whether ``info`` names a resource, subresource and verb that are served."""
+    warnings: list[str] = field(default_factory=list)
+    audit_annotations: dict[str, str] = field(default_factory=dict)
 
-class Stream(Protocol):
-    """A body that goes on until it ends or the client leaves. Whoever sends it closes it, however it ends."""
-
-    def __aiter__(self) -> AsyncIterator[bytes]: ...
-    async def aclose(self) -> None: ...
-
-
-@record(frozen=False)
-class Outgoing:
-    """What a transport sends: ``head`` holds complete header lines; the transport adds status line, date and framing."""
-
-    code: int
-    head: bytes
-    body: bytes | ChunkedBody | Stream
+    async def read_body(self) -> bytes:
+        """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""
+        if not isinstance(self.body, bytes):
+            received = bytearray()
+            async for chunk in self.body:
+                received += chunk
+                if len(received) > MAX_BODY_BYTES:
+                    break
+            self.body = bytes(received)
+        if len(self.body) > MAX_BODY_BYTES:
+            message = f"Request entity too large: limit is {MAX_BODY_BYTES}"
+            raise StatusError(failure(413, "RequestEntityTooLarge", message))
+        return self.body
 
 
 @record(frozen=False)
 class HttpResponse:
-    """A document that is served whole. It is indented (if it is JSON) and compressed for those who want that, unless it is ``fixed``."""
+    """A response. Code that drops a `WatchStream` body instead of returning it must close it."""
 
-    body: bytes
+    body: bytes | ChunkedBody | WatchStream
     code: int = 200
     content_type: str = JSON
-    cache_control: str = NO_CACHE
+    cache_control: str = "no-cache, private"
     headers: Sequence[tuple[str, str]] = ()
     encoded: bool = False
+    """Whether the body is final and must not be indented or compressed."""
+    status: JsonObject | None = None
+    """The Status object of a failed request."""
+
+
+Handler = Callable[[HttpRequest], Awaitable[HttpResponse]]
+Filter = Callable[[Handler, HttpRequest], Awaitable[HttpResponse]]
+"""A step of the handler chain. It is called with the rest of the chain and the request."""
 
 
 class PathHandler(Protocol):
-    """Serves documents under paths of its own: discovery, OpenAPI. Any method arrives here; HEAD is answered like GET."""
+    """Serves non-resource paths, such as discovery or OpenAPI. It receives requests of every method."""
 
-    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
-        """The document at ``incoming.path``; None where there is none, so that others are asked. May raise `Refusal`, `PlainRefusal`."""
+    async def handle(self, request: HttpRequest, /) -> HttpResponse | None:
+        """Return the response, or None if this handler does not serve the path. May raise `StatusError`."""
         ...

@@ -1,4 +1,4 @@
-"""What a client can read and what it sends: Accept, Content-Type, Accept-Encoding, indentation (apiserver's handlers/negotiation)."""
+"""Content negotiation as kube-apiserver does it: Accept, Content-Type, Accept-Encoding and pretty printing."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ PATCH_TYPES: Final = ("application/json-patch+json", "application/merge-patch+js
 BUILTIN_PATCH_TYPES: Final = (*PATCH_TYPES[:2], "application/strategic-merge-patch+json", PATCH_TYPES[2])
 STREAM_TYPES: Final = (f"{JSON};stream=watch", f"{PROTOBUF};stream=watch")
 BUILTIN_LIST_TYPES: Final = OBJECT_TYPES + STREAM_TYPES
-"""Lists of built-in resources and their watches have one route."""
-TRANSFORMS: Final = frozenset({"Table", "PartialObjectMetadata", "PartialObjectMetadataList"})
-META_VERSIONS: Final = frozenset({"v1", "v1beta1"})
-META_GROUP: Final = "meta.k8s.io"
-TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
-HUMANS: Final = ("curl", "Wget", "Mozilla/5.0")
-COMPRESS_OVER: Final = 128 * 1024
-ACCEPTS_KEPT: Final = 512
-LONGEST_KEPT: Final = 1024
-MOST_CLAUSES: Final = 100
-"""So many clauses of an Accept header are read: putting them in order takes the square of their number."""
+
+MAX_CLAUSES: Final = 100
+MAX_HEADER_LENGTH: Final = 8192
+"""Only this much of a negotiation header is read."""
+
+_TRANSFORMS: Final = frozenset({"Table", "PartialObjectMetadata", "PartialObjectMetadataList"})
+_TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
+_INTERACTIVE_AGENTS: Final = ("curl", "Wget", "Mozilla/5.0")
+_TOKEN: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]++"  # noqa: S105 (the grammar of RFC 9110)
+_MEDIA_TYPE: Final = re.compile(rf"\A\s*+({_TOKEN}(?:/{_TOKEN})?)\s*+")
+_PARAMETER: Final = re.compile(rf';\s*+({_TOKEN})\s*+=\s*+(?:{_TOKEN}|"(?:[^"\\]|\\.)*+")\s*+')
 
 
 class Clause(NamedTuple):
-    """One of the types that an Accept header lists."""
+    """One media range of an Accept header."""
 
     type: str
     subtype: str
@@ -39,224 +39,183 @@ class Clause(NamedTuple):
     parameters: Mapping[str, str]
 
     def matches(self, media_type: str) -> bool:
-        kind, _, subtype = media_type.partition("/")
+        """Return whether the range includes a media type."""
+        main_type, _, subtype = media_type.partition("/")
         if self.type == "*":
             return self.subtype == "*"
-        return self.type == kind and self.subtype in (subtype, "*")
+        return self.type == main_type and self.subtype in (subtype, "*")
 
 
 class Media(NamedTuple):
-    """How an answer is written: its media type, the form of its objects, and whether the type asks for indentation."""
+    """The result of negotiation: the media type, the response format (such as Table), and whether to indent."""
 
     type: str = JSON
-    form: ResponseFormat = OBJECT_FORMAT
+    response_format: ResponseFormat = OBJECT_FORMAT
     pretty: bool = False
 
 
-PLAIN_JSON: Final = Media()
-"""What most ask for."""
+class Payload(enum.Enum):
+    """The content of a response, which determines the media types and formats on offer."""
 
-
-class Endpoint(enum.Enum):
-    """What is answered: it decides which types and forms there are."""
-
-    OBJECTS = enum.auto()
-    """Custom objects: as protobuf there is only their metadata."""
+    CUSTOM = enum.auto()
+    """Custom resources, of which only the metadata has a protobuf encoding."""
     BUILTIN = enum.auto()
-    ERROR = enum.auto()
+    STATUS = enum.auto()
 
 
-def parse_accept(header: str) -> list[Clause]:
-    """The clauses of an Accept header, the most wanted first; malformed ones are skipped, and those after the first hundred."""
-    parts = header.split(",", MOST_CLAUSES)[:MOST_CLAUSES]
-    clauses = [clause for part in parts if (clause := _clause(part.strip(" \t"))) is not None]
-    for start in range(1, len(clauses)):
-        at = start
-        while at and _before(clauses[at], clauses[at - 1]):
-            clauses[at - 1], clauses[at] = clauses[at], clauses[at - 1]
-            at -= 1
-    return clauses
-
-
-def _before(one: Clause, other: Clause) -> bool:
-    """Go's autoneg: quality first, then the specific before the wildcard. It is no total order, hence the sort by neighbours above."""
-    if one.quality > other.quality or (one.type != "*" and other.type == "*"):
-        return True
-    return one.subtype != "*" and other.subtype == "*"
-
-
-def _clause(text: str) -> Clause | None:
-    media, _, rest = text.partition(";")
-    kind, slash, subtype = media.partition("/")
-    kind = kind.strip(" \t")
-    if not slash or not subtype:
-        if kind != "*":
-            return None
-        subtype = "*"
-    if "/" in subtype:
-        return None
-    parameters = _parameters(rest)
-    quality = _quality(parameters.pop("q", "1"))
-    return Clause(kind, subtype.strip(" \t"), quality, parameters)
-
-
-def _parameters(text: str) -> dict[str, str]:
-    parameters = {}
-    for part in text.split(";") if text else ():
-        name, equals, value = part.partition("=")
-        if equals and value and "=" not in value:
-            parameters[name.strip(" \t")] = value.strip(" \t")
-    return parameters
-
-
-def _quality(text: str) -> float:
-    try:
-        return float(text)
-    except ValueError:
-        return 0.0
-
-
-@lru_cache(ACCEPTS_KEPT)
-def _negotiate(header: str, endpoint: Endpoint) -> Media | None:
-    if not header:
-        return PLAIN_JSON
-    for clause in parse_accept(header):
-        for media_type in OBJECT_TYPES:
-            if clause.matches(media_type) and (media := _allowed(clause.parameters, media_type, endpoint)):
-                return media
-    return None
-
-
-def _allowed(parameters: Mapping[str, str], media_type: str, endpoint: Endpoint) -> Media | None:
-    stream, server_version = parameters.get("stream"), parameters.get("sv")
-    if stream and (media_type == YAML or stream != "watch"):
-        return None
-    if server_version and (endpoint is Endpoint.ERROR or server_version != "v1"):
-        return None
-    pretty = parameters.get("pretty") == "1"
-    if not parameters.keys() & {"as", "g", "v"}:
-        if media_type == PROTOBUF and endpoint is Endpoint.OBJECTS:
-            return None
-        return PLAIN_JSON if media_type == JSON and not pretty else Media(media_type, OBJECT_FORMAT, pretty)
-    form = _form(parameters, media_type)
-    return Media(media_type, form, pretty) if form and endpoint is not Endpoint.ERROR else None
-
-
-def _form(parameters: Mapping[str, str], media_type: str) -> ResponseFormat | None:
-    kind, version = parameters.get("as", ""), parameters.get("v", "")
-    if kind not in TRANSFORMS or version not in META_VERSIONS or parameters.get("g") != META_GROUP:
-        return None
-    return None if kind == "Table" and media_type == PROTOBUF else ResponseFormat(kind, version)
-
-
-def negotiate(accept: str, endpoint: Endpoint) -> Media | None:
-    """The best of what the client accepts and the endpoint can write, or None."""
-    if len(accept) > LONGEST_KEPT:
-        return _negotiate.__wrapped__(accept, endpoint)
-    return _negotiate(accept, endpoint)
-
-
-def for_objects(accept: str, endpoint: Endpoint = Endpoint.OBJECTS) -> Media:
-    """How to write objects. Raises `StatusError` (406)."""
-    if media := negotiate(accept, endpoint):
+def for_objects(accept: str, payload: Payload = Payload.CUSTOM) -> Media:
+    """Negotiate the encoding of an object or list. Raises `StatusError` (406)."""
+    if media := _negotiate(accept[:MAX_HEADER_LENGTH], payload):
         return media
     raise not_acceptable(OBJECT_TYPES)
 
 
-def check_streamed(media: Media) -> Media:
-    """A watch's events cannot be YAML; whether they can be had at all is asked before. Raises `StatusError` (406)."""
+def for_error(accept: str) -> Media:
+    """Negotiate the encoding of a Status, falling back to indented JSON."""
+    return _negotiate(accept[:MAX_HEADER_LENGTH], Payload.STATUS) or Media(pretty=True)
+
+
+def stream_type(media: Media) -> str:
+    """Return the Content-Type of a watch. Raises `StatusError` (406) for YAML, which cannot be streamed."""
     if media.type == YAML:
         raise not_acceptable(STREAM_TYPES)
-    return media
-
-
-def for_error(accept: str) -> Media:
-    """How to write a Status. A client that accepts nothing we can write gets indented JSON, as from the real server."""
-    return negotiate(accept, Endpoint.ERROR) or Media(pretty=True)
+    return f"{PROTOBUF};stream=watch" if media.type == PROTOBUF else JSON
 
 
 def not_acceptable(types: Sequence[str]) -> StatusError:
+    """Return the 406 error that lists the available media types."""
     return StatusError(
         failure(406, "NotAcceptable", f"only the following media types are accepted: {', '.join(types)}")
     )
 
 
-def not_produced(types: Sequence[str]) -> StatusError:
-    """The 406 of documents and built-in resources, whose types are compared before anything else."""
-    return StatusError(
-        failure(406, "NotAcceptable", f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}", {})
-    )
+@lru_cache(64)  # keys are at most MAX_HEADER_LENGTH long
+def _negotiate(accept: str, payload: Payload) -> Media | None:
+    for clause in parse_accept(accept or JSON):
+        for media_type in OBJECT_TYPES:
+            if clause.matches(media_type) and (media := _apply_parameters(clause.parameters, media_type, payload)):
+                return media
+    return None
 
 
-def accepts_any(accept: str, types: Sequence[str]) -> bool:
-    """Whether one of a document's types is accepted; parameters do not count, nor does ``application/*`` (go-restful's matching of routes)."""
-    return not accept or any(one == "*/*" or one in types for one in _bare(accept))
+def _apply_parameters(parameters: Mapping[str, str], media_type: str, payload: Payload) -> Media | None:
+    """Return the encoding that the parameters of a clause select, or None if it is not available."""
+    stream, server_version = parameters.get("stream"), parameters.get("sv")
+    if stream and (media_type == YAML or stream != "watch"):
+        return None
+    if server_version and (payload is Payload.STATUS or server_version != "v1"):
+        return None
+    pretty = parameters.get("pretty") == "1"
+    if not parameters.keys() & {"as", "g", "v"}:
+        return None if media_type == PROTOBUF and payload is Payload.CUSTOM else Media(media_type, pretty=pretty)
+    kind, version = parameters.get("as", ""), parameters.get("v", "")
+    if kind not in _TRANSFORMS or version not in ("v1", "v1beta1") or parameters.get("g") != "meta.k8s.io":
+        return None
+    if payload is Payload.STATUS or (kind == "Table" and media_type == PROTOBUF):
+        return None
+    return Media(media_type, ResponseFormat(kind, version), pretty)
 
 
-def check_consumed(content_type: str, types: Sequence[str]) -> None:
-    """Make sure that one of a built-in resource's types is sent, before anything else is looked at. Raises `StatusError` (415)."""
-    if not any(one in types for one in _bare(content_type)):
+def parse_accept(header: str) -> list[Clause]:
+    """Return the well-formed clauses of an Accept header, most preferred first."""
+    clauses = [clause for item in _split(header) if (clause := _parse_clause(item))]
+    # `_precedes` is not a total order, so only an insertion sort gives the same result as kube-apiserver.
+    for start in range(1, len(clauses)):
+        index = start
+        while index and _precedes(clauses[index], clauses[index - 1]):
+            clauses[index - 1], clauses[index] = clauses[index], clauses[index - 1]
+            index -= 1
+    return clauses
+
+
+def _split(header: str) -> list[str]:
+    return [item.strip(" \t") for item in header[:MAX_HEADER_LENGTH].split(",")[:MAX_CLAUSES]]
+
+
+def _precedes(clause: Clause, other: Clause) -> bool:
+    if clause.quality > other.quality or (clause.type != "*" and other.type == "*"):
+        return True
+    return clause.subtype != "*" and other.subtype == "*"
+
+
+def _parse_clause(clause: str) -> Clause | None:
+    media_range, *pairs = clause.split(";")
+    main_type, _, subtype = media_range.partition("/")
+    main_type = main_type.strip(" \t")
+    if "/" in subtype or (not subtype and main_type != "*"):
+        return None
+    parameters = {}
+    for pair in pairs:
+        name, _, value = pair.partition("=")
+        if value and "=" not in value:
+            parameters[name.strip(" \t")] = value.strip(" \t")
+    try:
+        quality = float(parameters.pop("q", "1"))
+    except ValueError:
+        quality = 0.0
+    return Clause(main_type, (subtype or "*").strip(" \t"), quality, parameters)
+
+
+def check_route_produces(accept: str, types: Sequence[str]) -> None:
+    """Raise `StatusError` (406) unless Accept lists one of ``types`` or ``*/*``.
+
+    Built-in paths make this coarse check while routing, before the actual negotiation.
+    """
+    if accept and _without_parameters(accept).isdisjoint((*types, "*/*")):
+        message = f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}"
+        raise StatusError(failure(406, "NotAcceptable", message, {}))
+
+
+def check_route_consumes(content_type: str, types: Sequence[str]) -> None:
+    """Raise the `StatusError` (415) of a built-in path unless Content-Type lists one of ``types``."""
+    if _without_parameters(content_type).isdisjoint(types):
         raise StatusError(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
 
 
-def _bare(header: str) -> list[str]:
-    """The types that a header lists, without their parameters."""
-    return [part.partition(";")[0].strip(" \t") for part in header.split(",")]
-
-
-def unsupported_media_type(types: Sequence[str]) -> StatusError:
-    accepted = ", ".join(types)
-    message = f"the body of the request was in an unknown format - accepted media types include: {accepted}"
-    return StatusError(failure(415, "UnsupportedMediaType", message))
+def _without_parameters(header: str) -> set[str]:
+    return {item.partition(";")[0].rstrip(" \t") for item in _split(header)}
 
 
 def check_body_type(content_type: str) -> str:
-    """The media type of an object in a body; JSON if it is not told. Raises `StatusError` (415)."""
-    if content_type in OBJECT_TYPES:
-        return content_type
-    media_type = parse_media_type(content_type) if content_type else JSON
+    """Return the media type of an object in a request body, by default JSON. Raises `StatusError` (415)."""
+    media_type = _parse_media_type(content_type[:MAX_HEADER_LENGTH] or JSON)
     if media_type not in OBJECT_TYPES:
-        raise unsupported_media_type(OBJECT_TYPES)
+        raise _unsupported_media_type(OBJECT_TYPES)
     return media_type
 
 
-def check_patch_type(content_type: str, types: Sequence[str] = PATCH_TYPES) -> str:
-    """The kind of a patch. Raises `StatusError` (415)."""
-    media_type = content_type.partition(";")[0]
-    if media_type not in types:
-        raise unsupported_media_type(types)
-    return media_type
+def check_patch_type(content_type: str, types: Sequence[str] = PATCH_TYPES) -> None:
+    """Raise `StatusError` (415) unless Content-Type is one of the given patch types."""
+    if content_type.partition(";")[0] not in types:
+        raise _unsupported_media_type(types)
 
 
-_WORD: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"
-_TYPE: Final = re.compile(rf"\s*({_WORD}(?:/{_WORD})?)\s*")
-_PARAMETER: Final = re.compile(rf';\s*({_WORD})\s*=\s*({_WORD}|"(?:[^"\\]|\\.)*")\s*')
+def _unsupported_media_type(types: Sequence[str]) -> StatusError:
+    message = f"the body of the request was in an unknown format - accepted media types include: {', '.join(types)}"
+    return StatusError(failure(415, "UnsupportedMediaType", message))
 
 
-def parse_media_type(text: str) -> str | None:
-    """The type of ``type/subtype; name=value``, in lower case; None where that cannot be read (Go's mime.ParseMediaType)."""
-    found = _TYPE.match(text)
-    if not found:
+def _parse_media_type(header: str) -> str | None:
+    """Return the lowercase type of ``type/subtype; name=value``, or None if the header is malformed."""
+    media_type = _MEDIA_TYPE.match(header)
+    if not media_type:
         return None
-    at, names = found.end(), set[str]()
-    while at < len(text) and text[at:].strip(" \t") != ";":
-        parameter = _PARAMETER.match(text, at)
-        if not parameter or parameter[1].lower() in names:
-            return None
+    position, names = media_type.end(), set[str]()
+    while (parameter := _PARAMETER.match(header, position)) and parameter[1].lower() not in names:
         names.add(parameter[1].lower())
-        at = parameter.end()
-    return found[1].lower()
+        position = parameter.end()
+    return media_type[1].lower() if header[position:].strip(" \t") in ("", ";") else None
 
 
 def wants_indentation(query: Query, media: Media, user_agent: str) -> bool:
-    """By the query, else by the accepted type, else because a human reads."""
+    """Return whether to indent JSON: on request, and by default for curl, wget and browsers."""
     if media.pretty:
         return True
-    if query and (pretty := query.first("pretty")):
-        return pretty in TRUE
-    return user_agent.startswith(HUMANS)
+    if pretty := query.first("pretty"):
+        return pretty in _TRUE
+    return user_agent.startswith(_INTERACTIVE_AGENTS)
 
 
 def wants_gzip(accept_encoding: str) -> bool:
-    """Only a plain ``gzip`` counts: with a quality, in capitals or by ``*`` it is not understood."""
-    return "gzip" in accept_encoding and any(token.strip(" \t") == "gzip" for token in accept_encoding.split(","))
+    """Return whether Accept-Encoding lists exactly ``gzip``; kube-apiserver ignores ``gzip;q=1`` and ``*``."""
+    return "gzip" in _split(accept_encoding)

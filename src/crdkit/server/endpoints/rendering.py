@@ -1,82 +1,82 @@
-"""The bytes of an answer: JSON as it came, indented, as YAML, as protobuf, compressed."""
+"""Converts compact JSON to the format of a response: indented JSON, YAML, protobuf or gzip."""
 
 from __future__ import annotations
 
 import re
 import zlib
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, run_in_thread
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.meta.offload import run_by_size, run_in_thread
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 
-_tokens = re.compile(rb'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s{}\[\],:"]+').findall
-_OPENING: Final = frozenset((b"{", b"["))
-_CLOSING: Final = frozenset((b"}", b"]"))
-_GZIP_LEVEL: Final = 1
-_GZIP_WINDOW: Final = 16 + zlib.MAX_WBITS
+# Larger documents take more than about 10 ms and are converted in a worker thread.
+_MAX_INLINE_BYTES: Final = 32 * 1024
+_MAX_INLINE_YAML_BYTES: Final = 4 * 1024
+
+_TOKEN: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++')
+_GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
 
 
-async def render(document: bytes, media_type: str, *, pretty: bool) -> bytes:
-    """Write compact JSON in the way that was asked for. Compact answers end in a line break, indented ones do not."""
+async def render(document: bytes, media_type: str, *, pretty: bool = False) -> bytes:
+    """Convert compact JSON to a media type. Compact JSON ends with a newline and indented JSON does not."""
     if media_type == YAML:
-        return to_yaml(document) if len(document) < SMALL_YAML else await run_in_thread(to_yaml, document)
+        return await _convert(_to_yaml, document, _MAX_INLINE_YAML_BYTES)
     if media_type == PROTOBUF:
-        return to_protobuf(document) if len(document) < SMALL_JSON else await run_in_thread(to_protobuf, document)
+        return await _convert(_to_protobuf, document)
     if pretty:
-        return indent(document) if len(document) < SMALL_JSON else await run_in_thread(indent, document)
+        return await _convert(indent, document)
     return document if document.endswith(b"\n") else document + b"\n"
 
 
-def to_yaml(document: bytes) -> bytes:
-    from crdkit.gocompat import yaml_writer  # noqa: PLC0415 (a YAML library is not needed before somebody asks for YAML)
+async def render_protobuf_events(lines: bytes) -> bytes:
+    """Convert watch events from lines of JSON to length-prefixed protobuf frames."""
+    return await _convert(_to_frames, lines)
+
+
+async def _convert(convert: Callable[[bytes], bytes], data: bytes, max_inline: int = _MAX_INLINE_BYTES) -> bytes:
+    return convert(data) if len(data) <= max_inline else await run_by_size(len(data), convert, data)
+
+
+def _to_yaml(document: bytes) -> bytes:
+    from crdkit.gocompat import yaml_writer  # noqa: PLC0415 (start-up time)
 
     return yaml_writer.encode(json.decode(document))
 
 
-def to_protobuf(document: bytes) -> bytes:
-    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (its tables are not needed before somebody asks for protobuf)
+def _to_protobuf(document: bytes) -> bytes:
+    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
 
     return envelope.encode(json.decode(document))
 
 
+def _to_frames(lines: bytes) -> bytes:
+    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
+
+    return b"".join([envelope.encode_watch_event(json.decode(line)) for line in lines.splitlines()])
+
+
 def indent(document: bytes) -> bytes:
-    """Indent JSON by two blanks and change nothing else, numbers above all."""
-    out: list[bytes] = []
-    depth, fresh = 0, False
-    for token in _tokens(document):
-        if token in _CLOSING:
-            depth -= 1
-            if not fresh:
-                out.append(_line(depth))
-            out.append(token)
-            fresh = False
-            continue
-        if fresh:
-            out.append(_line(depth))
-        fresh = token in _OPENING
-        depth += fresh
-        out.append(_spaced(token, depth))
-    return b"".join(out)
+    """Indent JSON by two spaces, preserving the exact spelling of numbers and strings."""
+    output = bytearray()
+    depth, previous = 0, b""
+    for match in _TOKEN.finditer(document):
+        token = match[0]
+        opened, closing = previous in (b"{", b"["), token in (b"}", b"]")
+        depth += opened - closing
+        if opened != closing or previous == b",":  # an empty object or array stays on one line
+            output += b"\n" + b"  " * depth
+        output += b": " if token == b":" else token
+        previous = token
+    return bytes(output)
 
 
-def _spaced(token: bytes, depth: int) -> bytes:
-    if token == b",":
-        return b"," + _line(depth)
-    return b": " if token == b":" else token
+async def compress(body: bytes | Iterable[bytes]) -> bytes:
+    """Compress a body with gzip at the fastest level, in a worker thread."""
+    return await run_in_thread(_gzip, [body] if isinstance(body, bytes) else body)
 
 
-def _line(depth: int) -> bytes:
-    return b"\n" + b"  " * depth
-
-
-async def compress(body: bytes | ChunkedBody) -> bytes:
-    """The body as gzip, quickly rather than tightly."""
-    return await run_in_thread(_gzip, (body,) if isinstance(body, bytes) else body)
-
-
-def _gzip(pieces: Iterable[bytes]) -> bytes:
-    compressor = zlib.compressobj(_GZIP_LEVEL, zlib.DEFLATED, _GZIP_WINDOW)
-    return b"".join([compressor.compress(piece) for piece in pieces]) + compressor.flush()
+def _gzip(chunks: Iterable[bytes]) -> bytes:
+    compressor = zlib.compressobj(zlib.Z_BEST_SPEED, zlib.DEFLATED, _GZIP_WBITS)
+    return b"".join([compressor.compress(chunk) for chunk in chunks]) + compressor.flush()

@@ -1,68 +1,37 @@
-"""The target of a request line: its path, decoded, and its query, of which what cannot be read is ignored."""
+"""Decodes the path and query of a request target, following Go's ``net/url``."""
 
 from __future__ import annotations
 
 import re
-from functools import lru_cache
 from typing import Final
-from urllib.parse import unquote, urlsplit
+from urllib.parse import unquote
 
-from crdkit.registry.request import NO_QUERY, Query
+from crdkit.registry.request import Query
 
-MOST_KNOWN: Final = 2048
-"""So many targets are remembered: clients ask for the same again and again."""
-LONGEST_KNOWN: Final = 256
-
-_broken_escape = re.compile(r"%(?![0-9A-Fa-f]{2})").search
+_INVALID_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
 
 
-class MalformedTarget(ValueError):
-    """The path holds an escape that cannot be decoded."""
+class MalformedPathError(ValueError):
+    """The path contains an invalid percent escape."""
 
 
 def split(target: bytes) -> tuple[str, Query]:
-    """Path and query of a request's target. Raises `MalformedTarget`."""
-    return _known(target) if len(target) <= LONGEST_KNOWN else _split(target)
-
-
-def _split(target: bytes) -> tuple[str, Query]:
-    text = target.decode("utf-8", "replace")
-    if not text.startswith("/") and "://" in text:
-        text = _without_authority(text)
-    path, _, query = text.partition("?")
+    """Return the decoded path and the query of ``/path?query``. Raises `MalformedPathError`."""
+    path, _, query = target.partition(b"?")
     return decode_path(path), parse_query(query)
 
 
-_known: Final = lru_cache(MOST_KNOWN)(_split)
-
-
-def decode_path(path: str) -> str:
-    if "%" not in path:
-        return path
-    if _broken_escape(path):
-        raise MalformedTarget(path)
+def decode_path(raw: bytes) -> str:
+    """Decode the percent escapes of a path. Raises `MalformedPathError`."""
+    path = raw.decode("utf-8", "replace")
+    if _INVALID_ESCAPE.search(path):
+        raise MalformedPathError(path)
     return unquote(path)
 
 
-def parse_query(text: str) -> Query:
-    if not text:
-        return NO_QUERY
-    return _known_query(text) if len(text) <= LONGEST_KNOWN else _parse_query(text)
-
-
-def _parse_query(text: str) -> Query:
-    if ";" in text or "%" in text:
-        text = "&".join(pair for pair in text.split("&") if ";" not in pair and not _broken_escape(pair))
-    return Query.parse(text)
-
-
-_known_query: Final = lru_cache(MOST_KNOWN)(_parse_query)
-
-
-def _without_authority(text: str) -> str:
-    """The path and query of a target in absolute form, as proxies send it."""
-    try:
-        parts = urlsplit(text)
-    except ValueError as error:
-        raise MalformedTarget(text) from error
-    return f"{parts.path or '/'}?{parts.query}"
+def parse_query(raw: bytes) -> Query:
+    """Parse a query string, skipping parameters that contain a semicolon or an invalid escape."""
+    query = raw.decode("utf-8", "replace")
+    if ";" in query or "%" in query:
+        query = "&".join(pair for pair in query.split("&") if ";" not in pair and not _INVALID_ESCAPE.search(pair))
+    return Query.parse(query)

@@ -1,29 +1,38 @@
-"""Watches on their way out: streams that end cleanly, by themselves, after their time, or with the server."""
+"""The body of a watch response."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
-
-from crdkit.registry.request import WatchResponse
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 
 
 class WatchStream:
-    """The events of one watch. `end` lets whoever sends them finish: what waits for the next event gets none."""
+    """Yields encoded watch events until they run out, ``timeout`` seconds pass, or `end` is called.
 
-    def __init__(self, reply: WatchResponse, streams: set[WatchStream]) -> None:
-        self._events = reply.events
-        self._streams = streams
-        self._waiting: asyncio.Task[object] | None = None
+    The stream is a member of ``open_streams`` until it is closed. ``transcode`` converts lines of JSON to another format.
+    """
+
+    def __init__(
+        self,
+        events: AsyncIterator[bytes],
+        timeout: float,
+        open_streams: set[WatchStream],
+        transcode: Callable[[bytes], Awaitable[bytes]] | None = None,
+    ) -> None:
+        self._events = events
+        self._transcode = transcode
+        self._open_streams = open_streams
+        self._reader: asyncio.Task[object] | None = None
         self._ended = False
-        self._timer = asyncio.get_running_loop().call_later(reply.timeout, self.end)
-        streams.add(self)
+        self._timer = asyncio.get_running_loop().call_later(timeout, self.end)
+        open_streams.add(self)
 
     def end(self) -> None:
+        """End the iteration normally, also for a reader that is waiting for the next event."""
         if not self._ended:
             self._ended = True
-            if self._waiting is not None:
-                self._waiting.cancel()
+            if self._reader is not None:
+                self._reader.cancel()
 
     def __aiter__(self) -> AsyncIterator[bytes]:
         return self
@@ -31,23 +40,21 @@ class WatchStream:
     async def __anext__(self) -> bytes:
         if self._ended:
             raise StopAsyncIteration
-        self._waiting = task = asyncio.current_task()
+        self._reader = asyncio.current_task()
         try:
-            return await anext(self._events)
+            lines = await anext(self._events)
+            return await self._transcode(lines) if self._transcode else lines
         except asyncio.CancelledError:
-            if not self._ended or task is None:
-                raise
-            task.uncancel()
-            raise StopAsyncIteration from None
+            if self._ended and self._reader is not None and self._reader.uncancel() == 0:
+                raise StopAsyncIteration from None
+            raise
         finally:
-            self._waiting = None
-            del task  # which would hold its own failure, and so this frame
+            self._reader = None
 
     async def aclose(self) -> None:
-        """Let go of the subscription. Whoever sends the stream calls this, however it ends."""
+        """Release the watch's subscription to storage."""
         self._ended = True
         self._timer.cancel()
-        self._streams.discard(self)
-        close = getattr(self._events, "aclose", None)
-        if close is not None:
-            await close()
+        self._open_streams.discard(self)
+        if isinstance(self._events, AsyncGenerator):
+            await self._events.aclose()

@@ -1,134 +1,137 @@
-"""The server's identity: certificates kept in a directory, and made when there are none that serve."""
+"""The serving certificate, either provided by the user or generated, and the TLS context that uses it."""
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import json
+import re
 import ssl
 import subprocess
 import sys
 from pathlib import Path
 from typing import Final
 
-from crdkit.server.directories import AUTHORITY, CERTIFICATE, CERTIFICATES, HOSTS
+from crdkit.server.directories import CA_FILE, CERTIFICATE_FILE, HOSTS_FILE
 
-PATIENCE: Final = 30.0
-"""Seconds that another process has to make certificates."""
-LOCAL: Final = ("localhost", "127.0.0.1", "::1")
+GENERATION_TIMEOUT: Final = 30.0
+WILDCARD_HOSTS: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared)
+"""The addresses that mean "all interfaces", each with a loopback address that clients can use."""
+_PEM_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----[^-]++-----END CERTIFICATE-----")
+
+
+class ProvidedCertificate:
+    """A certificate chain and its unencrypted private key, in PEM files."""
+
+    def __init__(self, cert_file: Path, key_file: Path) -> None:
+        self._cert_file, self._key_file = cert_file, key_file
+
+    def load(self) -> ssl.SSLContext:
+        """Return a server context. Raises an `OSError` that names the file at fault."""
+        if not self.ca_bundle():
+            raise OSError(errno.EINVAL, "no PEM certificates found", str(self._cert_file))
+        try:
+            return _server_context(self._cert_file, self._key_file)
+        except ssl.SSLError as error:
+            message = f"not an unencrypted PEM private key for the certificate in {self._cert_file}"
+            raise OSError(errno.EINVAL, message, str(self._key_file)) from error
+
+    def ca_bundle(self) -> bytes:
+        """Return the certificates for clients to trust: the whole chain, without any key in the same file."""
+        return b"".join(block + b"\n" for block in _PEM_CERTIFICATE.findall(self._cert_file.read_bytes()))
 
 
 class GeneratedCertificate:
-    """The identity kept in a directory: made anew if it is for other hosts or nobody could trust it. Servers may share one.
+    """A certificate for ``host`` and localhost with its own CA, cached in a directory that servers may share.
 
-    Certificates are made in another process: their library takes 13 MiB here, which nothing would use again. They are made here where the
-    library is there anyway, or no other process can do it: not all programs with a Python in them are one.
+    It is generated in a subprocess if possible, because importing cryptography costs 13 MiB for the life of the server.
     """
 
     def __init__(self, directory: Path, host: str) -> None:
+        self.ca_file = directory / CA_FILE
         self._directory = directory
-        self._hosts = _hosts(host)
-        self._making: subprocess.Popen[bytes] | None = None
+        self._hosts = sorted({"localhost", "127.0.0.1", "::1", host} - WILDCARD_HOSTS.keys())
+        self._generator: subprocess.Popen[bytes] | None = None
 
-    @property
-    def ca_file(self) -> Path:
-        """The certificate that clients trust."""
-        return self._directory / AUTHORITY
+    def prepare(self) -> None:
+        """Start generating the certificate in the background if there is none; `load` waits for it."""
+        if not self._covers_hosts():
+            self._start_generator()
 
-    def begin(self) -> None:
-        """Have it made, if there is none, while the caller goes on: `serving_context` waits for it."""
-        if not self._names_hosts():
-            self._begin_making()
+    def load(self) -> ssl.SSLContext:
+        """Return a server context, replacing a missing or invalid certificate first. Raises `OSError`."""
+        if context := self._load_if_valid():
+            return context
+        self._start_generator()
+        if context := self._load_if_valid():
+            return context
+        from crdkit.server.http import certificates  # noqa: PLC0415 (start-up time)
 
-    def _begin_making(self) -> None:
+        certificates.generate(self._directory, self._hosts)
+        return _server_context(self._directory / CERTIFICATE_FILE)
+
+    def ca_bundle(self) -> bytes:
+        """Return the CA certificate for clients to trust."""
+        return self.ca_file.read_bytes()
+
+    def _start_generator(self) -> None:
+        # In an embedded interpreter, sys.executable is not Python.
         if "cryptography" in sys.modules or not Path(sys.executable).name.startswith("python"):
             return
         command = [sys.executable, "-P", "-m", "crdkit.server.http.certificates", str(self._directory), *self._hosts]
-        silent = subprocess.DEVNULL
-        with contextlib.suppress(OSError):
-            self._making = subprocess.Popen(command, stdin=silent, stdout=silent, stderr=silent)  # noqa: S603
+        null = subprocess.DEVNULL
+        with contextlib.suppress(OSError):  # `load` falls back to this process, which reports errors
+            self._generator = subprocess.Popen(command, stdin=null, stdout=null, stderr=null)  # noqa: S603
 
-    def serving_context(self, client_authorities: Path | None = None) -> ssl.SSLContext:
-        """How to serve by it. Clients may show certificates of the authorities in a file; who shows another is not served.
-
-        Raises `OSError` for a file without certificates, naming it, and where no identity can be kept.
-        """
-        context = self._made() or self._kept()
-        if context is None:
-            self._begin_making()
-            context = self._made()
-        if context is None:
-            from crdkit.server.http import certificates  # noqa: PLC0415 (its library takes longer to load than all else)
-
-            certificates.generate(self._directory, self._hosts)
-            context = _context(self._directory)
-        if client_authorities is not None:
-            _trust(context, client_authorities)
-        return context
-
-    def _made(self) -> ssl.SSLContext | None:
-        """By what another process makes; None if none does, or it failed."""
-        making, self._making = self._making, None
-        if making is None:
-            return None
+    def _load_if_valid(self) -> ssl.SSLContext | None:
+        if self._generator is not None:
+            try:
+                self._generator.wait(GENERATION_TIMEOUT)
+            except subprocess.TimeoutExpired:
+                self._generator.kill()
+                self._generator.wait()
         try:
-            making.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            making.kill()
-            making.wait()
-        return self._kept()
-
-    def _kept(self) -> ssl.SSLContext | None:
-        """By what is kept, if it names these hosts, and who trusts the authority trusts the server."""
-        if not self._names_hosts():
+            context = _server_context(self._directory / CERTIFICATE_FILE)
+            _verify(context, self.ca_file)
+        except OSError:  # includes ssl.SSLError
             return None
-        try:
-            context = _context(self._directory)
-            _greet(context, self.ca_file)
-        except OSError:  # which those of TLS are, too
-            return None
-        return context
+        return context if self._covers_hosts() else None
 
-    def _names_hosts(self) -> bool:
-        """Whether there is one that names these hosts; whether it serves is another question."""
+    def _covers_hosts(self) -> bool:
         try:
-            return set(self._hosts) <= set(json.loads((self._directory / HOSTS).read_text()))
+            return set(self._hosts) <= set(json.loads((self._directory / HOSTS_FILE).read_bytes()))
         except (OSError, ValueError, TypeError):
             return False
 
 
-def own_identity(directory: Path, host: str) -> GeneratedCertificate:
-    """That of a server which has a data directory to itself."""
-    return GeneratedCertificate(directory / CERTIFICATES, host)
+ServingCertificate = ProvidedCertificate | GeneratedCertificate
 
 
-def _context(directory: Path) -> ssl.SSLContext:
+def accept_client_certificates(context: ssl.SSLContext, ca_file: Path) -> None:
+    """Let clients present a certificate signed by a CA in ``ca_file``. Raises an `OSError` that names the file."""
+    try:
+        context.load_verify_locations(ca_file)
+    except ssl.SSLError as error:
+        raise OSError(errno.EINVAL, "no PEM certificates found", str(ca_file)) from error
+    context.verify_mode = ssl.CERT_OPTIONAL
+
+
+def _server_context(cert_file: Path, key_file: Path | None = None) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
-    context.load_cert_chain(directory / CERTIFICATE)
+    context.load_cert_chain(cert_file, key_file, password="")  # without a password, OpenSSL would prompt for one
     context.set_alpn_protocols(["http/1.1"])
     return context
 
 
-def _greet(context: ssl.SSLContext, authority: Path) -> None:
-    """Let a client that trusts the authority meet a server, without a network. Raises `OSError` where it would go away."""
-    trusting = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    trusting.load_verify_locations(authority)
-    there, back = ssl.MemoryBIO(), ssl.MemoryBIO()
-    client = trusting.wrap_bio(back, there, server_hostname=LOCAL[0])
-    server = context.wrap_bio(there, back, server_side=True)
+def _verify(context: ssl.SSLContext, ca_file: Path) -> None:
+    """Run a handshake in memory. Raises `OSError` if a client that trusts ``ca_file`` would reject the server."""
+    client_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    client_context.load_verify_locations(ca_file)
+    to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
+    client = client_context.wrap_bio(to_client, to_server, server_hostname="localhost")
+    server = context.wrap_bio(to_server, to_client, server_side=True)
     for side in (client, server):
         with contextlib.suppress(ssl.SSLWantReadError):
             side.do_handshake()
-    client.do_handshake()  # it has heard all it judges by
-
-
-def _trust(context: ssl.SSLContext, authorities: Path) -> None:
-    try:
-        context.load_verify_locations(authorities)
-        context.verify_mode = ssl.CERT_OPTIONAL
-    except ssl.SSLError as error:
-        raise OSError(error.errno, "there are no certificates in it", str(authorities)) from error
-
-
-def _hosts(host: str) -> list[str]:
-    return sorted({*LOCAL, host} - {"", "0.0.0.0", "::"})  # noqa: S104 (compared, not listened on)
+    client.do_handshake()

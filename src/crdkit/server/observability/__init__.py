@@ -1,0 +1,1 @@
+"""Health checks, metrics, the access log and the audit log."""

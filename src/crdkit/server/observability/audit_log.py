@@ -1,6 +1,6 @@
-"""The audit log: an ``audit.k8s.io/v1`` Event per request, at level Metadata, a line of JSON each.
+"""The audit log: one ``audit.k8s.io/v1`` Event per request at the Metadata level, as lines of JSON.
 
-A request is told of once: when it is answered (``ResponseComplete``), or when a watch begins (``ResponseStarted``).
+See https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/.
 """
 
 from __future__ import annotations
@@ -8,104 +8,72 @@ from __future__ import annotations
 import time
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Final
 from urllib.parse import quote, urlencode
 
 from crdkit.auth.user import User
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.server.endpoints.request_info import RequestInfo
-from crdkit.server.exchange import Exchange
-from crdkit.server.observability.log_writer import LineWriter, TurningFile
-
-COMPLETE: Final = "ResponseComplete"
-STARTED: Final = "ResponseStarted"
-HEAD: Final = {"kind": "Event", "apiVersion": "audit.k8s.io/v1", "level": "Metadata"}
-_SAFE: Final = "/:@!$&'()*+,;=~"
+from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.server.observability.log_writer import MAX_USER_AGENT_LENGTH, LogWriter, RotatingFile
 
 
-class AuditLog:
-    """Writes the log to a file. Raises `OSError` where that cannot be opened."""
+class AuditLog(LogWriter):
+    """Writes audit events to a rotating file. Raises `OSError` if the file cannot be created."""
 
     def __init__(self, path: Path) -> None:
-        self._writer: LineWriter[JsonObject] = LineWriter(
-            TurningFile(path).write, lambda event: json.encode(event) + b"\n"
-        )
+        super().__init__(RotatingFile(path).write)
 
-    @property
-    def dropped(self) -> int:
-        return self._writer.dropped
-
-    def note(self, exchange: Exchange, code: int, seconds: float) -> None:
-        self._writer.put(_event(exchange, code, seconds))
-
-    def close(self) -> None:
-        self._writer.close()
+    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
+        """Queue the event for a request."""
+        self.put(json.encode(_event(request, response, seconds)) + b"\n")
 
 
-def _event(exchange: Exchange, code: int, seconds: float) -> JsonObject:
-    incoming, info, now = exchange.incoming, exchange.info, time.time()
-    event: JsonObject = {
-        **HEAD,
-        "auditID": exchange.audit_id,
-        "stage": STARTED if info and info.verb == "watch" and code == 200 else COMPLETE,
-        "requestURI": _uri(exchange),
-        "verb": info.verb if info else incoming.method.lower(),
-        "user": _user(exchange.user) if exchange.user else {},
-    }
-    if exchange.acts_as is not None:
-        event["impersonatedUser"] = _user(exchange.acts_as)
-    if incoming.address:
-        event["sourceIPs"] = [incoming.address]
-    if exchange.user_agent:
-        event["userAgent"] = exchange.user_agent
-    if info is not None and info.is_resource:
-        event["objectRef"] = _reference(info)
-    event["responseStatus"] = _status(exchange, code)
-    if exchange.annotations:
-        event["annotations"] = exchange.annotations
-    event["requestReceivedTimestamp"], event["stageTimestamp"] = _moment(now - seconds), _moment(now)
-    return event
-
-
-def _uri(exchange: Exchange) -> str:
-    query = exchange.incoming.query
-    path = quote(exchange.incoming.path, safe=_SAFE, errors="replace")
-    return (
-        f"{path}?{urlencode([(name, value) for name in query for value in query.all(name)], errors='replace')}"
-        if query
-        else path
+def _event(request: HttpRequest, response: HttpResponse, seconds: float) -> JsonObject:
+    info, user, now = request.info, request.authenticated_user, time.time()
+    object_ref = _omit_empty(
+        resource=info.resource,
+        namespace=info.namespace,
+        name=info.name,
+        apiGroup=info.group,
+        apiVersion=info.version,
+        subresource=info.subresource,
     )
-
-
-def _user(user: User) -> JsonObject:
-    told: JsonObject = {"username": user.name}
-    if user.uid:
-        told["uid"] = user.uid
-    if user.groups:
-        told["groups"] = list(user.groups)
-    if user.extra:
-        told["extra"] = {name: list(values) for name, values in user.extra.items()}
-    return told
-
-
-def _reference(info: RequestInfo) -> JsonObject:
-    parts = {
-        "resource": info.resource,
-        "namespace": info.namespace,
-        "name": info.name,
-        "apiGroup": info.group,
-        "apiVersion": info.version,
-        "subresource": info.subresource,
+    status = {name: value for name, value in (response.status or {}).items() if name in ("status", "message", "reason")}
+    return {
+        "kind": "Event",
+        "apiVersion": "audit.k8s.io/v1",
+        "level": "Metadata",
+        "auditID": request.audit_id,
+        "stage": "ResponseStarted" if info.verb == "watch" and response.code == 200 else "ResponseComplete",
+        "requestURI": _request_uri(request),
+        "verb": info.verb or request.method.lower(),
+        "user": _user_info(user) if user else {},
+        **_omit_empty(
+            impersonatedUser=_user_info(request.user) if user and request.user is not user else None,
+            sourceIPs=[request.client_address] if request.client_address else None,
+            userAgent=request.headers.get(b"user-agent")[:MAX_USER_AGENT_LENGTH],
+            objectRef=object_ref,
+            annotations=request.audit_annotations,
+        ),
+        "responseStatus": {"metadata": {}, **status, "code": response.code},
+        "requestReceivedTimestamp": _timestamp(now - seconds),
+        "stageTimestamp": _timestamp(now),
     }
-    return {name: value for name, value in parts.items() if value}
 
 
-def _status(exchange: Exchange, code: int) -> JsonObject:
-    refusal = exchange.refusal or {}
-    told = {name: refusal[name] for name in ("status", "message", "reason") if refusal.get(name)}
-    return {"metadata": {}, **told, "code": code}
+def _request_uri(request: HttpRequest) -> str:
+    path = quote(request.path, safe="/:@!$&'()*+,;=~", errors="replace")
+    return f"{path}?{urlencode(request.query, doseq=True, errors='replace')}" if request.query else path
 
 
-def _moment(seconds: float) -> str:
+def _user_info(user: User) -> JsonObject:
+    extra = {name: list(values) for name, values in user.extra.items()}
+    return _omit_empty(username=user.name, uid=user.uid, groups=list(user.groups), extra=extra)
+
+
+def _omit_empty(**fields: object) -> JsonObject:
+    return {name: value for name, value in fields.items() if value}
+
+
+def _timestamp(seconds: float) -> str:
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S.%f}Z"

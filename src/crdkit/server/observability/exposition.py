@@ -1,62 +1,50 @@
-"""``/metrics``: what was counted, in Prometheus' text form and under the names of a real API server."""
+"""Serves ``/metrics`` in the Prometheus text format, under kube-apiserver's metric names."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from prometheus_client import CollectorRegistry, GCCollector, ProcessCollector, generate_latest
-from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily
-from prometheus_client.metrics_core import Metric
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 
+from crdkit.conversion.metrics import CALL_BUCKETS, CRD_BUCKETS, CallLabels
 from crdkit.meta.histogram import Histogram, cumulative
 from crdkit.meta.offload import run_in_thread
 from crdkit.resources.registry import Registry
-from crdkit.server import conversions
 from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
-from crdkit.server.observability.metrics import BOUNDS, Key, Metrics
+from crdkit.server.observability.log_writer import LogWriter
+from crdkit.server.observability.metrics import BUCKETS, Metrics, RequestLabels
 
-PATH: Final = "/metrics"
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
-VERBS: Final = {"create": "POST", "update": "PUT"}
-LABELS: Final = ("verb", "dry_run", "group", "version", "resource", "subresource", "scope", "component")
-DEPRECATED: Final = ("group", "version", "resource", "subresource", "removed_release")
-COMPONENT: Final = "apiserver"
+_VERB_LABELS: Final = {"create": "POST", "update": "PUT"}
 
-Dropped = Callable[[], Mapping[str, int]]
-"""How many lines each log could not write."""
+_Grouped = dict[tuple[str, ...], list[Histogram]]
+"""Histograms to add up, by label values."""
 
 
-class Exposition:
-    """Serves the metrics. Text is made in a worker thread, from counters that go on counting meanwhile."""
+class MetricsHandler:
+    """Publishes request metrics, the state of a registry and the losses of the named logs."""
 
-    def __init__(self, metrics: Metrics, registry: Registry, dropped: Dropped) -> None:
-        self._metrics, self._registry, self._dropped = metrics, registry, dropped
+    def __init__(self, metrics: Metrics, registry: Registry, logs: Mapping[str, LogWriter]) -> None:
+        self._metrics, self._registry, self._logs = metrics, registry, logs
 
-    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
-        if incoming.path != PATH:
+    async def handle(self, request: HttpRequest) -> HttpResponse | None:
+        """Return the current metrics, or None for any other path."""
+        if request.path != "/metrics":
             return None
         series = self._metrics.series()
         families = [
-            _deprecated(self._registry, series),
-            _objects(self._registry),
-            *conversions.families(self._registry.crds.conversions.series()),
-            _dropped(self._dropped()),
+            _deprecated_apis(self._registry, series),
+            _stored_objects(self._registry),
+            *conversion_metrics(self._registry.crds.conversions.series()),
+            _dropped_lines(self._logs),
         ]
-        return HttpResponse(await run_in_thread(_text, series, families), content_type=CONTENT_TYPE)
+        return HttpResponse(await run_in_thread(_render, series, families), content_type=CONTENT_TYPE)
 
 
-def _text(series: Mapping[Key, Histogram], families: list[Metric]) -> bytes:
-    registry = CollectorRegistry()
-    registry.register(_Collected([_requests(series), _durations(series), *families]))
-    ProcessCollector(registry=registry)
-    GCCollector(registry=registry)
-    return generate_latest(registry)
-
-
-class _Collected:
-    """Families that are there already, as the library collects them."""
-
+class _StaticCollector:
     def __init__(self, families: list[Metric]) -> None:
         self._families = families
 
@@ -64,67 +52,80 @@ class _Collected:
         return self._families
 
 
-def _labels(key: Key) -> tuple[str, ...]:
-    verb = VERBS.get(key.verb, key.verb.upper())
-    return verb, key.dry_run, key.group, key.version, key.resource, key.subresource, key.scope, COMPONENT
+def _render(series: Mapping[RequestLabels, Histogram], families: list[Metric]) -> bytes:
+    collectors = CollectorRegistry()
+    collectors.register(_StaticCollector([*_request_metrics(series), *families]))
+    ProcessCollector(registry=collectors)
+    GCCollector(registry=collectors)
+    return generate_latest(collectors)
 
 
-def _requests(series: Mapping[Key, Histogram]) -> Metric:
-    family = CounterMetricFamily("apiserver_request", "Requests that were answered.", labels=(*LABELS, "code"))
-    for key, counted in series.items():
-        family.add_metric((*_labels(key), str(key.code)), counted.count)
-    return family
-
-
-def _durations(series: Mapping[Key, Histogram]) -> Metric:
-    family = HistogramMetricFamily(
-        "apiserver_request_duration_seconds",
-        "Seconds until a request was answered; watches are not among them.",
-        labels=LABELS,
-    )
-    together: dict[tuple[str, ...], list[Histogram]] = {}
-    for key, counted in series.items():
+def _request_metrics(series: Mapping[RequestLabels, Histogram]) -> Iterator[Metric]:
+    labels = ("verb", "dry_run", "group", "version", "resource", "subresource", "scope", "component")
+    counter = CounterMetricFamily("apiserver_request", "Number of requests served.", labels=(*labels, "code"))
+    latencies: _Grouped = defaultdict(list)
+    for key, histogram in series.items():
+        verb = _VERB_LABELS.get(key.verb, key.verb.upper())
+        values = (verb, key.dry_run, key.group, key.version, key.resource, key.subresource, key.scope, "apiserver")
+        counter.add_metric((*values, str(key.code)), histogram.count)
         if key.verb != "watch":
-            together.setdefault(_labels(key), []).append(counted)
-    for labels, parts in together.items():
-        family.add_metric(labels, list(cumulative(parts, BOUNDS)), sum(part.seconds for part in parts))
+            latencies[values].append(histogram)
+    yield counter
+    yield _histogram("apiserver_request", "Latency of requests other than watches.", labels, latencies, BUCKETS)
+
+
+def conversion_metrics(series: Mapping[CallLabels, Histogram]) -> Iterator[Metric]:
+    """Yield the metrics of conversion webhook calls, by CRD and by result."""
+    by_crd: _Grouped = defaultdict(list)
+    by_result: _Grouped = defaultdict(list)
+    for key, histogram in series.items():
+        by_crd[key.crd, key.from_version, key.to_version, "false" if key.failure else "true"].append(histogram)
+        by_result["failure" if key.failure else "success", key.failure].append(histogram)
+    labels = ["crd_name", "from_version", "to_version", "succeeded"]
+    yield _histogram("apiserver_crd_conversion_webhook", "Conversion latency by CRD.", labels, by_crd, CRD_BUCKETS)
+    labels = ["result", "failure_type"]
+    counter = CounterMetricFamily("apiserver_conversion_webhook_request", "Conversion webhook calls.", labels=labels)
+    for values, histograms in by_result.items():
+        counter.add_metric(values, sum(histogram.count for histogram in histograms))
+    yield counter
+    yield _histogram("apiserver_conversion_webhook", "Conversion latency by result.", labels, by_result, CALL_BUCKETS)
+
+
+def _histogram(prefix: str, summary: str, labels: Sequence[str], grouped: _Grouped, buckets: Sequence[float]) -> Metric:
+    family = HistogramMetricFamily(f"{prefix}_duration_seconds", summary, labels=labels)
+    for values, histograms in grouped.items():
+        family.add_metric(values, list(cumulative(histograms, buckets)), sum(each.seconds for each in histograms))
     return family
 
 
-def _deprecated(registry: Registry, series: Mapping[Key, Histogram]) -> Metric:
-    family = GaugeMetricFamily(
-        "apiserver_requested_deprecated_apis", "Deprecated versions that somebody asked for.", labels=DEPRECATED
-    )
-    asked = {(key.group, key.version, key.resource, key.subresource) for key in series if key.resource}
-    for group, version, resource, subresource in sorted(asked):
-        definition = registry.crds.get(f"{resource}.{group}")
-        found = definition.version(version) if definition is not None else None
-        if found is not None and found.deprecation_warning:
+def _deprecated_apis(registry: Registry, series: Iterable[RequestLabels]) -> Metric:
+    labels = ("group", "version", "resource", "subresource", "removed_release")
+    family = GaugeMetricFamily("apiserver_requested_deprecated_apis", "Deprecated API versions in use.", labels=labels)
+    requested = {(key.group, key.version, key.resource, key.subresource) for key in series if key.resource}
+    for group, version, resource, subresource in sorted(requested):
+        crd = registry.crds.get(f"{resource}.{group}")
+        crd_version = crd.version(version) if crd is not None else None
+        if crd_version is not None and crd_version.deprecation_warning:
             family.add_metric((group, version, resource, subresource, ""), 1)
     return family
 
 
-def _objects(registry: Registry) -> Metric:
-    family = GaugeMetricFamily("apiserver_storage_objects", "Objects that are stored.", labels=("resource",))
-    seen = set[str]()
-    for resource, prefix in _stored(registry):
-        if prefix and prefix not in seen:
-            seen.add(prefix)
-            page = registry.cache.list(prefix, limit=1)
-            family.add_metric((resource,), len(page.entries) + page.remaining)
+def _stored_objects(registry: Registry) -> Metric:
+    names: dict[str, str] = {}  # by storage prefix, which several resources may share
+    for resource in registry.builtin():
+        if resource.prefix:
+            names.setdefault(resource.prefix, str(resource.group_resource))
+    for crd in registry.crds.served():
+        names.setdefault(f"/registry/{crd.group}/{crd.spec_names.plural}/", crd.name)
+    family = GaugeMetricFamily("apiserver_storage_objects", "Number of stored objects.", labels=("resource",))
+    for prefix, name in names.items():
+        page = registry.cache.list(prefix, limit=1)
+        family.add_metric((name,), len(page.entries) + page.remaining)
     return family
 
 
-def _stored(registry: Registry) -> Iterator[tuple[str, str]]:
-    """Every resource, and where its objects stand."""
-    for resource in registry.builtin():
-        yield str(resource.group_resource), resource.prefix
-    for definition in registry.crds.served():
-        yield definition.name, f"/registry/{definition.group}/{definition.spec_names.plural}/"
-
-
-def _dropped(dropped: Mapping[str, int]) -> Metric:
-    family = CounterMetricFamily("crdkit_log_lines_dropped", "Lines that a log could not write.", labels=("log",))
-    for log, count in dropped.items():
-        family.add_metric((log,), count)
+def _dropped_lines(logs: Mapping[str, LogWriter]) -> Metric:
+    family = CounterMetricFamily("crdkit_log_lines_dropped", "Log lines that could not be written.", labels=("log",))
+    for name, log in logs.items():
+        family.add_metric((name,), log.dropped)
     return family

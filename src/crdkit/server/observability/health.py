@@ -1,21 +1,19 @@
-"""``/healthz``, ``/livez``, ``/readyz`` and the single checks below them."""
+"""The health endpoints ``/healthz``, ``/livez`` and ``/readyz``, with kube-apiserver's check names."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable
 from typing import Final
 
-from crdkit.meta.begun import within_task
-from crdkit.registry.request import Query
-from crdkit.server.endpoints.messages import TEXT, HttpResponse
+from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.server.endpoints.responses import text_response
 from crdkit.storage.cache import Cache
 from crdkit.storage.errors import StorageClosed, StorageError
 
 logger = logging.getLogger(__name__)
 
-BEGIN: Final = ("ping", "log", "etcd")
+BASIC_CHECKS: Final = ("ping", "log", "etcd")
 HOOKS: Final = (
     "poststarthook/start-apiextensions-informers",
     "poststarthook/start-apiextensions-controllers",
@@ -27,74 +25,66 @@ HOOKS: Final = (
     "poststarthook/apiservice-openapiv3-controller",
 )
 CHECKS: Final = {
-    "healthz": BEGIN + HOOKS,
-    "livez": BEGIN + HOOKS,
-    "readyz": (*BEGIN, "etcd-readiness", "informer-sync", *HOOKS, "shutdown"),
+    "healthz": BASIC_CHECKS + HOOKS,
+    "livez": BASIC_CHECKS + HOOKS,
+    "readyz": (*BASIC_CHECKS, "etcd-readiness", "informer-sync", *HOOKS, "shutdown"),
 }
-STORE: Final = ("etcd", "etcd-readiness")
-"""The checks of the store, whichever it is."""
-PATHS: Final = tuple(f"/{root}" for root in CHECKS)
-NOSNIFF: Final = (("X-Content-Type-Options", "nosniff"),)
-STORE_SECONDS: Final = 2.0
-"""That the store may take to answer (``--etcd-healthcheck-timeout`` of a real server)."""
+PATHS: Final = tuple(f"/{endpoint}" for endpoint in CHECKS)
+STORAGE_TIMEOUT: Final = 2.0
+"""In seconds; the default of kube-apiserver's ``--etcd-healthcheck-timeout``."""
 
 
-class Health:
-    """Says whether the server is alive and ready. It is not ready while it stops, so that balancers look elsewhere."""
+class HealthHandler:
+    """Reports liveness and readiness. The "etcd" checks probe whichever storage driver is in use."""
 
-    def __init__(self, stopping: Callable[[], bool], cache: Cache) -> None:
-        self._stopping = stopping
+    def __init__(self, cache: Cache) -> None:
+        self.stopping = False
         self._cache = cache
 
-    async def answer(self, path: str, query: Query) -> HttpResponse | None:
-        """Any method is answered alike; None for a check that is not known."""
-        root, slash, name = path[1:].partition("/")
-        checks = CHECKS.get(root, ())
+    async def handle(self, request: HttpRequest) -> HttpResponse | None:
+        """Run the checks of an endpoint, or a single one such as ``/livez/etcd``. Return None for other paths."""
+        endpoint, slash, name = request.path[1:].partition("/")
+        checks = CHECKS.get(endpoint, ())
         if not checks or (slash and name not in checks):
             return None
         if name:
-            wrong = await self._wrong((name,))
-            return _text(f"internal server error: {wrong[name]}\n", 500) if wrong else _text("ok")
-        excluded = set(query.all("exclude"))
-        wrong = await self._wrong([check for check in checks if check not in excluded])
-        lines = [_line(check, excluded=check in excluded, failed=check in wrong) for check in checks]
+            failures = await self._run([name])
+            return text_response(f"internal server error: {failures[name]}\n", 500) if failures else text_response("ok")
+        excluded = set(request.query.all("exclude"))
+        failures = await self._run([check for check in checks if check not in excluded])
+        report = "".join(_line(check, excluded=check in excluded, failed=check in failures) for check in checks)
         if unknown := excluded.difference(checks):
-            told = ",".join(f'"{check}"' for check in sorted(unknown))
-            lines.append(f"warn: some health checks cannot be excluded: no matches for {told}\n")
-        if wrong:
-            logger.warning("%s check failed: %s", root, "; ".join(f"{check}: {why}" for check, why in wrong.items()))
-            return _text("".join((*lines, f"{root} check failed\n")), 500)
-        return _text("".join((*lines, f"{root} check passed\n"))) if "verbose" in query else _text("ok")
+            names = ",".join(f'"{check}"' for check in sorted(unknown))
+            report += f"warn: some health checks cannot be excluded: no matches for {names}\n"
+        if failures:
+            logger.warning("%s check failed: %s", endpoint, "; ".join(map(": ".join, failures.items())))
+            return text_response(f"{report}{endpoint} check failed\n", 500)
+        return text_response(f"{report}{endpoint} check passed\n" if "verbose" in request.query else "ok")
 
-    async def _wrong(self, checks: tuple[str, ...] | list[str]) -> dict[str, str]:
-        """Which of the checks fail, and why."""
-        wrong: dict[str, str] = {}
-        if any(check in STORE for check in checks) and (why := await self._store()):
-            wrong = {check: why for check in checks if check in STORE}
-        if "shutdown" in checks and self._stopping():
-            wrong["shutdown"] = "process is shutting down"
-        return wrong
+    async def _run(self, checks: list[str]) -> dict[str, str]:
+        """Return the error message of each check that fails."""
+        failures: dict[str, str] = {}
+        storage_checks = [check for check in checks if check.startswith("etcd")]
+        if storage_checks and (message := await self._storage_error()):
+            failures = dict.fromkeys(storage_checks, message)
+        if "shutdown" in checks and self.stopping:
+            failures["shutdown"] = "process is shutting down"
+        return failures
 
-    async def _store(self) -> str:
-        """What is wrong with the store; nothing where it answers in time."""
+    async def _storage_error(self) -> str | None:
         if not self._cache.live:
             return str(StorageClosed())
-        await within_task()
         try:
-            async with asyncio.timeout(STORE_SECONDS):
+            async with asyncio.timeout(STORAGE_TIMEOUT):
                 await self._cache.catch_up()
         except TimeoutError:
             return "context deadline exceeded"
         except StorageError as error:
             return str(error)
-        return ""
+        return None
 
 
 def _line(check: str, *, excluded: bool, failed: bool) -> str:
     if failed:
         return f"[-]{check} failed: reason withheld\n"
     return f"[+]{check} {'excluded: ' if excluded else ''}ok\n"
-
-
-def _text(text: str, code: int = 200) -> HttpResponse:
-    return HttpResponse(text.encode(), code, content_type=TEXT, headers=NOSNIFF)

@@ -1,98 +1,83 @@
-"""Lines that are written in a thread of their own: whoever has one goes on at once. A bound keeps what waits in memory."""
+"""Writes log lines in a background thread, so that requests never wait for a disk or a pipe."""
 
 from __future__ import annotations
 
 import logging
 import os
-import queue
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, Generic, TypeVar
+from typing import Final
 
-T = TypeVar("T")
 logger = logging.getLogger(__name__)
 
-MOST_WAITING: Final = 20_000
-MOST_AT_ONCE: Final = 500
-PATIENCE: Final = 5.0
-"""Seconds for the last lines to be written."""
-LARGEST: Final = 100 * 1024 * 1024
-"""Bytes of a file before another is begun; the one before it is kept as ``<name>.1``."""
+MAX_BUFFER_BYTES: Final = 16 * 1024 * 1024
+MAX_FILE_BYTES: Final = 100 * 1024 * 1024
+MAX_USER_AGENT_LENGTH: Final = 1024
+FLUSH_TIMEOUT: Final = 5.0
 
 
-class LineWriter(Generic[T]):
-    """Writes what it is given, by ``encode`` in complete lines. What does not fit is counted and dropped."""
+class LogWriter:
+    """Passes batches of lines to ``write``. Lines that overflow the buffer or fail to write count as ``dropped``."""
 
-    def __init__(
-        self, write: Callable[[bytes], object], encode: Callable[[T], bytes], *, most: int = MOST_WAITING
-    ) -> None:
-        self._write, self._encode = write, encode
-        self._waiting: queue.Queue[T | None] = queue.Queue(most)
+    def __init__(self, write: Callable[[bytes], object], *, max_bytes: int = MAX_BUFFER_BYTES) -> None:
+        self.dropped = 0
+        self._write = write
+        self._max_bytes = max_bytes
+        self._buffer = bytearray()
+        self._closed = False
+        self._changed = threading.Condition()
         self._thread = threading.Thread(target=self._run, name="crdkit log", daemon=True)
         self._thread.start()
-        self.dropped = 0
 
-    def put(self, item: T) -> None:
-        try:
-            self._waiting.put_nowait(item)
-        except queue.Full:
-            self.dropped += 1
+    def put(self, line: bytes) -> None:
+        """Queue a line that ends with a newline."""
+        with self._changed:
+            if len(self._buffer) + len(line) > self._max_bytes:
+                self.dropped += 1
+            else:
+                self._buffer += line
+                self._changed.notify()
 
     def close(self) -> None:
-        """Write what waits; blocks until that is done."""
-        try:
-            self._waiting.put(None, timeout=PATIENCE)
-        except queue.Full:
-            return
-        self._thread.join(PATIENCE)
+        """Write the queued lines, blocking for at most five seconds."""
+        with self._changed:
+            self._closed = True
+            self._changed.notify()
+        self._thread.join(FLUSH_TIMEOUT)
 
     def _run(self) -> None:
-        going_on = True
-        while going_on:
-            items = self._next()
-            going_on = items[-1] is not None
-            lines = [self._encode(item) for item in items if item is not None]
+        while batch := self._next_batch():
             try:
-                self._write(b"".join(lines))
+                self._write(batch)
             except OSError as error:
-                self.dropped += len(lines)
-                logger.error("lines of a log could not be written: %s", error)  # noqa: TRY400 (the error says all)
+                logger.warning("cannot write log lines: %s", error)
+                with self._changed:
+                    self.dropped += batch.count(b"\n")
 
-    def _next(self) -> list[T | None]:
-        """What waits, up to the end if that is among it."""
-        items = [self._waiting.get()]
-        while items[-1] is not None and len(items) < MOST_AT_ONCE:
-            try:
-                items.append(self._waiting.get_nowait())
-            except queue.Empty:
-                break
-        return items
+    def _next_batch(self) -> bytes:
+        with self._changed:
+            self._changed.wait_for(lambda: self._buffer or self._closed)
+            batch, self._buffer = self._buffer, bytearray()
+        return bytes(batch)
 
 
-class TurningFile:
-    """A file that is added to, for its owner's eyes; when it has become large enough, it is put aside and begun anew."""
+class RotatingFile:
+    """A log file with mode 0600 that is renamed to ``<name>.1`` when full. Raises `OSError` if it cannot be created."""
 
-    def __init__(self, path: Path, *, largest: int = LARGEST) -> None:
-        self._path, self._largest = path, largest
-        self._open()
-
-    def _open(self) -> None:
-        self._file = os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
-        self._size = os.fstat(self._file).st_size
+    def __init__(self, path: Path, *, max_bytes: int = MAX_FILE_BYTES) -> None:
+        self._path, self._max_bytes = path, max_bytes
+        self.write(b"")
 
     def write(self, data: bytes) -> None:
-        """Raises `OSError`."""
-        if self._size and self._size + len(data) > self._largest:
-            os.close(self._file)
-            self._path.replace(earlier(self._path))
-            self._open()
-        rest = memoryview(data)
-        while rest:
-            rest = rest[os.write(self._file, rest) :]
-        self._size += len(data)
+        """Append to the file. Raises `OSError`."""
+        size = self._path.stat().st_size if self._path.is_file() else 0
+        if size and size + len(data) > self._max_bytes:
+            self._path.replace(rotated_path(self._path))
+        with open(self._path, "ab", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
+            file.write(data)
 
 
-def earlier(path: Path) -> Path:
-    """Where the file before this one is kept."""
+def rotated_path(path: Path) -> Path:
+    """Return the path that a log file is renamed to when it is full."""
     return path.with_name(f"{path.name}.1")

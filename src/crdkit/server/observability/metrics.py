@@ -1,7 +1,4 @@
-"""How often what was asked, and how long the answers took: plain counters, which cost a request about a microsecond.
-
-They are named and labelled only when somebody reads them (`exposition`).
-"""
+"""Collects request counts and latencies. `exposition` publishes them, so prometheus-client loads only when scraped."""
 
 from __future__ import annotations
 
@@ -9,99 +6,76 @@ from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
 from crdkit.meta.histogram import Histogram
-from crdkit.server.endpoints.request_info import RequestInfo
-from crdkit.server.exchange import Exchange
+from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
+from crdkit.server.observability import health
 
-BOUNDS: Final = (
-    0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2.0, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0, 15.0, 20.0, 30.0, 45.0, 60.0,
-)  # fmt: skip
-"""Seconds up to which requests are counted together (kube-apiserver's)."""
-MOST_SERIES: Final = 10_000
-"""Beyond this the oldest are forgotten; a server of a hundred definitions has about two thousand."""
+BUCKETS: Final = (0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60)
+"""The upper bounds of kube-apiserver's latency buckets, in seconds."""
+MAX_SERIES: Final = 10_000
+"""The oldest series are dropped beyond this number. A hundred CRDs need about 2,000."""
 SWEEP_EVERY: Final = 500
-"""After so many new series, those of resources that are not served any more are dropped."""
-PATHS: Final = frozenset(
-    {
-        "/",
-        "/api",
-        "/api/v1",
-        "/apis",
-        "/healthz",
-        "/livez",
-        "/metrics",
-        "/openapi/v2",
-        "/openapi/v3",
-        "/readyz",
-        "/version",
-    }
-)
-"""The documents that are counted by their names."""
-METHODS: Final = frozenset({"get", "head", "post", "put", "patch", "delete", "options"})
-APPLY: Final = "application/apply-patch"
+"""The number of new series after which those of deleted CRDs are dropped."""
+
+_PATHS: Final = {"/", "/api", "/api/v1", "/apis", "/metrics", "/openapi/v2", "/openapi/v3", "/version", *health.PATHS}
+_METHODS: Final = {"get", "head", "post", "put", "patch", "delete", "options"}
 
 
-class Key(NamedTuple):
-    """What requests are counted together: all the same in each of these."""
+class RequestLabels(NamedTuple):
+    """The labels of one time series."""
 
     verb: str
-    group: str
-    version: str
-    resource: str
-    subresource: str
-    scope: str
-    dry_run: str
-    code: int
+    group: str = ""
+    version: str = ""
+    resource: str = ""
+    subresource: str = ""
+    scope: str = ""
+    dry_run: str = ""
+    code: int = 0
 
 
 class Metrics:
-    """Counts requests. ``knows`` tells whether a group, version and resource are served: others are not counted by their names."""
+    """Request histograms. A name from a request becomes a label only if it is served, so clients cannot add series.
 
-    def __init__(self, knows: Callable[[str, str, str], bool]) -> None:
-        self._knows = knows
-        self._series: dict[tuple[object, ...], Histogram] = {}
-        self._begun = 0
+    ``is_served`` is called with a group, version and resource.
+    """
 
-    def note(self, exchange: Exchange, code: int, seconds: float) -> None:
-        info = exchange.info
-        if not exchange.routed or info is None:
-            key = self._elsewhere(info, code)
-        else:
-            scope = "resource" if info.name else "namespace" if info.namespace else "cluster"
-            verb = info.verb
-            if verb == "patch" and exchange.incoming.headers.content_type.startswith(APPLY):
+    def __init__(self, is_served: Callable[[str, str, str], bool]) -> None:
+        self._is_served = is_served
+        self._series: dict[RequestLabels, Histogram] = {}
+        self._series_created = 0
+
+    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
+        """Count a request and its latency."""
+        labels = self._labels(request, response.code)
+        if labels not in self._series:
+            self._add_series(labels)
+        self._series[labels].observe(seconds)
+
+    def series(self) -> Mapping[RequestLabels, Histogram]:
+        """Return a snapshot of the set of series. The histograms in it keep counting."""
+        return dict(self._series)
+
+    def _labels(self, request: HttpRequest, code: int) -> RequestLabels:
+        info, verb = request.info, request.info.verb
+        if request.routed:
+            if verb == "patch" and request.headers.get(b"content-type").startswith("application/apply-patch"):
                 verb = "apply"
-            query = exchange.incoming.query
-            dry_run = "All" if query and "dryRun" in query else ""
-            key = (verb, info.group, info.version, info.resource, info.subresource, scope, dry_run, code)
-        series = self._series.get(key)
-        if series is None:
-            series = self._begin(key)
-        series.observe(seconds)
+            scope = "resource" if info.name else "namespace" if info.namespace else "cluster"
+            dry_run = "All" if "dryRun" in request.query else ""
+            return RequestLabels(verb, info.group, info.version, info.resource, info.subresource, scope, dry_run, code)
+        if not info.is_resource:
+            path = info.path if info.path in _PATHS else ""
+            return RequestLabels(verb if verb in _METHODS else "other", subresource=path, code=code)
+        if self._is_served(info.group, info.version, info.resource):
+            return RequestLabels(verb, info.group, info.version, info.resource, code=code)
+        return RequestLabels(verb, code=code)
 
-    def _elsewhere(self, info: RequestInfo | None, code: int) -> tuple[object, ...]:
-        """The key of a request that reached no resource: clients can write anything there, so little of it is kept."""
-        if info is None:
-            return Key("other", "", "", "", "", "", "", code)
-        if info.is_resource and self._knows(info.group, info.version, info.resource):
-            return Key(info.verb, info.group, info.version, info.resource, "", "", "", code)
-        verb = info.verb if info.is_resource or info.verb in METHODS else "other"
-        return Key(verb, "", "", "", info.path if info.path in PATHS else "", "", "", code)
-
-    def _begin(self, key: tuple[object, ...]) -> Histogram:
-        self._begun += 1
-        if self._begun % SWEEP_EVERY == 0:
-            self._sweep()
-        if len(self._series) >= MOST_SERIES:
+    def _add_series(self, labels: RequestLabels) -> None:
+        self._series_created += 1
+        if self._series_created % SWEEP_EVERY == 0:
+            for old in list(self._series):
+                if old.resource and not self._is_served(old.group, old.version, old.resource):
+                    del self._series[old]
+        if len(self._series) >= MAX_SERIES:
             del self._series[next(iter(self._series))]
-        series = self._series[key] = Histogram(BOUNDS)
-        return series
-
-    def _sweep(self) -> None:
-        for key in list(self._series):
-            _, group, version, resource, *_ = key
-            if resource and not self._knows(str(group), str(version), str(resource)):
-                del self._series[key]
-
-    def series(self) -> Mapping[Key, Histogram]:
-        """All that was counted, now."""
-        return {Key(*key): series for key, series in self._series.items()}  # type: ignore[arg-type]  # made above, in that order
+        self._series[labels] = Histogram(BUCKETS)

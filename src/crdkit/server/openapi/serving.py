@@ -17,7 +17,7 @@ from crdkit.meta.offload import run_in_thread
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.discovery.documents import CRDLister
+from crdkit.server.discovery.catalog import CRDLister
 from crdkit.server.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
 from crdkit.server.endpoints.negotiation import parse_accept, wants_gzip
 from crdkit.server.endpoints.rendering import compress

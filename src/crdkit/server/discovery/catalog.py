@@ -1,0 +1,92 @@
+"""A snapshot of the served groups, versions and resources, in one form for built-in kinds and CRDs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple, Protocol
+
+from crdkit.crd.model import CRD, CRDVersion
+from crdkit.crd.versions import sort_by_priority
+from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind, storage_version_hash
+
+_CUSTOM_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
+_TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
+
+
+class CRDLister(Protocol):
+    """A source of the current CRDs."""
+
+    @property
+    def generation(self) -> int:
+        """A counter that changes whenever a CRD does."""
+        ...
+
+    def all(self) -> list[CRD]:
+        """Return every CRD, established or not."""
+        ...
+
+
+class APIResource(NamedTuple):
+    """A resource as discovery describes it."""
+
+    plural: str
+    singular: str
+    kind: str
+    namespaced: bool
+    verbs: Sequence[str]
+    short_names: Sequence[str]
+    categories: Sequence[str]
+    storage_version_hash: str
+    subresources: dict[str, Sequence[str]]
+    """The verbs of each subresource."""
+
+
+Catalog = dict[str, dict[str, list[APIResource]]]
+"""Resources by group and version. Built-in groups come first, and versions are in order of priority."""
+
+
+def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD]) -> Catalog:
+    """Return the catalog of a server. A CRD that is not established adds its versions, but no resources."""
+    catalog: Catalog = {}
+    for kind in kinds:
+        catalog.setdefault(kind.group, {}).setdefault(kind.version, []).append(_builtin_resource(kind))
+    custom: Catalog = {}
+    for crd in sorted(crds, key=lambda crd: (crd.group, crd.spec_names.plural)):
+        for version in crd.served_versions:
+            resources = custom.setdefault(crd.group, {}).setdefault(version.name, [])
+            if crd.established:
+                resources.append(_custom_resource(version))
+    for group, versions in custom.items():
+        for name in sort_by_priority(sorted(versions)):
+            catalog.setdefault(group, {}).setdefault(name, versions[name])
+    return catalog
+
+
+def _builtin_resource(kind: BuiltinKind) -> APIResource:
+    return APIResource(
+        kind.plural,
+        kind.singular,
+        kind.kind,
+        kind.namespaced,
+        kind.verbs,
+        kind.short_names,
+        kind.categories,
+        kind.storage_version_hash,
+        {subresource.name: subresource.verbs for subresource in kind.subresources},
+    )
+
+
+def _custom_resource(version: CRDVersion) -> APIResource:
+    crd, storage = version.crd, version.crd.storage_version
+    subresources = {"status": version.has_status, "scale": version.scale is not None}
+    return APIResource(
+        crd.names.plural,
+        crd.names.singular,
+        crd.names.kind,
+        crd.namespaced,
+        _TERMINATING_VERBS if crd.terminating else _CUSTOM_VERBS,
+        crd.names.short_names,
+        crd.names.categories,
+        storage_version_hash(crd.group, storage.name, crd.spec_names.kind) if storage.served else "",
+        {name: STATUS_VERBS for name, enabled in subresources.items() if enabled},
+    )

@@ -1,0 +1,111 @@
+"""The end of the handler chain: passes an authorized request to the registry or to a non-resource handler."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from crdkit.meta.status import StatusError
+from crdkit.registry.encoding import bodies
+from crdkit.registry.request import Request, WatchResponse
+from crdkit.resources.registry import Registry
+from crdkit.server.endpoints import negotiation, rendering
+from crdkit.server.endpoints.messages import JSON, PROTOBUF, HttpRequest, HttpResponse, PathHandler
+from crdkit.server.endpoints.negotiation import Media, Payload
+from crdkit.server.endpoints.responses import render_body
+from crdkit.server.endpoints.routing import Router
+from crdkit.server.endpoints.watch_stream import WatchStream
+
+
+class Dispatcher:
+    """Routes requests and negotiates their media types. ``path_handlers`` are tried in order for non-resource paths."""
+
+    def __init__(self, registry: Registry, path_handlers: Sequence[PathHandler]) -> None:
+        self._registry = registry
+        self._router = Router(registry)
+        self._path_handlers = path_handlers
+        self._watches: set[WatchStream] = set()
+        self._stopping = False
+
+    def end_watches(self) -> None:
+        """End all open watches, and any that start later."""
+        self._stopping = True
+        for stream in self._watches:
+            stream.end()
+
+    async def dispatch(self, request: HttpRequest) -> HttpResponse:
+        """Return the response to an authorized request. Raises `StatusError` or `PlainTextError`."""
+        if not request.info.is_resource:
+            return await self._serve_path(request)
+        payload = self._router.route(request)
+        request.routed = True
+        api_request = _api_request(request)
+        media = self._negotiate(request, api_request, payload)
+        api_request.response_format = media.response_format
+        await self._read_body(request, api_request)
+        result = await self._registry.handle(api_request)
+        if isinstance(result, WatchResponse):
+            return self._start_watch(result, media)
+        return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
+
+    async def _serve_path(self, request: HttpRequest) -> HttpResponse:
+        for handler in self._path_handlers:
+            if (response := await handler.handle(request)) is None:
+                continue
+            body = response.body
+            if isinstance(body, bytes) and body and response.content_type.startswith(JSON) and not response.encoded:
+                response.body = await render_body(request, body, Media())
+            return response
+        raise self._router.not_found(request.path)
+
+    def _negotiate(self, request: HttpRequest, api_request: Request, payload: Payload) -> Media:
+        try:
+            return negotiation.for_objects(request.headers.get(b"accept"), payload)
+        except StatusError:
+            self._registry.check_read(api_request)  # some errors in the options take precedence
+            raise
+
+    async def _read_body(self, request: HttpRequest, api_request: Request) -> None:
+        """Set the content type and body of ``api_request``, if its verb takes a body."""
+        verb = api_request.verb
+        if verb in ("get", "list", "watch") or (
+            verb in ("delete", "deletecollection") and not await request.read_body()
+        ):
+            return
+        content_type = request.headers.get(b"content-type")
+        if verb == "patch":
+            api_request.content_type = content_type.partition(";")[0]  # validated by the router
+        else:
+            try:
+                api_request.content_type = negotiation.check_body_type(content_type)
+            except StatusError:
+                await self._registry.check_options(api_request)  # some errors in the options take precedence
+                raise
+        api_request.body = await request.read_body()
+        if verb in ("create", "update", "patch"):
+            await bodies.parse_in_thread(api_request)
+
+    def _start_watch(self, watch: WatchResponse, media: Media) -> HttpResponse:
+        content_type = negotiation.stream_type(media)
+        transcode = rendering.render_protobuf_events if media.type == PROTOBUF else None
+        stream = WatchStream(watch.events, watch.timeout, self._watches, transcode)
+        if self._stopping:
+            stream.end()
+        return HttpResponse(stream, content_type=content_type)
+
+
+def _api_request(request: HttpRequest) -> Request:
+    info = request.info
+    return Request(
+        info.verb,
+        info.group,
+        info.version,
+        info.resource,
+        subresource=info.subresource,
+        namespace=info.namespace,
+        name=info.name if info.named_in_path else "",
+        query=request.query,
+        user=request.user,
+        user_agent=request.headers.get(b"user-agent"),
+        warnings=request.warnings,
+        annotations=request.audit_annotations,
+    )

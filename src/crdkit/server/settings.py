@@ -1,0 +1,51 @@
+"""The configuration of a server."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import field
+from pathlib import Path
+from typing import Final
+
+from crdkit.auth.user import User
+from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
+from crdkit.meta.records import record
+from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.runtime_config import RuntimeConfig
+from crdkit.server.http.tls import ServingCertificate
+from crdkit.storage.etcd.settings import EtcdSettings
+from crdkit.webhooks.services import ServiceResolver
+
+LOOPBACK: Final = "127.0.0.1"
+
+
+@record(kw_only=True)
+class Settings:
+    """Everything a server is started with. Most fields correspond to an option of ``crdkit serve``."""
+
+    directory: Path
+    """Holds the admin token and the kubeconfig, and the database unless ``in_memory`` or ``etcd`` is set."""
+    shared_directory: bool = False
+    """Whether another server uses the directory. If so, the port is added to the name of the kubeconfig."""
+    host: str = LOOPBACK
+    port: int = 6443
+    certificate: ServingCertificate | None
+    """None serves plain HTTP."""
+    client_ca_file: Path | None = None
+    tokens: Mapping[str, User] = field(default_factory=dict)
+    rbac: bool = True
+    """False allows every request."""
+    in_memory: bool = False
+    etcd: EtcdSettings | None = None
+    kube: KubeVersion = DEFAULT
+    apis: RuntimeConfig = field(default_factory=RuntimeConfig)
+    """Enables or disables optional built-in APIs."""
+    controllers: bool = True
+    namespace_grace: float = DELETION_GRACE_SECONDS
+    """Seconds before a deleted namespace is emptied."""
+    services: ServiceResolver = field(default_factory=ServiceResolver)
+    """Maps the Services that webhooks refer to onto addresses."""
+    conversion_batch_size: int = 1
+    """The number of objects sent to a conversion webhook per call."""
+    access_log: bool = False
+    audit_log: Path | None = None
