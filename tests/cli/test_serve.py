@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import signal
@@ -18,7 +19,9 @@ from pathlib import Path
 
 import pytest
 
-PATIENCE = 20.0
+from crdkit.server.http import certificates
+
+TIMEOUT = 20.0
 
 
 @contextmanager
@@ -40,7 +43,7 @@ def serving(directory: Path, *options: str) -> Iterator[tuple[subprocess.Popen[s
     ]
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT
         while not ready.exists():
             assert process.poll() is None, process.communicate()
             assert time.monotonic() < end
@@ -49,27 +52,27 @@ def serving(directory: Path, *options: str) -> Iterator[tuple[subprocess.Popen[s
     finally:
         if process.poll() is None:
             process.send_signal(signal.SIGTERM)
-        process.communicate(timeout=PATIENCE)
+        process.communicate(timeout=TIMEOUT)
 
 
 def get(
-    address: dict[str, str], path: str, *, authority: Path | None = None, token: str | None = None
+    address: dict[str, str], path: str, *, ca_file: Path | None = None, token: str | None = None
 ) -> tuple[int, bytes]:
-    context = ssl.create_default_context(cafile=authority) if authority else None
+    context = ssl.create_default_context(cafile=ca_file) if ca_file else None
     headers = {"Authorization": f"Bearer {token or address['token']}"}
     try:
         with urllib.request.urlopen(
             urllib.request.Request(address["url"] + path, headers=headers), context=context
         ) as response:
             return response.status, response.read()
-    except urllib.error.HTTPError as refused:
-        with refused:
-            return refused.code, refused.read()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read()
 
 
-def test_it_serves_over_tls_that_its_kubeconfig_trusts(tmp_path: Path) -> None:
+def test_serves_tls_and_writes_a_private_kubeconfig(tmp_path: Path) -> None:
     with serving(tmp_path, "--memory") as (_, address):
-        assert get(address, "/healthz", authority=tmp_path / "certificates" / "ca.crt") == (200, b"ok")
+        assert get(address, "/healthz", ca_file=tmp_path / "certificates" / "ca.crt") == (200, b"ok")
         kubeconfig = Path(address["kubeconfig"])
         assert stat.S_IMODE(kubeconfig.stat().st_mode) == 0o600
         config = json.loads(kubeconfig.read_text())
@@ -77,19 +80,19 @@ def test_it_serves_over_tls_that_its_kubeconfig_trusts(tmp_path: Path) -> None:
         assert config["users"][0]["user"]["token"] == address["token"]
 
 
-def test_what_it_keeps_is_there_after_a_restart_and_so_is_its_identity(tmp_path: Path) -> None:
+def test_objects_and_credentials_survive_a_restart(tmp_path: Path) -> None:
     body = json.dumps({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kept"}}).encode()
     with serving(tmp_path) as (_, first):
-        authority = tmp_path / "certificates" / "ca.crt"
-        known = authority.read_bytes()
+        ca_file = tmp_path / "certificates" / "ca.crt"
+        original = ca_file.read_bytes()
         headers = {"Authorization": f"Bearer {first['token']}", "Content-Type": "application/json"}
         request = urllib.request.Request(f"{first['url']}/api/v1/namespaces", data=body, headers=headers)
-        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=authority)) as response:
+        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=ca_file)) as response:
             assert response.status == 201
     with serving(tmp_path) as (_, second):
         assert second["token"] == first["token"]
-        assert authority.read_bytes() == known
-        assert get(second, "/api/v1/namespaces/kept", authority=authority)[0] == 200
+        assert ca_file.read_bytes() == original
+        assert get(second, "/api/v1/namespaces/kept", ca_file=ca_file)[0] == 200
 
 
 def test_users_come_from_a_token_file(tmp_path: Path) -> None:
@@ -104,10 +107,10 @@ def test_users_come_from_a_token_file(tmp_path: Path) -> None:
         assert get(address, "/version", token="nobody")[0] == 401
 
 
-def test_it_says_how_to_go_on(tmp_path: Path) -> None:
+def test_banner_shows_the_kubeconfig(tmp_path: Path) -> None:
     with serving(tmp_path, "--memory") as (process, address):
         process.send_signal(signal.SIGTERM)
-        output, errors = process.communicate(timeout=PATIENCE)
+        output, errors = process.communicate(timeout=TIMEOUT)
         assert process.returncode == 0
         assert errors == ""
         assert f"Kubeconfig: {address['kubeconfig']}" in output
@@ -115,52 +118,52 @@ def test_it_says_how_to_go_on(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("mode", "step"), [("RBAC", "curl -H"), ("AlwaysAllow", "kubectl get crds")])
-def test_over_plain_http_it_shows_what_is_let_in(tmp_path: Path, mode: str, step: str) -> None:
+def test_plain_http_banner_suggests_a_working_client(tmp_path: Path, mode: str, step: str) -> None:
     with serving(tmp_path, "--memory", "--http", "--authorization-mode", mode) as (process, _):
         process.send_signal(signal.SIGTERM)
-        output, _ = process.communicate(timeout=PATIENCE)
+        output, _ = process.communicate(timeout=TIMEOUT)
         assert step in output
 
 
-def test_a_server_in_memory_leaves_the_kubeconfig_of_another_alone(tmp_path: Path) -> None:
+def test_memory_mode_has_its_own_default_directory(tmp_path: Path) -> None:
     environment = {**os.environ, "HOME": str(tmp_path), "XDG_DATA_HOME": str(tmp_path), "LOCALAPPDATA": str(tmp_path)}
     command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--json"]
-    places = []
+    paths = []
     for options in ([], ["--memory"]):
         process = subprocess.Popen([*command, *options], stdout=subprocess.PIPE, text=True, env=environment)
         try:
             assert process.stdout is not None
-            places.append(json.loads(process.stdout.readline())["kubeconfig"])
+            paths.append(json.loads(process.stdout.readline())["kubeconfig"])
         finally:
             process.terminate()
-            process.communicate(timeout=PATIENCE)
-    on_disk, in_memory = places
+            process.communicate(timeout=TIMEOUT)
+    on_disk, in_memory = paths
     assert on_disk != in_memory
 
 
 def test_json_is_one_line(tmp_path: Path) -> None:
     with serving(tmp_path, "--memory", "--http", "--json") as (process, address):
         process.send_signal(signal.SIGINT)
-        output, _ = process.communicate(timeout=PATIENCE)
+        output, _ = process.communicate(timeout=TIMEOUT)
         assert [json.loads(line) for line in output.splitlines()] == [address]
         assert not (tmp_path / "ready.json").exists()
 
 
-def test_the_file_of_an_earlier_run_makes_nobody_believe_that_a_server_is_ready(tmp_path: Path) -> None:
+def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
     old = tmp_path / "ready.json"
     old.write_text("{}")
     command = [sys.executable, "-m", "crdkit", "serve", "--ready-file", str(old), "--data-dir", str(tmp_path)]
-    done = subprocess.run([*command, "--runtime-config", "foo"], capture_output=True, timeout=PATIENCE, check=False)
+    done = subprocess.run([*command, "--runtime-config", "foo"], capture_output=True, timeout=TIMEOUT, check=False)
     assert done.returncode == 2
     assert not old.exists()
 
 
-def test_an_older_version_can_be_imitated(tmp_path: Path) -> None:
+def test_kube_version_option(tmp_path: Path) -> None:
     with serving(tmp_path, "--memory", "--http", "--kube-version", "1.33") as (_, address):
         assert json.loads(get(address, "/version")[1])["minor"] == "33"
 
 
-def test_servers_in_memory_may_share_a_directory_and_each_has_a_kubeconfig(tmp_path: Path) -> None:
+def test_in_memory_servers_can_share_a_directory(tmp_path: Path) -> None:
     with serving(tmp_path, "--memory") as (_, first), serving(tmp_path, "--memory") as (_, second):
         port = second["url"].rpartition(":")[2]
         assert first["kubeconfig"] == str(tmp_path / "kubeconfig")
@@ -170,12 +173,12 @@ def test_servers_in_memory_may_share_a_directory_and_each_has_a_kubeconfig(tmp_p
         assert first["token"] == second["token"]
 
 
-def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> None:
+def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
     with serving(tmp_path, "--http") as (process, _):
         command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(tmp_path)]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
-    told = f"the data directory {tmp_path / 'store'} is in use by another process (pid {process.pid}); choose another with --data-dir"
-    assert (done.returncode, done.stderr) == (1, f"Error: {told}\n")
+        done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+    expected = f"the data directory {tmp_path / 'store'} is in use by another process (pid {process.pid}); choose another with --data-dir"
+    assert (done.returncode, done.stderr) == (1, f"Error: {expected}\n")
 
 
 @pytest.mark.parametrize(
@@ -199,6 +202,8 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
             ["--service-resolver", "x"],
             "Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port",
         ),
+        (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file and --tls-private-key-file must be used together"),
+        (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
         (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be switched; these can:"),
         (
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
@@ -206,15 +211,31 @@ def test_a_data_directory_in_use_is_told_with_the_way_out(tmp_path: Path) -> Non
         ),
     ],
 )
-def test_what_cannot_be_served_is_told_in_a_line(tmp_path: Path, options: list[str], message: str) -> None:
+def test_startup_errors_have_no_traceback(tmp_path: Path, options: list[str], message: str) -> None:
     (tmp_path / "broken.csv").write_text("token\n")
     with serving(tmp_path, "--memory", "--http") as (_, address):
-        places = {"tmp": str(tmp_path), "taken": address["url"].rpartition(":")[2]}
+        paths = {"tmp": str(tmp_path), "taken": address["url"].rpartition(":")[2]}
         command = [sys.executable, "-m", "crdkit", "serve", "--memory", "--data-dir", str(tmp_path / "other")]
-        command += [option.format(**places) for option in options]
+        command += [option.format(**paths) for option in options]
         done = subprocess.run(
-            command, capture_output=True, text=True, timeout=PATIENCE, env={**os.environ, "COLUMNS": "200"}, check=False
+            command, capture_output=True, text=True, timeout=TIMEOUT, env={**os.environ, "COLUMNS": "200"}, check=False
         )
     assert done.returncode != 0
-    assert message.format(**places) in done.stderr
+    assert message.format(**paths) in done.stderr
     assert "Traceback" not in done.stderr
+
+
+def test_serves_a_provided_certificate(tmp_path: Path) -> None:
+    certificates.generate(tmp_path / "tls", ["127.0.0.1"])
+    ca_file, key_file, chain = tmp_path / "tls" / "ca.crt", tmp_path / "tls" / "server.crt", tmp_path / "chain.pem"
+    chain.write_bytes(key_file.read_bytes() + ca_file.read_bytes())
+    with serving(tmp_path, "--memory", "--tls-cert-file", str(chain), "--tls-private-key-file", str(key_file)) as (
+        _,
+        address,
+    ):
+        assert get(address, "/healthz", ca_file=ca_file) == (200, b"ok")
+        cluster = json.loads(Path(address["kubeconfig"]).read_text())["clusters"][0]["cluster"]
+    bundle = base64.b64decode(cluster["certificate-authority-data"])
+    assert ca_file.read_bytes() in bundle
+    assert b"PRIVATE KEY" not in bundle
+    assert not (tmp_path / "certificates").exists()

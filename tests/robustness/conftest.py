@@ -1,4 +1,4 @@
-"""A server that is treated badly, and a kind whose objects may hold anything."""
+"""A server with a CRD that preserves unknown fields."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ import pytest
 from crdkit.testing.server import Server
 
 BOXES = "/apis/example.com/v1/namespaces/default/boxes"
-DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 ANYTHING = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 
 
-def definition(schema: dict[str, Any], plural: str = "boxes", kind: str = "Box") -> dict[str, Any]:
+def crd(schema: dict[str, Any], plural: str = "boxes", kind: str = "Box") -> dict[str, Any]:
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -35,5 +35,5 @@ def box(name: str, content: str = "null") -> bytes:
 @pytest.fixture(scope="module")
 def server() -> Iterator[Server]:
     with Server(tls=False) as server:
-        server.apply(definition({"type": "object", "properties": {"spec": ANYTHING}}))
+        server.apply(crd({"type": "object", "properties": {"spec": ANYTHING}}))
         yield server

@@ -1,4 +1,4 @@
-"""Values that nest deeply are handled by every verb up to one bound, and refused clearly beyond it."""
+"""Every verb handles deeply nested values up to a limit, and rejects deeper ones with a clear error."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.testing.server import Server
-from tests.robustness.conftest import BOXES, DEFINITIONS, box, definition
+from tests.robustness.conftest import BOXES, CRDS, box, crd
 
 MERGE = "application/merge-patch+json"
 OPERATIONS = "application/json-patch+json"
@@ -20,7 +20,7 @@ def nested(levels: int) -> str:
 
 
 @pytest.mark.parametrize("levels", [250, 500, 1000])
-def test_an_object_within_the_bound_is_handled_by_every_verb(server: Server, levels: int) -> None:
+def test_every_verb_handles_an_object_within_the_limit(server: Server, levels: int) -> None:
     at, content = f"{BOXES}/deep-{levels}", nested(levels)
     assert server.request("POST", BOXES, box(f"deep-{levels}", content)).code == 201
     assert (
@@ -38,16 +38,16 @@ def test_an_object_within_the_bound_is_handled_by_every_verb(server: Server, lev
 
 
 @pytest.mark.parametrize(
-    ("content_type", "why"),
+    ("content_type", "message"),
     [("application/json", "json parse error: exceeded max depth"), ("application/yaml", "yaml: exceeded max depth")],
 )
-def test_a_body_beyond_the_bound_is_refused(server: Server, content_type: str, why: str) -> None:
-    answer = server.request("POST", BOXES, box("deeper", nested(10_000)), content_type=content_type)
-    assert answer.code == 400
-    assert why in answer.body["message"]
+def test_body_beyond_the_limit_is_rejected(server: Server, content_type: str, message: str) -> None:
+    response = server.request("POST", BOXES, box("deeper", nested(10_000)), content_type=content_type)
+    assert response.code == 400
+    assert message in response.body["message"]
 
 
-def test_patches_cannot_build_what_bodies_may_not_hold(server: Server, caplog: pytest.LogCaptureFixture) -> None:
+def test_patch_cannot_exceed_the_limit(server: Server, caplog: pytest.LogCaptureFixture) -> None:
     assert server.request("POST", BOXES, box("built", nested(900))).code == 201
     where = "/spec" + "/a" * 899
     patch: list[dict[str, Any]] = [
@@ -55,11 +55,11 @@ def test_patches_cannot_build_what_bodies_may_not_hold(server: Server, caplog: p
         {"op": "copy", "from": "/spec", "path": "/spec/c"},
     ]
     with caplog.at_level(logging.ERROR):
-        answer = server.request(
+        response = server.request(
             "PATCH", f"{BOXES}/built", [{"op": "replace", "path": where, "value": {}}, *patch], content_type=OPERATIONS
         )
-    assert answer.code == 400
-    assert answer.body["message"] == "objects may not be nested deeper than 1024 levels"
+    assert response.code == 400
+    assert response.body["message"] == "objects may not be nested deeper than 1024 levels"
     assert not caplog.records
     assert server.request("GET", f"{BOXES}/built").code == 200
 
@@ -71,16 +71,16 @@ def test_a_deep_schema_is_served(server: Server, levels: int) -> None:
     for _ in range(levels):
         schema, value = {"type": "object", "properties": {"a": schema}}, {"a": value}
     plural, kind = f"wells{levels}", f"Well{levels}"
-    server.apply(definition({"type": "object", "properties": {"spec": schema}}, plural, kind))
+    server.apply(crd({"type": "object", "properties": {"spec": schema}}, plural, kind))
     obj = {"apiVersion": "example.com/v1", "kind": kind, "metadata": {"name": "a"}, "spec": value}
     assert server.request("POST", f"/apis/example.com/v1/namespaces/default/{plural}", obj).code == 201
     assert server.request("GET", "/openapi/v3/apis/example.com/v1").code == 200
-    assert server.request("DELETE", f"{DEFINITIONS}/{plural}.example.com").code == 200
+    assert server.request("DELETE", f"{CRDS}/{plural}.example.com").code == 200
 
 
-def test_a_schema_beyond_the_bound_is_refused(server: Server) -> None:
+def test_schema_beyond_the_limit_is_rejected(server: Server) -> None:
     schema = b'{"type":"object","properties":{"a":' * 2000 + b'{"type":"string"}' + b"}}" * 2000
     body = b'{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","spec":' + schema + b"}"
-    answer = server.request("POST", DEFINITIONS, body)
-    assert answer.code == 400
-    assert "json parse error: exceeded max depth" in answer.body["message"]
+    response = server.request("POST", CRDS, body)
+    assert response.code == 400
+    assert "json parse error: exceeded max depth" in response.body["message"]

@@ -1,10 +1,12 @@
-"""Servers to talk to by plain sockets, and a definition to serve."""
+"""A test server, a raw-socket client and a sample CRD."""
 
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterator
-from typing import Any
+import ssl
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, Self
 
 import pytest
 
@@ -37,7 +39,7 @@ def kite(name: str, lines: object = 2) -> dict[str, Any]:
 
 
 @pytest.fixture(scope="module")
-def plain() -> Iterator[Server]:
+def http_server() -> Iterator[Server]:
     """A server without TLS, so that a test can see and write every byte."""
     with Server(tls=False, tokens={"alice": User("alice", ("dev",), "alice-uid")}) as server:
         server.apply(kite_crd())
@@ -45,14 +47,29 @@ def plain() -> Iterator[Server]:
         yield server
 
 
-class Client:
-    """One connection, by hand."""
+def wait_until(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + 10
+    while not condition():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.005)
 
-    def __init__(self, server: Server) -> None:
+
+class Client:
+    """A connection that sends exactly the bytes it is given."""
+
+    def __init__(self, server: Server, *, handshake: bool = True) -> None:
         host, port = server.url.partition("://")[2].split(":")
         self.token = server.token
         self.socket = socket.create_connection((host, int(port)), timeout=10)
+        if handshake and server.url.startswith("https:"):
+            self.socket = ssl._create_unverified_context().wrap_socket(self.socket)
         self.file = self.socket.makefile("rb")
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exc_info: object) -> None:
+        self.close()
 
     def send(self, data: bytes) -> None:
         self.socket.sendall(data)
@@ -63,7 +80,7 @@ class Client:
         self.send(f"{head}{length}\r\n\r\n".encode() + body)
 
     def read_head(self) -> tuple[int, dict[str, str]]:
-        """Status and headers of the next answer; 0 where the connection was closed instead."""
+        """Return the status code and headers of the next response; the code is 0 if the connection was closed."""
         status = self.file.readline().split()
         if not status:
             return 0, {}
@@ -77,13 +94,23 @@ class Client:
         code, headers = self.read_head()
         return code, self.file.read(int(headers.get("content-length", 0))) if code else b""
 
+    def is_served(self) -> bool:
+        self.request("GET /healthz")
+        return self.read_response() == (200, b"ok")
+
+    def is_closed(self) -> bool:
+        """Wait for the server's next byte, and return whether it closed the connection instead."""
+        try:
+            return not self.file.read(1)
+        except ConnectionError:
+            return True
+
     def close(self) -> None:
         self.file.close()
         self.socket.close()
 
 
 @pytest.fixture
-def client(plain: Server) -> Iterator[Client]:
-    client = Client(plain)
-    yield client
-    client.close()
+def client(http_server: Server) -> Iterator[Client]:
+    with Client(http_server) as client:
+        yield client

@@ -1,4 +1,4 @@
-"""Definitions for the tests of what a server publishes."""
+"""CRDs for the discovery and OpenAPI tests."""
 
 from __future__ import annotations
 
@@ -24,26 +24,26 @@ def kite(
     kube: KubeVersion = V1_36,
     **names: Json,
 ) -> CRD:
-    """A definition whose names are accepted; ``conditions`` are those that are true."""
-    told = {"plural": plural, "singular": kind.lower(), "kind": kind, "listKind": f"{kind}List", **names}
+    """Return a CRD with accepted names and the given conditions set to True."""
+    crd_names = {"plural": plural, "singular": kind.lower(), "kind": kind, "listKind": f"{kind}List", **names}
     raw = {
         "metadata": {"name": f"{plural}.{group}", "uid": "1"},
-        "spec": {"group": group, "scope": scope, "names": told, "versions": list(versions or (version(),))},
-        "status": {"acceptedNames": told, "conditions": [{"type": each, "status": "True"} for each in conditions]},
+        "spec": {"group": group, "scope": scope, "names": crd_names, "versions": list(versions or (version(),))},
+        "status": {"acceptedNames": crd_names, "conditions": [{"type": each, "status": "True"} for each in conditions]},
     }
     return CRD(raw, 1, kube)
 
 
 class FakeCRDLister:
-    """An index of definitions that tests change by hand."""
+    """A CRD lister whose content is set by the test."""
 
-    def __init__(self, *definitions: CRD) -> None:
+    def __init__(self, *crds: CRD) -> None:
         self.generation = 1
-        self.definitions = list(definitions)
+        self.crds = list(crds)
 
     def all(self) -> list[CRD]:
-        return list(self.definitions)
+        return list(self.crds)
 
-    def put(self, *definitions: CRD) -> None:
-        self.definitions = list(definitions)
+    def put(self, *crds: CRD) -> None:
+        self.crds = list(crds)
         self.generation += 1

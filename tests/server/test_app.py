@@ -1,16 +1,18 @@
-"""The order of checks and what every answer carries, seen from outside."""
+"""The order of the handler chain and the common response headers, tested over HTTP."""
 
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Iterator
+from functools import partial
 
 import pytest
 
 from crdkit.auth.user import User
 from crdkit.meta.version import V1_33
 from crdkit.resources.registry import Registry
+from crdkit.server.app import Application
+from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client, kite, kite_crd
 
@@ -22,7 +24,7 @@ def older() -> Iterator[Server]:
         yield server
 
 
-def test_every_answer_can_be_traced_and_is_not_cached(client: Client) -> None:
+def test_responses_have_audit_id_date_and_cache_control(client: Client) -> None:
     client.request("GET /version", "Audit-ID: a b c")
     code, headers = client.read_head()
     assert code == 200
@@ -32,7 +34,7 @@ def test_every_answer_can_be_traced_and_is_not_cached(client: Client) -> None:
     assert "server" not in headers
 
 
-def test_a_wrong_token_is_unauthorized_even_for_health(client: Client) -> None:
+def test_invalid_token_is_unauthorized_even_for_health_checks(client: Client) -> None:
     client.send(b"GET /healthz HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer wrong\r\n\r\n")
     code, body = client.read_response()
     assert code == 401
@@ -41,7 +43,7 @@ def test_a_wrong_token_is_unauthorized_even_for_health(client: Client) -> None:
     )
 
 
-def test_the_deadline_is_checked_before_all_else(client: Client) -> None:
+def test_timeout_is_parsed_before_authentication(client: Client) -> None:
     client.send(b"GET /nothing?timeout=abc HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer wrong\r\n\r\n")
     code, body = client.read_response()
     assert (code, json.loads(body)["message"]) == (
@@ -50,7 +52,7 @@ def test_the_deadline_is_checked_before_all_else(client: Client) -> None:
     )
 
 
-def test_a_deadline_that_is_over_already_is_a_timeout(client: Client) -> None:
+def test_expired_timeout_returns_504(client: Client) -> None:
     client.request("GET /version?timeout=1ns")
     code, headers = client.read_head()
     assert (code, headers["content-type"]) == (504, "text/plain; charset=utf-8")
@@ -60,7 +62,7 @@ def test_a_deadline_that_is_over_already_is_a_timeout(client: Client) -> None:
     )
 
 
-def test_what_kind_of_patch_it_is_comes_before_its_name(client: Client) -> None:
+def test_patch_type_is_checked_before_the_name(client: Client) -> None:
     client.request(f"PATCH {KITES}", "Content-Type: application/json", body=b"{}")
     assert client.read_response()[0] == 415
     client.request(f"PATCH {KITES}", "Content-Type: application/merge-patch+json", body=b"{}")
@@ -68,7 +70,7 @@ def test_what_kind_of_patch_it_is_comes_before_its_name(client: Client) -> None:
     assert (code, json.loads(body)["message"]) == (400, "name must be provided")
 
 
-def test_authorization_comes_before_existence_and_media_types(client: Client) -> None:
+def test_authorization_precedes_routing_and_negotiation(client: Client) -> None:
     client.send(
         f"GET {KITES}/zz HTTP/1.1\r\nHost: x\r\nAccept: text/html\r\nAuthorization: Bearer alice\r\n\r\n".encode()
     )
@@ -80,13 +82,13 @@ def test_authorization_comes_before_existence_and_media_types(client: Client) ->
     )
 
 
-def test_paths_are_forbidden_in_words_that_are_no_html(client: Client) -> None:
+def test_forbidden_path_is_html_escaped(client: Client) -> None:
     client.send(b"GET /<b>&c HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer alice\r\n\r\n")
     _, body = client.read_response()
     assert json.loads(body)["message"] == 'forbidden: User "alice" cannot get path "/&lt;b&gt;&amp;c"'
 
 
-def test_existence_comes_before_acceptance_and_that_before_the_bodys_type(client: Client) -> None:
+def test_404_precedes_406_which_precedes_415(client: Client) -> None:
     client.request(
         "POST /apis/example.com/v1/namespaces/default/nothing",
         "Accept: text/html",
@@ -101,7 +103,7 @@ def test_existence_comes_before_acceptance_and_that_before_the_bodys_type(client
 
 
 @pytest.mark.parametrize("sent", ["text/plain", "application/json", "Application/merge-patch+json", ""])
-def test_built_in_resources_take_patches_of_the_types_of_their_route(client: Client, sent: str) -> None:
+def test_builtin_routes_reject_unknown_patch_types(client: Client, sent: str) -> None:
     client.request("PATCH /api/v1/namespaces/nowhere", f"Content-Type: {sent}", "Accept: text/html", body=b"{}")
     code, body = client.read_response()
     status = json.loads(body)
@@ -121,9 +123,7 @@ def test_built_in_resources_take_patches_of_the_types_of_their_route(client: Cli
     ],
 )
 @pytest.mark.parametrize("accept", ["application/*", "text/html;q=0.5, application/xml"])
-def test_built_in_resources_tell_what_their_route_produces(
-    client: Client, request_line: str, more: str, accept: str
-) -> None:
+def test_builtin_routes_list_their_media_types(client: Client, request_line: str, more: str, accept: str) -> None:
     client.request(request_line, f"Accept: {accept}")
     code, body = client.read_response()
     types = f"application/json, application/yaml, application/vnd.kubernetes.protobuf{more}"
@@ -149,7 +149,7 @@ def test_built_in_resources_tell_what_their_route_produces(
         ("GET //api/v1", 404),
     ],
 )
-def test_built_in_paths_lead_to_one_resource_or_nowhere(client: Client, line: str, code: int) -> None:
+def test_builtin_path_routing(client: Client, line: str, code: int) -> None:
     client.request(f"{line}?timeoutSeconds=1")
     assert client.read_head()[0] == code
 
@@ -165,7 +165,7 @@ def test_built_in_paths_lead_to_one_resource_or_nowhere(client: Client, line: st
         (f"DELETE {KITES}?dryRun=some", "text/plain", 415),
     ],
 )
-def test_some_options_are_checked_before_the_bodys_type(
+def test_some_options_are_checked_before_the_content_type(
     client: Client, line: str, content_type: str, code: int
 ) -> None:
     client.request(line, f"Content-Type: {content_type}", body=b"x")
@@ -176,7 +176,7 @@ def test_some_options_are_checked_before_the_bodys_type(
     ("query", "code"),
     [("limit=few", 400), ("resourceVersion=new", 500), ("resourceVersionMatch=Exact", 422), ("", 406)],
 )
-def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, query: str, code: int) -> None:
+def test_watch_options_are_checked_before_accept(client: Client, query: str, code: int) -> None:
     client.request(f"GET {KITES}?watch=1&{query}", "Accept: application/yaml")
     assert client.read_response()[0] == code
 
@@ -190,9 +190,7 @@ def test_the_options_of_a_watch_are_checked_before_its_form(client: Client, quer
         (KITES, 406),
     ],
 )
-def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(
-    client: Client, older: Server, line: str, code: int
-) -> None:
+def test_list_options_are_checked_before_accept_until_1_36(client: Client, older: Server, line: str, code: int) -> None:
     client.request(f"GET {line}", "Accept: text/html")
     assert client.read_response()[0] == 406
     other = Client(older)
@@ -201,7 +199,7 @@ def test_before_1_36_the_options_of_a_list_are_checked_before_its_form(
     other.close()
 
 
-def test_a_bug_is_an_error_without_a_traceback(
+def test_unexpected_exception_is_logged_but_not_exposed(
     monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def broken(self: Registry, request: object) -> None:
@@ -216,7 +214,7 @@ def test_a_bug_is_an_error_without_a_traceback(
     assert "unhandled error: GET /api/v1/namespaces" in caplog.text
 
 
-def test_answers_come_as_yaml_for_those_who_ask(client: Client) -> None:
+def test_errors_can_be_yaml(client: Client) -> None:
     client.request(f"GET {KITES}/zz", "Accept: application/yaml")
     code, headers = client.read_head()
     body = client.file.read(int(headers["content-length"]))
@@ -224,7 +222,7 @@ def test_answers_come_as_yaml_for_those_who_ask(client: Client) -> None:
     assert body.decode().startswith("apiVersion: v1\ncode: 404\ndetails:\n  group: example.com\n")
 
 
-def test_a_watch_ends_after_its_time_and_the_connection_goes_on(client: Client) -> None:
+def test_connection_is_reusable_after_a_watch_times_out(client: Client) -> None:
     client.request(f"GET {KITES}?watch=1&timeoutSeconds=1")
     code, headers = client.read_head()
     assert (code, headers["transfer-encoding"], headers["content-type"]) == (200, "chunked", "application/json")
@@ -239,13 +237,13 @@ def test_watches_end_cleanly_when_the_server_stops() -> None:
         client = Client(server)
         client.request(f"GET {KITES}?watch=1")
         assert client.read_head()[0] == 200
-        time.sleep(0.05)
+        assert client.file.peek(1)
         server.stop()
         assert [event["object"]["metadata"]["name"] for event in read_chunks(client)] == ["a"]
         client.close()
 
 
-def test_a_reset_server_is_empty_and_keeps_its_address(plain: Server) -> None:
+def test_reset_empties_the_store_and_keeps_connections(http_server: Server) -> None:
     with Server(tls=False) as server:
         server.apply([kite_crd(), kite("a")])
         client = Client(server)
@@ -258,9 +256,61 @@ def test_a_reset_server_is_empty_and_keeps_its_address(plain: Server) -> None:
 
 
 def read_chunks(client: Client) -> list[dict[str, object]]:
-    """The events of a stream that comes to its proper end."""
+    """Read watch events up to the terminating chunk."""
     content = b""
     while size := int(client.file.readline(), 16):
         content += client.file.read(size + 2)[:-2]
     assert client.file.readline() == b"\r\n"
     return [json.loads(line) for line in content.splitlines()]
+
+
+def test_rbac_changes_apply_to_open_connections(http_server: Server, client: Client) -> None:
+    bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
+    binding = {
+        "metadata": {"name": "alice"},
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
+        "subjects": [{"kind": "User", "name": "alice"}],
+    }
+    client.token = "alice"
+    for change, code in ((("POST", bindings, binding), 200), (("DELETE", f"{bindings}/alice"), 403)):
+        assert http_server.request(*change).code < 300
+        client.request(f"GET {KITES}/a")
+        assert client.read_response()[0] == code
+
+
+def test_each_request_on_a_connection_is_authenticated(client: Client) -> None:
+    for token, code in [(client.token, 200), ("alice", 403), ("wrong", 401), ("", 403)] * 2:
+        client.token = token
+        client.request(f"GET {KITES}/a")
+        assert client.read_response()[0] == code
+
+
+def test_crd_changes_apply_to_the_next_request() -> None:
+    crd = kite_crd()
+    with Server(tls=False) as server, Client(server) as client:
+        server.apply([crd, kite("a")])
+        crd["spec"]["versions"][0]["deprecated"] = True
+        server.apply(crd)
+        client.request(f"HEAD {KITES}/a")
+        assert client.read_head()[1]["warning"] == '299 - "example.com/v1 Kite is deprecated"'
+        crd["spec"]["versions"][0]["served"] = False
+        server.apply(crd)
+        client.request(f"HEAD {KITES}/a")
+        assert client.read_head()[0] == 404
+
+
+def test_extra_filters_see_only_authorized_requests(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = []
+
+    async def record(call_next: Handler, request: HttpRequest) -> HttpResponse:
+        seen.append((request.user.name, await request.read_body()))
+        return await call_next(request)
+
+    monkeypatch.setattr("crdkit.server.run.Application", partial(Application, extra_filters=[record]))
+    body = b'{"metadata":{"name":"a"}}'
+    with Server(tls=False) as server, Client(server) as client:
+        for token, code in (("", 403), (server.token, 201)):
+            client.token = token
+            client.request("POST /api/v1/namespaces", body=body)
+            assert client.read_response()[0] == code
+    assert seen == [("admin", body)]

@@ -1,4 +1,4 @@
-"""What takes long must not hold up others."""
+"""A slow request must not block other clients."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client
 
 
-def test_a_long_yaml_body_holds_nobody_up(plain: Server) -> None:
+def test_large_yaml_body_does_not_block_other_clients(http_server: Server) -> None:
     labels = "".join(f"    label-{number}: value\n" for number in range(6000))
     body = f"apiVersion: example.com/v1\nkind: Kite\nmetadata:\n  name: long-yaml\n  annotations:\n{labels}".encode()
-    sender = Client(plain)
+    sender = Client(http_server)
     done = threading.Event()
 
     def send() -> None:
@@ -21,12 +21,12 @@ def test_a_long_yaml_body_holds_nobody_up(plain: Server) -> None:
         done.set()
 
     threading.Thread(target=send).start()
-    other, waits = Client(plain), []
+    other, waits = Client(http_server), []
     while not done.is_set():
-        began = time.perf_counter()
+        started = time.perf_counter()
         other.request("GET /healthz")
         assert other.read_response() == (200, b"ok")
-        waits.append(time.perf_counter() - began)
+        waits.append(time.perf_counter() - started)
     assert len(waits) > 5
     assert sorted(waits)[len(waits) // 2] < 0.1
     sender.close()

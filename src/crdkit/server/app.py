@@ -40,11 +40,11 @@ class Application:
             partial(filters.observe, observers),
             filters.add_headers,
             filters.handle_errors,
-            filters.resolve_request_info,
+            partial(filters.resolve_request_info, registry.kube),
             filters.enforce_timeout,
             partial(filters.authenticate, authenticator),
             partial(filters.sync_cache, registry.cache),
-            partial(filters.impersonate, authorizer, registry.kube),
+            partial(filters.impersonate, authorizer),
             partial(filters.authorize, authorizer),
             *extra_filters,
         ]

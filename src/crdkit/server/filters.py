@@ -100,8 +100,9 @@ def _storage_status(error: StorageError) -> StatusError:
     return internal_error(str(error))
 
 
-async def resolve_request_info(call_next: Handler, request: HttpRequest) -> HttpResponse:
-    """Set ``request.info`` from the method and URL."""
+async def resolve_request_info(kube: KubeVersion, call_next: Handler, request: HttpRequest) -> HttpResponse:
+    """Set ``request.kube``, and derive ``request.info`` from the method and URL."""
+    request.kube = kube
     request.info = request_info.parse(request.method, request.path, request.query)
     return await call_next(request)
 
@@ -157,12 +158,10 @@ def _allows_stale_read(request: HttpRequest) -> bool:
     )
 
 
-async def impersonate(
-    authorizer: Authorizer, kube: KubeVersion, call_next: Handler, request: HttpRequest
-) -> HttpResponse:
+async def impersonate(authorizer: Authorizer, call_next: Handler, request: HttpRequest) -> HttpResponse:
     """Switch to the user in the ``Impersonate-*`` headers, if the authenticated user is allowed to."""
     if headers := request.headers.with_prefix(b"impersonate-"):
-        request.user = impersonation.impersonate(request.user, headers, request.info, authorizer, kube)
+        request.user = impersonation.impersonate(request.user, headers, request.info, authorizer, request.kube)
     return await call_next(request)
 
 

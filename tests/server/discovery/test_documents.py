@@ -1,4 +1,4 @@
-"""The discovery documents, one by one and in one."""
+"""Unaggregated and aggregated discovery documents."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ SCALE: JsonObject = {"scale": {"specReplicasPath": ".spec.lines", "statusReplica
 READ_AND_WRITE = ["get", "patch", "update"]
 
 
-def catalog(*definitions: CRD) -> Catalog:
-    return build_catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), definitions)
+def catalog(*crds: CRD) -> Catalog:
+    return build_catalog((NAMESPACE, CUSTOM_RESOURCE_DEFINITION), crds)
 
 
-def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> None:
+def test_versions_are_sorted_by_priority() -> None:
     names = ("v1alpha1", "foo", "v2beta1", "v2", "v10", "bar", "v10beta3")
     served = [version(name, storage=name == "foo") for name in names]
     document = documents.api_group(catalog(kite(*served, version("v3", served=False))), "example.com")
@@ -36,14 +36,14 @@ def test_versions_of_a_group_stand_by_priority_and_the_first_is_preferred() -> N
     assert document["preferredVersion"] == {"groupVersion": "example.com/v10", "version": "v10"}
 
 
-def test_a_group_counts_definitions_whose_names_are_not_accepted() -> None:
+def test_unestablished_crd_adds_a_group_but_no_resources() -> None:
     found = catalog(kite(conditions=()))
     assert documents.api_group(found, "example.com") is not None
     assert documents.resource_list(found, "example.com", "v1") is None
     assert documents.aggregated(found, V1_36, core=False)["items"][1:] == []
 
 
-def test_a_group_without_served_versions_is_not_there() -> None:
+def test_group_without_served_versions_is_omitted() -> None:
     found = catalog(kite(version(served=False)))
     assert documents.api_group(found, "example.com") is None
     assert [each["name"] for each in documents.group_list(found)["groups"]] == ["apiextensions.k8s.io"]
@@ -56,8 +56,8 @@ def test_built_in_groups_come_first() -> None:
 
 
 def test_a_resource_and_its_subresources() -> None:
-    made = kite(version(subresources={**STATUS, **SCALE}), shortNames=["kt"], categories=["toys"])
-    document = documents.resource_list(catalog(made), "example.com", "v1")
+    crd = kite(version(subresources={**STATUS, **SCALE}), shortNames=["kt"], categories=["toys"])
+    document = documents.resource_list(catalog(crd), "example.com", "v1")
     assert document == {
         "kind": "APIResourceList",
         "apiVersion": "v1",
@@ -88,13 +88,13 @@ def test_a_resource_and_its_subresources() -> None:
 
 
 def test_a_terminating_resource_cannot_be_written() -> None:
-    made = kite(conditions=("Established", "Terminating"))
-    document = documents.resource_list(catalog(made), "example.com", "v1")
+    crd = kite(conditions=("Established", "Terminating"))
+    document = documents.resource_list(catalog(crd), "example.com", "v1")
     assert document is not None
     assert document["resources"][0]["verbs"] == ["delete", "deletecollection", "get", "list", "watch"]
 
 
-def test_the_core_group_names_no_api_version() -> None:
+def test_core_resource_list_has_no_api_version() -> None:
     document = documents.resource_list(catalog(), "", "v1")
     assert document is not None
     assert list(document) == ["kind", "groupVersion", "resources"]
@@ -105,9 +105,9 @@ def test_the_core_group_names_no_api_version() -> None:
     ]
 
 
-def test_aggregated_tells_of_every_resource() -> None:
-    made = kite(version(subresources=SCALE), scope="Cluster")
-    items = documents.aggregated(catalog(made), V1_36, core=False)["items"]
+def test_aggregated_discovery_lists_every_resource() -> None:
+    crd = kite(version(subresources=SCALE), scope="Cluster")
+    items = documents.aggregated(catalog(crd), V1_36, core=False)["items"]
     assert [each["metadata"] for each in items] == [{"name": "apiextensions.k8s.io"}, {"name": "example.com"}]
     assert items[1]["versions"] == [
         {
@@ -133,5 +133,5 @@ def test_aggregated_tells_of_every_resource() -> None:
     ]
 
 
-def test_aggregated_metadata_of_1_33_has_no_creation_time() -> None:
+def test_aggregated_metadata_has_a_null_timestamp_in_1_33() -> None:
     assert documents.aggregated(catalog(), V1_33, core=True)["items"][0]["metadata"] == {"creationTimestamp": None}

@@ -1,4 +1,4 @@
-"""Any ASGI server can carry the application."""
+"""The application also runs on an unmodified ASGI server."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ def get(url: str) -> tuple[int, bytes]:
     try:
         with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "Bearer t"})) as response:
             return response.status, response.read()
-    except urllib.error.HTTPError as refused:
-        with refused:
-            return refused.code, refused.read()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read()
 
 
-async def test_documents_objects_and_refusals_are_answered_through_uvicorn(url: str) -> None:
+async def test_stock_uvicorn_serves_objects_and_errors(url: str) -> None:
     assert await asyncio.to_thread(get, f"{url}/healthz") == (200, b"ok")
     code, body = await asyncio.to_thread(get, f"{url}/api/v1/namespaces/default")
     assert (code, json.loads(body)["metadata"]["name"]) == (200, "default")
@@ -58,7 +58,7 @@ async def test_documents_objects_and_refusals_are_answered_through_uvicorn(url: 
     assert await asyncio.to_thread(get, f"{url}/nope") == (404, b"404 page not found\n")
 
 
-async def test_a_watch_streams_through_uvicorn_and_ends(url: str) -> None:
+async def test_stock_uvicorn_streams_a_watch(url: str) -> None:
     code, body = await asyncio.to_thread(
         get, f"{url}/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"
     )

@@ -1,4 +1,4 @@
-"""Accept, Content-Type, Accept-Encoding and indentation."""
+"""Accept, Content-Type, Accept-Encoding and pretty printing."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ META = "g=meta.k8s.io"
         ("nonsense, application/yaml", YAML),
     ],
 )
-def test_the_best_of_what_is_accepted_is_written(accept: str, expected: str) -> None:
+def test_most_preferred_media_type_is_chosen(accept: str, expected: str) -> None:
     assert negotiation.for_objects(accept) == Media(expected)
 
 
@@ -54,10 +54,10 @@ def test_the_best_of_what_is_accepted_is_written(accept: str, expected: str) -> 
         "application/json;v=v1",
     ],
 )
-def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
-    with pytest.raises(StatusError) as refused:
+def test_unavailable_media_type_returns_406(accept: str) -> None:
+    with pytest.raises(StatusError) as error:
         negotiation.for_objects(accept)
-    assert refused.value.status == {
+    assert error.value.status == {
         "kind": "Status",
         "apiVersion": "v1",
         "metadata": {},
@@ -85,7 +85,7 @@ def test_what_cannot_be_written_is_not_acceptable(accept: str) -> None:
         ("application/json", OBJECT_FORMAT),
     ],
 )
-def test_other_forms_are_asked_for_by_parameters(accept: str, form: ResponseFormat | None) -> None:
+def test_parameters_select_the_response_format(accept: str, form: ResponseFormat | None) -> None:
     if form is None:
         with pytest.raises(StatusError):
             negotiation.for_objects(accept)
@@ -94,15 +94,15 @@ def test_other_forms_are_asked_for_by_parameters(accept: str, form: ResponseForm
 
 
 def test_a_watch_cannot_be_yaml() -> None:
-    with pytest.raises(StatusError) as refused:
+    with pytest.raises(StatusError) as error:
         negotiation.stream_type(negotiation.for_objects(YAML))
-    assert str(refused.value) == (
+    assert str(error.value) == (
         "only the following media types are accepted: application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch"
     )
     assert negotiation.stream_type(negotiation.for_objects("application/json;stream=watch")) == JSON
 
 
-def test_an_error_is_json_where_nothing_else_is_left() -> None:
+def test_errors_fall_back_to_json() -> None:
     assert negotiation.for_error(YAML).type == YAML
     assert negotiation.for_error("text/html") == Media(JSON, pretty=True)
     assert negotiation.for_error(f"application/json;as=Table;v=v1;{META},application/json") == Media(JSON)
@@ -118,28 +118,27 @@ def test_an_error_is_json_where_nothing_else_is_left() -> None:
         ("application/json;", JSON),
     ],
 )
-def test_the_type_of_a_body_is_read_leniently(content_type: str, expected: str) -> None:
+def test_content_type_is_parsed_leniently(content_type: str, expected: str) -> None:
     assert negotiation.check_body_type(content_type) == expected
 
 
 @pytest.mark.parametrize(
     "content_type", ["text/plain", "application/json;x", "application/json; a=1; a=2", "application/x-yaml", ";"]
 )
-def test_other_types_of_a_body_are_unsupported(content_type: str) -> None:
-    with pytest.raises(StatusError) as refused:
+def test_unknown_content_type_returns_415(content_type: str) -> None:
+    with pytest.raises(StatusError) as error:
         negotiation.check_body_type(content_type)
-    assert refused.value.code == 415
+    assert error.value.code == 415
     assert (
-        str(refused.value)
-        == f"the body of the request was in an unknown format - accepted media types include: {TYPES}"
+        str(error.value) == f"the body of the request was in an unknown format - accepted media types include: {TYPES}"
     )
 
 
-def test_patches_have_types_of_their_own() -> None:
+def test_custom_resources_reject_strategic_merge_patch() -> None:
     negotiation.check_patch_type("application/merge-patch+json; charset=utf-8")
-    with pytest.raises(StatusError) as refused:
+    with pytest.raises(StatusError) as error:
         negotiation.check_patch_type("application/strategic-merge-patch+json")
-    assert str(refused.value) == (
+    assert str(error.value) == (
         "the body of the request was in an unknown format - accepted media types include: "
         "application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml"
     )
@@ -160,7 +159,7 @@ def test_patches_have_types_of_their_own() -> None:
         ({}, "application/json;pretty=1", "", True),
     ],
 )
-def test_humans_get_indented_json(query: dict[str, list[str]], accept: str, agent: str, expected: bool) -> None:
+def test_pretty_printing(query: dict[str, list[str]], accept: str, agent: str, expected: bool) -> None:
     assert negotiation.wants_indentation(Query(query), negotiation.for_objects(accept), agent) is expected
 
 
@@ -168,5 +167,10 @@ def test_humans_get_indented_json(query: dict[str, list[str]], accept: str, agen
     ("header", "expected"),
     [("gzip", True), ("br, gzip", True), ("br;q=1.0, gzip;q=0.8", False), ("*", False), ("GZIP", False), ("", False)],
 )
-def test_gzip_must_be_asked_for_plainly(header: str, expected: bool) -> None:
+def test_gzip_must_be_listed_without_parameters(header: str, expected: bool) -> None:
     assert negotiation.wants_gzip(header) is expected
+
+
+def test_excess_accept_clauses_are_ignored() -> None:
+    header = ",".join(f"text/x;q=0.{number:06}" for number in range(40_000))
+    assert len(negotiation.parse_accept(header)) == negotiation.MAX_CLAUSES

@@ -1,29 +1,20 @@
-"""Built-in kinds in protobuf over HTTP, as controller-runtime and client-go ask for them."""
+"""Built-in kinds in protobuf, as controller-runtime and client-go request them."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
 from crdkit.meta.version import DEFAULT
 from crdkit.scheme.protobuf import envelope
-from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client
 
 PROTOBUF = "application/vnd.kubernetes.protobuf"
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 PREFERRED = f"Accept: {PROTOBUF},application/json"
 SENT = f"Content-Type: {PROTOBUF}"
-
-
-@pytest.fixture
-def client(plain: Server) -> Iterator[Client]:
-    client = Client(plain)
-    yield client
-    client.close()
 
 
 def config_map(name: str, **data: str) -> dict[str, Any]:
@@ -36,7 +27,7 @@ def read(body: bytes) -> dict[str, Any]:
     return obj
 
 
-def test_an_object_is_created_listed_and_deleted(client: Client) -> None:
+def test_create_list_and_delete(client: Client) -> None:
     client.request(f"POST {CONFIG_MAPS}", SENT, PREFERRED, body=envelope.encode(config_map("proto", a="1")))
     code, body = client.read_response()
     created = read(body)
@@ -56,22 +47,22 @@ def test_an_object_is_created_listed_and_deleted(client: Client) -> None:
     assert (code, read(body)["status"]) == (200, "Success")
 
 
-def test_a_definition_is_updated(client: Client) -> None:
+def test_update_a_crd(client: Client) -> None:
     path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com"
     client.request(f"GET {path}")
     _, body = client.read_response()
-    definition = json.loads(body)
-    definition["spec"]["names"]["shortNames"] = ["kt"]
-    client.request(f"PUT {path}", SENT, body=envelope.encode(definition))
+    crd = json.loads(body)
+    crd["spec"]["names"]["shortNames"] = ["kt"]
+    client.request(f"PUT {path}", SENT, body=envelope.encode(crd))
     code, body = client.read_response()
     updated = json.loads(body)
-    assert (code, updated["spec"]) == (200, definition["spec"])
+    assert (code, updated["spec"]) == (200, crd["spec"])
     client.request(f"GET {path}", PREFERRED)
     _, body = client.read_response()
     assert read(body)["spec"]["names"]["shortNames"] == ["kt"]
 
 
-def test_a_watch_comes_in_frames(client: Client) -> None:
+def test_watch_events_are_length_prefixed(client: Client) -> None:
     client.request(f"POST {CONFIG_MAPS}", SENT, body=envelope.encode(config_map("watched")))
     assert client.read_response()[0] == 201
     client.request(
@@ -87,7 +78,7 @@ def test_a_watch_comes_in_frames(client: Client) -> None:
     assert read(event)["metadata"]["name"] == "watched"
 
 
-def test_the_metadata_of_custom_objects_has_a_message(client: Client) -> None:
+def test_custom_resource_metadata_is_available_as_protobuf(client: Client) -> None:
     client.request(f"GET {KITES}", f"Accept: {PROTOBUF};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1")
     code, body = client.read_response()
     found = read(body)
@@ -102,7 +93,7 @@ NO_PROTOBUF = "provided data does not appear to be a protobuf message, expected 
 
 
 @pytest.mark.parametrize(
-    ("body", "told"),
+    ("body", "expected"),
     [
         (
             b"nonsense",
@@ -114,13 +105,13 @@ NO_PROTOBUF = "provided data does not appear to be a protobuf message, expected 
         ),
     ],
 )
-def test_a_broken_body_is_refused_in_the_words_of_go(client: Client, body: bytes, told: str) -> None:
+def test_malformed_body_is_rejected(client: Client, body: bytes, expected: str) -> None:
     client.request(f"POST {CONFIG_MAPS}", SENT, body=body)
-    code, answer = client.read_response()
-    assert (code, json.loads(answer)["message"]) == (400, told)
+    code, response = client.read_response()
+    assert (code, json.loads(response)["message"]) == (400, expected)
 
 
-def test_custom_objects_have_no_messages(client: Client) -> None:
+def test_custom_resources_do_not_support_protobuf(client: Client) -> None:
     client.request(f"POST {KITES}", SENT, body=envelope.encode(config_map("b")))
     code, body = client.read_response()
     assert (code, json.loads(body)["reason"]) == (400, "BadRequest")
@@ -129,6 +120,6 @@ def test_custom_objects_have_no_messages(client: Client) -> None:
     assert (code, read(body)["reason"]) == (406, "NotAcceptable")
 
 
-def test_a_table_has_no_message(client: Client) -> None:
+def test_tables_do_not_support_protobuf(client: Client) -> None:
     client.request(f"GET {CONFIG_MAPS}", f"Accept: {PROTOBUF};as=Table;g=meta.k8s.io;v=v1")
     assert client.read_response()[0] == 406

@@ -1,4 +1,4 @@
-"""What a method and a path ask for."""
+"""Parsing a method and URL into a RequestInfo."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def info_of(line: str) -> RequestInfo:
         ("GET /api/v1/namespaces/default/configmaps/a", "get configmaps/a ns=default"),
     ],
 )
-def test_a_path_below_a_version_is_a_verb_on_a_resource(line: str, expected: str) -> None:
+def test_resource_requests(line: str, expected: str) -> None:
     info = info_of(line)
     assert info.is_resource
     name = f"/{info.name}" if info.name else ""
@@ -71,11 +71,11 @@ def test_a_path_below_a_version_is_a_verb_on_a_resource(line: str, expected: str
 @pytest.mark.parametrize(
     "path", ["/", "/api", "/api/v1", "/apis", "/apis/example.com", "/apis/example.com/v1", "/healthz", "/metrics"]
 )
-def test_other_paths_are_documents_asked_for_by_a_method(path: str) -> None:
+def test_non_resource_requests_use_the_method_as_verb(path: str) -> None:
     assert info_of(f"POST {path}") == RequestInfo("post", path)
 
 
-def test_a_group_and_a_version_are_told() -> None:
+def test_group_and_version() -> None:
     info = info_of(f"GET {NS}/kites")
     assert (info.group, info.version) == ("example.com", "v1")
     assert info_of("GET /api/v1/namespaces").group == ""
@@ -86,11 +86,11 @@ def test_a_name_in_the_path_differs_from_one_in_a_selector() -> None:
     assert not info_of(f"GET {NS}/kites?fieldSelector=metadata.name%3Da").named_in_path
 
 
-def test_a_watch_without_a_resource_cannot_be_made_out() -> None:
-    with pytest.raises(PlainTextError) as refused:
+def test_watch_path_without_a_resource_is_an_error() -> None:
+    with pytest.raises(PlainTextError) as error:
         info_of("GET /apis/example.com/v1/watch")
-    assert refused.value.code == 500
-    assert refused.value.body == (
+    assert error.value.code == 500
+    assert error.value.body == (
         'Internal Server Error: "/apis/example.com/v1/watch": failed to create RequestInfo: '
         "unable to determine kind and namespace from url, /apis/example.com/v1/watch\n"
     )

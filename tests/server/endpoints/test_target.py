@@ -1,4 +1,4 @@
-"""Paths and queries as they stand in request lines."""
+"""Decoding of paths and query strings."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ import pytest
 from crdkit.server.endpoints import target
 
 
-def test_escapes_of_a_path_are_decoded() -> None:
+def test_path_escapes_are_decoded() -> None:
     assert target.split(b"/a%2Fb/%C3%A9?x=%31")[0] == "/a/b/é"
 
 
-def test_a_broken_escape_in_a_path_is_refused() -> None:
+def test_invalid_path_escape_is_rejected() -> None:
     with pytest.raises(target.MalformedPathError):
         target.split(b"/kites/%zz")
 
@@ -26,6 +26,6 @@ def test_a_broken_escape_in_a_path_is_refused() -> None:
         ("", {}),
     ],
 )
-def test_what_cannot_be_read_in_a_query_is_ignored(query: str, values: dict[str, list[str]]) -> None:
+def test_malformed_query_parameters_are_ignored(query: str, values: dict[str, list[str]]) -> None:
     parsed = target.parse_query(query.encode())
     assert {name: list(parsed.all(name)) for name in parsed} == values

@@ -1,4 +1,4 @@
-"""Who may do what, as a client sees it: certificates, and a server that lets everybody do everything."""
+"""Authentication by client certificate, and anonymous access."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ def name(common: str, *organizations: str) -> x509.Name:
 
 
 def issue(
-    folder: Path, issuer: x509.Name, key: ec.EllipticCurvePrivateKey, subject: x509.Name, *, authority: bool = False
+    directory: Path, issuer: x509.Name, key: ec.EllipticCurvePrivateKey, subject: x509.Name, *, ca: bool = False
 ) -> Path:
-    """A certificate, with its key where it is not the issuer's own."""
-    own = key if authority else ec.generate_private_key(ec.SECP256R1())
+    """Write a CA certificate, or a client certificate with its key."""
+    own = key if ca else ec.generate_private_key(ec.SECP256R1())
     now = datetime.now(UTC)
     certificate = (
         x509.CertificateBuilder()
@@ -42,22 +42,22 @@ def issue(
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - timedelta(hours=1))
         .not_valid_after(now + timedelta(hours=1))
-        .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
+        .add_extension(x509.BasicConstraints(ca=ca, path_length=None), critical=True)
         .sign(key, hashes.SHA256())
     )
-    path = folder / ("authority.crt" if authority else "client.pem")
+    path = directory / ("ca.crt" if ca else "client.pem")
     text = certificate.public_bytes(serialization.Encoding.PEM)
-    if not authority:
+    if not ca:
         form = serialization.PrivateFormat.PKCS8
         text += own.private_bytes(serialization.Encoding.PEM, form, serialization.NoEncryption())
     path.write_bytes(text)
     return path
 
 
-async def ask(
+async def send_request(
     address: str, method: str, path: str, body: Any = None, *, certificate: Path | None = None
 ) -> tuple[int, Any]:
-    """One request on a connection of its own, without a token."""
+    """Send one request without a token on a new connection."""
     context = ssl._create_unverified_context()
     if certificate is not None:
         context.load_cert_chain(certificate)
@@ -66,17 +66,17 @@ async def ask(
     content = json.dumps(body).encode() if body is not None else b""
     head = f"{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: {len(content)}\r\nContent-Type: application/json"
     writer.write(f"{head}\r\n\r\n".encode() + content)
-    answer = await reader.read()
+    response = await reader.read()
     writer.close()
-    status, _, rest = answer.partition(b"\r\n")
+    status, _, rest = response.partition(b"\r\n")
     return int(status.split()[1]), json.loads(rest.partition(b"\r\n\r\n")[2])
 
 
 @pytest.fixture
-async def guarded(tmp_path: Path) -> AsyncIterator[tuple[str, Path]]:
-    """A server that takes certificates, and one of carol of the group dev."""
-    key, root = ec.generate_private_key(ec.SECP256R1()), name("authority")
-    authority = issue(tmp_path, root, key, root, authority=True)
+async def server_with_client_ca(tmp_path: Path) -> AsyncIterator[tuple[str, Path]]:
+    """The URL of a server with a client CA, and a certificate for user carol in group dev."""
+    key, root = ec.generate_private_key(ec.SECP256R1()), name("ca")
+    ca = issue(tmp_path, root, key, root, ca=True)
     carol = issue(tmp_path, root, key, name("carol", "dev"))
     server = Server(
         Settings(
@@ -84,7 +84,7 @@ async def guarded(tmp_path: Path) -> AsyncIterator[tuple[str, Path]]:
             port=0,
             certificate=GeneratedCertificate(tmp_path / "tls", "localhost"),
             in_memory=True,
-            client_ca_file=authority,
+            client_ca_file=ca,
         )
     )
     address = await server.start()
@@ -92,22 +92,22 @@ async def guarded(tmp_path: Path) -> AsyncIterator[tuple[str, Path]]:
     await server.stop(seconds=1)
 
 
-async def test_a_certificate_tells_who_asks(guarded: tuple[str, Path]) -> None:
-    url, carol = guarded
-    code, review = await ask(url, "POST", REVIEWS, {}, certificate=carol)
+async def test_certificate_identifies_the_user(server_with_client_ca: tuple[str, Path]) -> None:
+    url, carol = server_with_client_ca
+    code, review = await send_request(url, "POST", REVIEWS, {}, certificate=carol)
     info = review["status"]["userInfo"]
     assert (code, info["username"], info["groups"]) == (201, "carol", ["dev", "system:authenticated"])
     assert info["extra"]["authentication.kubernetes.io/credential-id"][0].startswith("X509SHA256=")
 
 
-async def test_without_one_a_client_is_anonymous(guarded: tuple[str, Path]) -> None:
-    url, _ = guarded
-    assert (await ask(url, "GET", "/version"))[0] == 200
-    code, refused = await ask(url, "GET", "/api")
-    assert (code, refused["message"]) == (403, 'forbidden: User "system:anonymous" cannot get path "/api"')
+async def test_client_without_a_certificate_is_anonymous(server_with_client_ca: tuple[str, Path]) -> None:
+    url, _ = server_with_client_ca
+    assert (await send_request(url, "GET", "/version"))[0] == 200
+    code, error = await send_request(url, "GET", "/api")
+    assert (code, error["message"]) == (403, 'forbidden: User "system:anonymous" cannot get path "/api"')
 
 
-async def test_everybody_may_do_everything_where_roles_do_not_count(tmp_path: Path) -> None:
+async def test_anonymous_can_write_without_rbac(tmp_path: Path) -> None:
     server = Server(
         Settings(
             directory=tmp_path,
@@ -119,7 +119,7 @@ async def test_everybody_may_do_everything_where_roles_do_not_count(tmp_path: Pa
     )
     address = await server.start()
     try:
-        code, created = await ask(
+        code, created = await send_request(
             address.url, "POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": "a"}}
         )
     finally:

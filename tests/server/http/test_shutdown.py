@@ -1,4 +1,4 @@
-"""How a server parts from its clients when it stops."""
+"""Graceful shutdown."""
 
 from __future__ import annotations
 
@@ -20,68 +20,89 @@ LARGE = 700 * 1024
 
 @pytest.fixture(params=[True, False], ids=["tls", "plain"])
 def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
-    """A server that waits for its clients as one does that is no test's."""
+    """A server with the production grace period."""
     monkeypatch.setattr(testing, "GOODBYE_SECONDS", 30.0)
     with Server(tls=request.param) as server:
         yield server
 
 
-def place(server: Server) -> tuple[str, int]:
+def host_port(server: Server) -> tuple[str, int]:
     name, _, port = server.url.partition("://")[2].partition(":")
     return name, int(port)
 
 
 def connected(server: Server) -> socket.socket:
-    """A connection whose end here reads nothing by itself, and keeps little unread."""
+    """Open a connection with a small receive buffer."""
     connection = socket.socket()
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     connection.settimeout(20)
-    connection.connect(place(server))
+    connection.connect(host_port(server))
     return ssl._create_unverified_context().wrap_socket(connection) if server.url.startswith("https:") else connection
 
 
-def ask(connection: socket.socket, server: Server, path: str) -> None:
+def send_request(connection: socket.socket, server: Server, path: str) -> None:
     connection.sendall(f"GET {path} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {server.token}\r\n\r\n".encode())
 
 
-def until_it_stops(server: Server) -> None:
-    """Wait until nobody is let in any more."""
+def wait_until_not_listening(server: Server) -> None:
+    """Wait until the server stops accepting connections."""
     while True:
         try:
-            socket.create_connection(place(server)).close()
+            socket.create_connection(host_port(server)).close()
         except OSError:
             return
 
 
-def test_nobody_is_waited_for_who_has_got_all(server: Server) -> None:
+def test_idle_connections_do_not_delay_shutdown(server: Server) -> None:
     idle = [connected(server) for _ in range(10)]
     for connection in idle:
-        ask(connection, server, "/readyz")
+        send_request(connection, server, "/readyz")
         assert connection.recv(12) == b"HTTP/1.1 200"
-    began = time.monotonic()
+    started = time.monotonic()
     server.stop()
-    assert time.monotonic() - began < 1
+    assert time.monotonic() - started < 1
     for connection in idle:
         connection.close()
 
 
 @pytest.mark.parametrize("count", [1, 8], ids=["all-written", "being-written"])
-def test_who_reads_slowly_still_gets_all(server: Server, count: int) -> None:
+def test_slow_reader_receives_the_whole_response(server: Server, count: int) -> None:
     for number in range(count):
         body = {"metadata": {"name": f"a{number}"}, "data": {"a": "x" * LARGE}}
         assert server.request("POST", CONFIG_MAPS, body).code == 201
     connection = connected(server)
-    ask(connection, server, CONFIG_MAPS)
+    send_request(connection, server, CONFIG_MAPS)
     assert connection.recv(12) == b"HTTP/1.1 200"
     stopping = threading.Thread(target=server.stop)
     stopping.start()
-    until_it_stops(server)
-    answer = bytearray()
+    wait_until_not_listening(server)
+    response = bytearray()
     while part := connection.recv(256 * 1024):
-        answer += part
+        response += part
     stopping.join()
     connection.close()
-    body = json.loads(answer.partition(b"\r\n\r\n")[2])
+    body = json.loads(response.partition(b"\r\n\r\n")[2])
     assert [len(item["data"]["a"]) for item in body["items"] if item["metadata"]["name"] != "kube-root-ca.crt"] == [
         LARGE
     ] * count
+
+
+def test_watches_and_silent_connections_do_not_delay_shutdown(server: Server) -> None:
+    with socket.create_connection(host_port(server)), connected(server) as watch:
+        send_request(watch, server, f"{CONFIG_MAPS}?watch=1")
+        assert watch.recv(12) == b"HTTP/1.1 200"
+        started = time.monotonic()
+        server.stop()
+        assert time.monotonic() - started < 5
+        assert b"".join(iter(lambda: watch.recv(4096), b"")).endswith(b"0\r\n\r\n")
+
+
+def test_stalled_watch_is_aborted(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.server.http.listener.SHUTDOWN_WRITE_TIMEOUT", 0.1)
+    with connected(server) as watch:
+        send_request(watch, server, f"{CONFIG_MAPS}?watch=1")
+        for number in range(12):
+            server.request("POST", CONFIG_MAPS, {"metadata": {"name": f"a{number}"}, "data": {"a": "x" * LARGE}})
+        started = time.monotonic()
+        server.stop()
+        assert time.monotonic() - started < 5

@@ -1,4 +1,4 @@
-"""The identity that a server makes for itself."""
+"""Generated and provided serving certificates."""
 
 from __future__ import annotations
 
@@ -10,53 +10,71 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.server.http.tls import GeneratedCertificate
+from crdkit.server.http.tls import GeneratedCertificate, ProvidedCertificate
 
 SERVE = """
 import sys
 from pathlib import Path
 from crdkit.server.http.tls import GeneratedCertificate
-if {alone}:
+if {without_subprocess}:
     sys.executable = "/nowhere/python"
 GeneratedCertificate(Path({directory!r}), "127.0.0.1").load()
 print("cryptography" in sys.modules)
 """
 
 
-@pytest.mark.parametrize("alone", [False, True])
-def test_what_makes_certificates_is_not_loaded_where_another_process_can_do_it(tmp_path: Path, alone: bool) -> None:
-    code = SERVE.format(alone=alone, directory=str(tmp_path / "identity"))
+@pytest.mark.parametrize("without_subprocess", [False, True])
+def test_cryptography_is_imported_only_if_the_subprocess_fails(tmp_path: Path, without_subprocess: bool) -> None:
+    code = SERVE.format(without_subprocess=without_subprocess, directory=str(tmp_path / "certificate"))
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout == f"{alone}\n"
-    ssl.create_default_context(cafile=str(tmp_path / "identity" / "ca.crt")).load_cert_chain(
-        tmp_path / "identity" / "server.crt"
+    assert done.stdout == f"{without_subprocess}\n"
+    ssl.create_default_context(cafile=str(tmp_path / "certificate" / "ca.crt")).load_cert_chain(
+        tmp_path / "certificate" / "server.crt"
     )
-    assert (tmp_path / "identity" / "server.crt").stat().st_mode & 0o077 == 0
+    assert (tmp_path / "certificate" / "server.crt").stat().st_mode & 0o077 == 0
 
 
-def test_what_serves_is_kept(tmp_path: Path) -> None:
-    known = authority_of(tmp_path)
-    assert authority_of(tmp_path) == known
+def test_valid_certificate_is_reused(tmp_path: Path) -> None:
+    original = load_ca(tmp_path)
+    assert load_ca(tmp_path) == original
 
 
 @pytest.mark.parametrize("name", ["ca.crt", "server.crt"])
 @pytest.mark.parametrize("damage", ["emptied", "removed", "foreign"])
-def test_an_identity_that_nobody_would_trust_is_made_anew(tmp_path: Path, name: str, damage: str) -> None:
-    known = authority_of(tmp_path / "ours")
+def test_invalid_certificate_is_replaced(tmp_path: Path, name: str, damage: str) -> None:
+    original = load_ca(tmp_path / "ours")
     file = tmp_path / "ours" / name
     if damage == "emptied":
         file.write_bytes(b"")
     elif damage == "removed":
         file.unlink()
     else:
-        authority_of(tmp_path / "other")
+        load_ca(tmp_path / "other")
         shutil.copy(tmp_path / "other" / name, file)
-    made = authority_of(tmp_path / "ours")
-    assert made not in {known, b""}
-    assert authority_of(tmp_path / "ours") == made
+    replacement = load_ca(tmp_path / "ours")
+    assert replacement not in {original, b""}
+    assert load_ca(tmp_path / "ours") == replacement
 
 
-def authority_of(directory: Path) -> bytes:
-    identity = GeneratedCertificate(directory, "127.0.0.1")
-    identity.load()
-    return identity.ca_file.read_bytes()
+def load_ca(directory: Path) -> bytes:
+    certificate = GeneratedCertificate(directory, "127.0.0.1")
+    certificate.load()
+    return certificate.ca_file.read_bytes()
+
+
+@pytest.mark.parametrize(
+    ("cert", "key", "at_fault", "message"),
+    [
+        ("a/hosts.json", "a/server.crt", "a/hosts.json", "no PEM certificates found"),
+        ("a/server.crt", "a/ca.crt", "a/ca.crt", "not an unencrypted PEM private key"),
+        ("a/server.crt", "b/server.crt", "b/server.crt", "not an unencrypted PEM private key"),
+    ],
+)
+def test_provided_certificate_errors_name_the_file(
+    tmp_path: Path, cert: str, key: str, at_fault: str, message: str
+) -> None:
+    load_ca(tmp_path / "a")
+    load_ca(tmp_path / "b")
+    with pytest.raises(OSError, match=message) as error:
+        ProvidedCertificate(tmp_path / cert, tmp_path / key).load()
+    assert error.value.filename == str(tmp_path / at_fault)

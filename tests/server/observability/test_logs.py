@@ -1,4 +1,4 @@
-"""The access log and the audit log."""
+"""The access log, the audit log and the version usage report."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from crdkit.server.observability.access_log import AccessLog
 from crdkit.server.observability.audit_log import AuditLog
 from crdkit.server.observability.log_writer import LogWriter, RotatingFile
 from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
-from tests.server.conftest import KITES
+from tests.server.conftest import KITES, wait_until
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 
@@ -32,7 +32,7 @@ def get_request(
     return request
 
 
-def test_a_line_tells_who_asked_for_what_and_how_that_went(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
+def test_access_log_format(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     log = AccessLog()
     log.observe(get_request(agent=b"curl 8"), HttpResponse(b"", 200), 0.0123)
     log.observe(get_request("/version", agent=b'two words\n"\xff'), HttpResponse(b"", 403), 0.5)
@@ -44,18 +44,18 @@ def test_a_line_tells_who_asked_for_what_and_how_that_went(capfdbinary: pytest.C
     ]
 
 
-def test_an_event_tells_a_request_at_the_level_of_metadata(tmp_path: Path) -> None:
+def test_audit_event_format(tmp_path: Path) -> None:
     path = tmp_path / "audit.log"
     log = AuditLog(path)
-    asked = get_request(query="watch=1&fieldSelector=metadata.name%3Da")
-    asked.user = User("bob")
+    request = get_request(query="watch=1&fieldSelector=metadata.name%3Da")
+    request.user = User("bob")
     status = {"status": "Failure", "message": "no", "reason": "Forbidden"}
-    log.observe(asked, HttpResponse(b"", 403, status=status), 0.25)
+    log.observe(request, HttpResponse(b"", 403, status=status), 0.25)
     log.close()
     (event,) = [json.loads(line) for line in path.read_text().splitlines()]
-    received, answered = event.pop("requestReceivedTimestamp"), event.pop("stageTimestamp")
+    received, completed = event.pop("requestReceivedTimestamp"), event.pop("stageTimestamp")
     assert TIME.fullmatch(received)
-    assert received < answered
+    assert received < completed
     assert event == {
         "kind": "Event",
         "apiVersion": "audit.k8s.io/v1",
@@ -80,24 +80,24 @@ def test_an_event_tells_a_request_at_the_level_of_metadata(tmp_path: Path) -> No
     assert path.stat().st_mode & 0o077 == 0
 
 
-def test_what_does_not_fit_is_counted_and_dropped() -> None:
-    goes_on, began = threading.Event(), threading.Event()
+def test_lines_beyond_the_buffer_are_dropped() -> None:
+    proceed, started = threading.Event(), threading.Event()
 
     def write(data: bytes) -> None:
-        began.set()
-        goes_on.wait(5)
+        started.set()
+        proceed.wait(5)
 
     writer = LogWriter(write, max_bytes=10)
     writer.put(b"written\n")
-    assert began.wait(5)
+    assert started.wait(5)
     for _ in range(5):
         writer.put(b"more\n")
     assert writer.dropped == 3
-    goes_on.set()
+    proceed.set()
     writer.close()
 
 
-def test_a_full_disk_ends_nothing(caplog: pytest.LogCaptureFixture) -> None:
+def test_logging_resumes_after_a_full_disk(caplog: pytest.LogCaptureFixture) -> None:
     written: list[bytes] = []
 
     def write(data: bytes) -> None:
@@ -108,15 +108,14 @@ def test_a_full_disk_ends_nothing(caplog: pytest.LogCaptureFixture) -> None:
 
     writer = LogWriter(write)
     writer.put(b"lost\n")
-    while not writer.dropped:
-        pass
+    wait_until(lambda: writer.dropped)
     writer.put(b"kept\n")
     writer.close()
     assert (writer.dropped, b"".join(written)) == (1, b"kept\n")
     assert caplog.messages == ["cannot write log lines: [Errno 28] No space left on device"]
 
 
-def test_a_large_file_is_put_aside(tmp_path: Path) -> None:
+def test_full_file_is_rotated(tmp_path: Path) -> None:
     path = tmp_path / "log"
     file = RotatingFile(path, max_bytes=10)
     for line in (b"one\n", b"two\n", b"three\n", b"four\n", b"five\n"):
@@ -125,7 +124,7 @@ def test_a_large_file_is_put_aside(tmp_path: Path) -> None:
     assert b"".join(read_audit_log(path)) == b"three\nfour\nfive\n"
 
 
-def log_of(path: Path) -> Path:
+def write_audit_log(path: Path) -> Path:
     log = AuditLog(path)
     for version, agent in (
         ("v1", b"kopf/1.38"),
@@ -143,8 +142,8 @@ def log_of(path: Path) -> Path:
     return path
 
 
-def test_the_audit_log_tells_who_asks_for_which_version(tmp_path: Path) -> None:
-    path = log_of(tmp_path / "audit.log")
+def test_usage_is_grouped_by_version_and_client(tmp_path: Path) -> None:
+    path = write_audit_log(tmp_path / "audit.log")
     bad = [
         b'{"half": "example.com',
         b"[]\n",
@@ -152,8 +151,8 @@ def test_the_audit_log_tells_who_asks_for_which_version(tmp_path: Path) -> None:
         b"\xff\n",
         b'{"kind":"Event"}\n',
     ]
-    found, events, unread = summarize_usage([*read_audit_log(path), *bad, b"\n"], "example.com", "kites")
-    assert (events, unread) == (5, len(bad))
+    found, events, invalid_lines = summarize_usage([*read_audit_log(path), *bad, b"\n"], "example.com", "kites")
+    assert (events, invalid_lines) == (5, len(bad))
     assert summarize_usage(read_audit_log(path), "example.org", "kites") == ([], 5, 0)
     assert [(one.version, one.user, one.agent, one.requests) for one in found] == [
         ("v1", "alice", "kopf/1.38", 1),
@@ -164,11 +163,11 @@ def test_the_audit_log_tells_who_asks_for_which_version(tmp_path: Path) -> None:
     assert isinstance(found[0], VersionUsage)
 
 
-def test_the_command_prints_them(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    path = log_of(tmp_path / "audit.log")
+def test_versions_command_prints_usage(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = write_audit_log(tmp_path / "audit.log")
     main(["versions", "kites.example.com", "--audit-log-path", str(path)], standalone_mode=False)
-    told = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "<time>             ", capsys.readouterr().out)
-    assert told.splitlines() == [
+    output = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "<time>             ", capsys.readouterr().out)
+    assert output.splitlines() == [
         "VERSION  REQUESTS  LAST                 USER   AGENT",
         "v1       1         <time>               alice  kopf/1.38",
         "v1beta1  2         <time>               alice  old/0.1",
@@ -179,8 +178,8 @@ def test_the_command_prints_them(tmp_path: Path, capsys: pytest.CaptureFixture[s
     assert (one["version"], one["requests"]) == ("v1", 1)
 
 
-def test_the_command_tells_what_it_could_not_read(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    path = log_of(tmp_path / "audit.log")
+def test_versions_command_reports_invalid_lines(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = write_audit_log(tmp_path / "audit.log")
     with path.open("ab") as file:
         file.write(b'{"kind":"Eve')
     main(["versions", "ferries.example.com", "--audit-log-path", str(path)], standalone_mode=False)
@@ -191,7 +190,7 @@ def test_the_command_tells_what_it_could_not_read(tmp_path: Path, capsys: pytest
 
 
 @pytest.mark.parametrize("content", [b"", b"# A page\n\nof example.com\n", bytes(range(256)) * 9])
-def test_what_is_no_audit_log_tells_of_nobody_and_fails(
+def test_versions_command_fails_without_audit_events(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], content: bytes
 ) -> None:
     (tmp_path / "page").write_bytes(content)

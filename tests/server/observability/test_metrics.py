@@ -1,4 +1,4 @@
-"""What is counted, and how it is told."""
+"""Request metrics and the /metrics endpoint."""
 
 from __future__ import annotations
 
@@ -23,25 +23,29 @@ def http_request(
     return HttpRequest(method, path, Query.parse(query), Headers(headers), info=parse(method, path), routed=routed)
 
 
-def noted(*requests: HttpRequest, code: int = 200) -> dict[RequestLabels, int]:
+def count_requests(*requests: HttpRequest, code: int = 200) -> dict[RequestLabels, int]:
     metrics = Metrics(lambda group, version, resource: (group, version, resource) == ("example.com", "v1", "kites"))
     for one in requests:
         metrics.observe(one, HttpResponse(b"", code), 0.03)
     return {key: series.count for key, series in metrics.series().items()}
 
 
-def test_requests_are_counted_by_what_they_ask() -> None:
-    assert noted(http_request("GET", f"{KITES}/a"), http_request("GET", f"{KITES}/b"), http_request("GET", KITES)) == {
+def test_requests_are_counted_by_verb_and_scope() -> None:
+    assert count_requests(
+        http_request("GET", f"{KITES}/a"), http_request("GET", f"{KITES}/b"), http_request("GET", KITES)
+    ) == {
         RequestLabels("get", "example.com", "v1", "kites", "", "resource", "", 200): 2,
         RequestLabels("list", "example.com", "v1", "kites", "", "namespace", "", 200): 1,
     }
 
 
-def test_apply_and_dry_run_are_told_apart() -> None:
+def test_apply_and_dry_run_labels() -> None:
     applied = http_request(
         "PATCH", f"{KITES}/a", (b"content-type", b"application/apply-patch+yaml"), query="dryRun=All&dryRun=All"
     )
-    assert noted(applied) == {RequestLabels("apply", "example.com", "v1", "kites", "", "resource", "All", 200): 1}
+    assert count_requests(applied) == {
+        RequestLabels("apply", "example.com", "v1", "kites", "", "resource", "All", 200): 1
+    }
 
 
 @pytest.mark.parametrize(
@@ -53,11 +57,11 @@ def test_apply_and_dry_run_are_told_apart() -> None:
         ("/healthz", RequestLabels("get", "", "", "", "/healthz", "", "", 404)),
     ],
 )
-def test_what_clients_make_up_makes_no_series(path: str, key: RequestLabels) -> None:
-    assert noted(http_request("GET", path, routed=False), code=404) == {key: 1}
+def test_unserved_names_do_not_become_labels(path: str, key: RequestLabels) -> None:
+    assert count_requests(http_request("GET", path, routed=False), code=404) == {key: 1}
 
 
-def test_a_request_is_put_below_the_next_bound() -> None:
+def test_latency_buckets() -> None:
     metrics = Metrics(lambda *_: True)
     for seconds in (0.001, 0.005, 0.03, 100):
         metrics.observe(http_request("GET", f"{KITES}/a"), HttpResponse(b"", 200), seconds)
@@ -65,14 +69,14 @@ def test_a_request_is_put_below_the_next_bound() -> None:
     assert (series.buckets[0], series.buckets[2], series.buckets[-1], series.count) == (2, 1, 1, 4)
 
 
-def test_there_are_no_more_series_than_the_bound() -> None:
+def test_number_of_series_is_bounded() -> None:
     metrics = Metrics(lambda *_: True)
     for code in range(MAX_SERIES + 10):
         metrics.observe(http_request("GET", f"{KITES}/a"), HttpResponse(b"", code), 0.01)
     assert len(metrics.series()) == MAX_SERIES
 
 
-def test_the_series_of_what_is_served_no_more_are_dropped() -> None:
+def test_series_of_deleted_resources_are_dropped() -> None:
     served = True
     metrics = Metrics(lambda *_: served)
     for code in range(SWEEP_EVERY - 1):
@@ -113,15 +117,15 @@ def value(samples: list[tuple[dict[str, str], float]], **labels: Any) -> list[fl
     return [number for found, number in samples if labels.items() <= found.items()]
 
 
-def test_the_metrics_of_a_server_can_be_read(server: Server) -> None:
+def test_metrics_can_be_scraped(server: Server) -> None:
     server.request("GET", "/apis/example.com/v1beta1/namespaces/default/kites/a")
     server.request("GET", f"{KITES}/none")
     metrics = scrape(server)
-    about = {"group": "example.com", "version": "v1", "resource": "kites", "component": "apiserver"}
-    assert value(metrics["apiserver_request_total"], **about, verb="POST", code="201", scope="namespace") == [2]
-    assert value(metrics["apiserver_request_total"], **about, verb="GET", code="404", scope="resource") == [1]
-    assert value(metrics["apiserver_request_duration_seconds_count"], **about, verb="POST") == [2]
-    assert value(metrics["apiserver_request_duration_seconds_bucket"], **about, verb="POST", le="+Inf") == [2]
+    labels = {"group": "example.com", "version": "v1", "resource": "kites", "component": "apiserver"}
+    assert value(metrics["apiserver_request_total"], **labels, verb="POST", code="201", scope="namespace") == [2]
+    assert value(metrics["apiserver_request_total"], **labels, verb="GET", code="404", scope="resource") == [1]
+    assert value(metrics["apiserver_request_duration_seconds_count"], **labels, verb="POST") == [2]
+    assert value(metrics["apiserver_request_duration_seconds_bucket"], **labels, verb="POST", le="+Inf") == [2]
     deprecated = {
         "group": "example.com",
         "version": "v1beta1",
@@ -135,7 +139,7 @@ def test_the_metrics_of_a_server_can_be_read(server: Server) -> None:
     assert metrics["process_resident_memory_bytes"][0][1] > 0
 
 
-def test_a_definition_that_cannot_be_converted_is_counted_all_the_same(server: Server) -> None:
+def test_crd_with_a_broken_conversion_webhook_is_counted(server: Server) -> None:
     broken = kite_crd()
     broken["metadata"]["name"] = "boats.example.com"
     broken["spec"]["names"] = {"plural": "boats", "kind": "Boat"}
@@ -152,7 +156,7 @@ def test_a_definition_that_cannot_be_converted_is_counted_all_the_same(server: S
     assert value(scrape(server)["apiserver_request_total"], resource="boats", code="500") == [1]
 
 
-def test_the_metrics_are_not_for_everybody(server: Server) -> None:
+def test_metrics_require_authorization(server: Server) -> None:
     client = Client(server)
     client.token = "alice"
     client.request("GET /metrics")

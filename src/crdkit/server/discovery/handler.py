@@ -55,7 +55,7 @@ class DiscoveryHandler:
             negotiation.check_route_produces(accept, OBJECT_TYPES)
         if (media_type := _negotiate(accept, {})) is None:
             raise negotiation.not_acceptable(OBJECT_TYPES)
-        return HttpResponse(await render(json.encode(document), media_type), content_type=media_type)
+        return HttpResponse(await render(json.encode(document), media_type, self._kube), content_type=media_type)
 
     def _document(self, segments: list[str]) -> JsonObject | None:
         match segments:
@@ -82,7 +82,7 @@ class DiscoveryHandler:
         content_type = media_type + "".join(f";{name}={value}" for name, value in _AGGREGATED.items())
         if request.headers.get(b"if-none-match") == etag:
             return HttpResponse(b"", 304, content_type, "public", headers)
-        return HttpResponse(await render(document, media_type), 200, content_type, "public", headers)
+        return HttpResponse(await render(document, media_type, self._kube), 200, content_type, "public", headers)
 
 
 def _negotiate(accept: str, parameters: Mapping[str, str]) -> str | None:

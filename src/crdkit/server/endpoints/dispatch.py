@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from crdkit.meta.status import StatusError
 from crdkit.registry.encoding import bodies
@@ -86,7 +87,7 @@ class Dispatcher:
 
     def _start_watch(self, watch: WatchResponse, media: Media) -> HttpResponse:
         content_type = negotiation.stream_type(media)
-        transcode = rendering.render_protobuf_events if media.type == PROTOBUF else None
+        transcode = partial(rendering.render_protobuf_events, self._registry.kube) if media.type == PROTOBUF else None
         stream = WatchStream(watch.events, watch.timeout, self._watches, transcode)
         if self._stopping:
             stream.end()

@@ -10,6 +10,7 @@ from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, failure
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 from crdkit.server.endpoints.request_info import RequestInfo
@@ -63,6 +64,8 @@ class HttpRequest:
     """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
 
     audit_id: str = ""
+    kube: KubeVersion = DEFAULT
+    """The Kubernetes version that the server emulates."""
     info: RequestInfo = _UNRESOLVED
     authenticated_user: User | None = None
     user: User = ANONYMOUS

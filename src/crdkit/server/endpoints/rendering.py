@@ -5,10 +5,12 @@ from __future__ import annotations
 import re
 import zlib
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.meta.offload import run_by_size, run_in_thread
+from crdkit.meta.version import KubeVersion
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 
 # Larger documents take more than about 10 ms and are converted in a worker thread.
@@ -19,20 +21,20 @@ _TOKEN: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++'
 _GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
 
 
-async def render(document: bytes, media_type: str, *, pretty: bool = False) -> bytes:
+async def render(document: bytes, media_type: str, kube: KubeVersion, *, pretty: bool = False) -> bytes:
     """Convert compact JSON to a media type. Compact JSON ends with a newline and indented JSON does not."""
     if media_type == YAML:
         return await _convert(_to_yaml, document, _MAX_INLINE_YAML_BYTES)
     if media_type == PROTOBUF:
-        return await _convert(_to_protobuf, document)
+        return await _convert(partial(_to_protobuf, kube), document)
     if pretty:
         return await _convert(indent, document)
     return document if document.endswith(b"\n") else document + b"\n"
 
 
-async def render_protobuf_events(lines: bytes) -> bytes:
+async def render_protobuf_events(kube: KubeVersion, lines: bytes) -> bytes:
     """Convert watch events from lines of JSON to length-prefixed protobuf frames."""
-    return await _convert(_to_frames, lines)
+    return await _convert(partial(_to_frames, kube), lines)
 
 
 async def _convert(convert: Callable[[bytes], bytes], data: bytes, max_inline: int = _MAX_INLINE_BYTES) -> bytes:
@@ -45,21 +47,24 @@ def _to_yaml(document: bytes) -> bytes:
     return yaml_writer.encode(json.decode(document))
 
 
-def _to_protobuf(document: bytes) -> bytes:
+def _to_protobuf(kube: KubeVersion, document: bytes) -> bytes:
     from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
 
-    return envelope.encode(json.decode(document))
+    return envelope.encode(json.decode(document), kube)
 
 
-def _to_frames(lines: bytes) -> bytes:
+def _to_frames(kube: KubeVersion, lines: bytes) -> bytes:
     from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
 
-    return b"".join([envelope.encode_watch_event(json.decode(line)) for line in lines.splitlines()])
+    return b"".join([envelope.encode_watch_event(json.decode(line), kube) for line in lines.splitlines()])
 
 
 def indent(document: bytes) -> bytes:
-    """Indent JSON by two spaces, preserving the exact spelling of numbers and strings."""
-    output = bytearray()
+    """Indent JSON by two spaces, preserving the exact spelling of numbers and strings.
+
+    A document so deeply nested that indentation would inflate it more than twentyfold is returned unchanged.
+    """
+    output, max_size = bytearray(), max(20 * len(document), _MAX_INLINE_BYTES)
     depth, previous = 0, b""
     for match in _TOKEN.finditer(document):
         token = match[0]
@@ -67,6 +72,8 @@ def indent(document: bytes) -> bytes:
         depth += opened - closing
         if opened != closing or previous == b",":  # an empty object or array stays on one line
             output += b"\n" + b"  " * depth
+            if len(output) > max_size:
+                return document
         output += b": " if token == b":" else token
         previous = token
     return bytes(output)

@@ -21,7 +21,7 @@ async def render_body(request: HttpRequest, body: bytes | ChunkedBody, media: Me
         if media.type == JSON and not pretty:
             return body.followed_by(b"\n")
         body = b"".join(body)
-    return await rendering.render(body, media.type, pretty=pretty)
+    return await rendering.render(body, media.type, request.kube, pretty=pretty)
 
 
 async def error_response(request: HttpRequest, error: StatusError, *headers: tuple[str, str]) -> HttpResponse:

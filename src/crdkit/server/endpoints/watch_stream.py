@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 class WatchStream:
     """Yields encoded watch events until they run out, ``timeout`` seconds pass, or `end` is called.
 
-    The stream is a member of ``open_streams`` until it is closed. ``transcode`` converts lines of JSON to another format.
+    The stream is a member of ``open_streams`` until it is closed. ``transcode`` converts the events from JSON.
     """
 
     def __init__(

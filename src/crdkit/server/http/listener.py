@@ -139,7 +139,10 @@ class Listener:
         """Return whether another connection fits, after closing an idle one if necessary."""
         if len(self._connections) + len(self._handshakes) < self._max_connections:
             return True
-        idle = [connection for connection in self._connections.union(self._handshakes) if not connection.busy]
+        connections = self._connections.union(self._handshakes)  # a new connection is briefly in both
+        if len(connections) < self._max_connections:
+            return True
+        idle = [connection for connection in connections if not connection.busy]
         if not idle:
             return False
         # Connections that never sent a request go first, unless they are few enough to be ordinary new clients.
