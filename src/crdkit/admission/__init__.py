@@ -1,0 +1,1 @@
+"""Dynamic admission control: mutating and validating webhooks and CEL policies."""

@@ -7,8 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit.admission.attributes import Attributes, Target
 from crdkit.admission.configurations import KINDS, Configurations
+from crdkit.admission.context import PluginContext
 from crdkit.admission.matching import rule_covers
 from crdkit.admission.namespaces import Namespaces
+from crdkit.admission.params import ParamSource
 from crdkit.auth.authorization import Authorizer
 from crdkit.meta.version import KubeVersion
 from crdkit.storage.cache import Cache
@@ -16,7 +18,6 @@ from crdkit.webhooks.caller import Caller
 
 if TYPE_CHECKING:
     from crdkit.admission.chain import Chain
-    from crdkit.admission.policies.params import ParamSource
 
 # Admission does not apply to its own configuration, so a broken webhook can always be removed.
 _EXEMPT: Final = frozenset((kind.group, kind.plural) for kind in KINDS)
@@ -29,11 +30,7 @@ class Admission:
         self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource
     ) -> None:
         self.configurations = Configurations(cache)
-        self._namespaces = Namespaces(cache)
-        self._kube = kube
-        self._caller = caller
-        self._authorizer = authorizer
-        self._source = source
+        self._context = PluginContext(kube, caller, authorizer, Namespaces(cache), source)
 
     def matches(self, target: Target, operation: str, subresource: str) -> bool:
         """Return whether any webhook or policy could match this operation (CREATE, UPDATE or DELETE) on a resource.
@@ -63,9 +60,7 @@ class Admission:
     def _chain(self) -> Chain:
         from crdkit.admission.chain import Chain  # noqa: PLC0415 (CEL is slow to import)
 
-        return Chain(
-            self.configurations, self._namespaces, self._caller, self._authorizer, source=self._source, kube=self._kube
-        )
+        return Chain(self.configurations, self._context)
 
 
 def _is_exempt(target: Target) -> bool:

@@ -1,4 +1,4 @@
-"""What admission is told of a request: the operation, the object as it was and as it is to be, who asks, and what is known of the kind."""
+"""The description of a request that admission plugins receive."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ DELETE: Final = "DELETE"
 
 
 class GroupVersionKind(NamedTuple):
-    """A kind in a version of its group."""
+    """Identifies a kind in one API version."""
 
     group: str
     version: str
@@ -26,61 +26,56 @@ class GroupVersionKind(NamedTuple):
 
     @property
     def api_version(self) -> str:
+        """The ``apiVersion`` of objects of this kind."""
         return f"{self.group}/{self.version}" if self.group else self.version
-
-    def json(self) -> JsonObject:
-        return {"group": self.group, "version": self.version, "kind": self.kind}
 
 
 class GroupVersionResource(NamedTuple):
-    """A resource in a version of its group."""
+    """Identifies a resource in one API version."""
 
     group: str
     version: str
     resource: str
 
-    def json(self) -> JsonObject:
-        return {"group": self.group, "version": self.version, "resource": self.resource}
-
 
 class EquivalentResource(NamedTuple):
-    """A version in which a resource is served, and the kind of its objects there."""
+    """One version under which a resource is served, and the kind of its objects in that version."""
 
     resource: GroupVersionResource
     kind: GroupVersionKind
 
 
 class Target(Protocol):
-    """The resource that a request is about, as far as admission has to know it."""
+    """The resource or subresource being written, with the operations that admission needs on its objects."""
 
     requested: EquivalentResource
-    """The version that the request names."""
+    """The version in the request URL."""
     equivalents: Sequence[EquivalentResource]
-    """All versions that the resource is served in, for the subresource asked for."""
+    """Every version that serves this resource or subresource, for ``matchPolicy: Equivalent``."""
 
     becomes_unstructured: bool
-    """Whether a patched object is of another type in the real server's memory, and so always another one, until it is restored."""
+    """Whether kube-apiserver decodes a patched object into another Go type, making any patch count as a change."""
 
     async def to_request_version(self, obj: JsonObject) -> JsonObject:
-        """An object that was changed, in whatever version it is, as one of the version that the request names. Raises `ConversionFailed`."""
+        """Convert a mutated object of any version to the requested version. Raises `ConversionFailed`."""
         ...
 
-    async def convert(self, obj: JsonObject, wanted: GroupVersionKind) -> JsonObject:
-        """An object in another version. Raises `ConversionFailed`."""
+    async def convert(self, obj: JsonObject, kind: GroupVersionKind, /) -> JsonObject:
+        """Convert an object to another version. Raises `ConversionFailed`."""
         ...
 
     def apply_defaults(self, obj: JsonObject) -> JsonObject:
-        """A patched object with its defaults, in whatever version it is. Raises a `Refusal` for what is no such object."""
+        """Decode a patched object of any version and apply its defaults. Raises `StatusError` if it is undecodable."""
         ...
 
     def merge_type(self, kind: GroupVersionKind) -> Type | None:
-        """How the parts of an object in that version are merged; None if that is not known."""
+        """Return the server-side apply schema of a version, or None if it is unknown."""
         ...
 
 
 @record(frozen=False)
 class Attributes:
-    """One request as admission sees it. ``warnings`` and ``annotations`` grow; ``obj`` is replaced by what mutations make of it."""
+    """A request under admission. Plugins replace ``obj`` and add to ``warnings`` and ``annotations``."""
 
     target: Target
     operation: str
@@ -94,13 +89,36 @@ class Attributes:
     user: User
     warnings: list[str] = field(default_factory=list)
     annotations: dict[str, str] = field(default_factory=dict)
-    """For audits."""
+    """Annotations for the audit log."""
 
     @property
     def group_resource(self) -> GroupResource:
-        place = self.target.requested.resource
-        return GroupResource(place.group, place.resource)
+        """The requested resource, for error messages."""
+        requested = self.target.requested.resource
+        return GroupResource(requested.group, requested.resource)
 
     @property
     def is_namespace_resource(self) -> bool:
+        """Whether the object being written is a Namespace."""
         return self.target.requested.resource[::2] == ("", "namespaces")
+
+    def admission_request(self, matched: EquivalentResource) -> JsonObject:
+        """Return the AdmissionRequest for a webhook or policy that matched this version, without uid and objects."""
+        user = self.user
+        extra = {key: list(values) for key, values in user.extra.items()}
+        user_info = {"username": user.name, "uid": user.uid, "groups": list(user.groups), "extra": extra}
+        request = {
+            "kind": matched.kind._asdict(),
+            "resource": matched.resource._asdict(),
+            "subResource": self.subresource,
+            "requestKind": self.target.requested.kind._asdict(),
+            "requestResource": self.target.requested.resource._asdict(),
+            "requestSubResource": self.subresource,
+            "name": self.name,
+            "namespace": self.namespace,
+            "operation": self.operation,
+            "userInfo": {key: value for key, value in user_info.items() if value},
+            "dryRun": self.dry_run,
+            "options": self.options,
+        }
+        return {key: value for key, value in request.items() if value != ""}

@@ -1,57 +1,102 @@
-"""All that have a say in a request, one after the other, as a real server has them in order."""
+"""Run the admission plugins in kube-apiserver's order: in each phase, policies come before webhooks."""
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping, Sequence
+from typing import Generic, TypeVar
+
 from crdkit.admission.attributes import Attributes
 from crdkit.admission.configurations import Configurations
-from crdkit.admission.inforce import InForce
-from crdkit.admission.namespaces import Namespaces
-from crdkit.admission.policies.mutating_plugin import MutatingPolicies
-from crdkit.admission.policies.params import ParamSource
-from crdkit.admission.policies.validating_plugin import ValidatingPolicies
-from crdkit.admission.reinvocation import Reinvocation, Round
-from crdkit.admission.webhooks.mutating import MutatingWebhooks
-from crdkit.admission.webhooks.validating import ValidatingWebhooks
-from crdkit.auth.authorization import Authorizer
+from crdkit.admission.context import PluginContext
+from crdkit.admission.policies.mutating_plugin import run_mutating_policies
+from crdkit.admission.policies.mutating_policy import MutatingPolicy
+from crdkit.admission.policies.policy import Binding, Policy
+from crdkit.admission.policies.validating_plugin import run_validating_policies
+from crdkit.admission.policies.validating_policy import ValidatingPolicy
+from crdkit.admission.reinvocation import Reinvocation
+from crdkit.admission.webhooks.mutating import run_mutating_webhooks
+from crdkit.admission.webhooks.validating import run_validating_webhooks
+from crdkit.admission.webhooks.webhook import Webhook
+from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.webhooks.caller import Caller
+from crdkit.scheme import kinds
+
+T = TypeVar("T")
+P = TypeVar("P", bound=Policy)
+
+
+class _Instances(Generic[T]):
+    """The runtime form of each object of one kind. Unchanged objects keep theirs, with its compiled expressions."""
+
+    def __init__(self, kind: kinds.BuiltinKind, build: Callable[[JsonObject, KubeVersion], T]) -> None:
+        self._kind, self._build = kind, build
+        self._built: dict[str, tuple[JsonObject, T]] = {}
+
+    def refresh(self, configurations: Configurations, kube: KubeVersion) -> list[T]:
+        """Return the instances for the current objects, sorted by name."""
+        previous, self._built = self._built, {}
+        for name, obj in sorted(configurations.objects(self._kind).items()):
+            cached = previous.get(name)
+            self._built[name] = cached if cached and cached[0] is obj else (obj, self._build(obj, kube))
+        return [instance for _, instance in self._built.values()]
+
+
+class _Phase(Generic[P]):
+    """The active policies and webhooks of the mutating or the validating phase."""
+
+    def __init__(
+        self, policies: _Instances[P], binding_kind: kinds.BuiltinKind, webhook_kind: kinds.BuiltinKind
+    ) -> None:
+        self._policies = policies
+        self._bindings = _Instances(binding_kind, lambda obj, _: Binding(obj["metadata"]["name"], obj["spec"]))
+        self._webhooks = _Instances(
+            webhook_kind, lambda obj, kube: [Webhook(spec, kube) for spec in obj.get("webhooks") or ()]
+        )
+        self._generation = -1
+        self.policies: Mapping[P, Sequence[Binding]] = {}
+        self.webhooks: Sequence[Webhook] = ()
+
+    def refresh(self, configurations: Configurations, kube: KubeVersion) -> None:
+        """Catch up with changes to the configuration. A policy without a binding is not active."""
+        if self._generation == configurations.generation:
+            return
+        bindings: dict[str, list[Binding]] = {}
+        for binding in self._bindings.refresh(configurations, kube):
+            bindings.setdefault(binding.spec["policyName"], []).append(binding)
+        policies = self._policies.refresh(configurations, kube)
+        self.policies = {policy: bindings[policy.name] for policy in policies if policy.name in bindings}
+        self.webhooks = [webhook for group in self._webhooks.refresh(configurations, kube) for webhook in group]
+        self._generation = configurations.generation
 
 
 class Chain:
-    """Policies and webhooks that change objects, then policies and webhooks that judge."""
+    """The four admission plugins of a server."""
 
-    def __init__(
-        self,
-        configurations: Configurations,
-        namespaces: Namespaces,
-        caller: Caller,
-        authorizer: Authorizer,
-        *,
-        source: ParamSource,
-        kube: KubeVersion,
-    ) -> None:
-        self._in_force = InForce(configurations, kube)
-        self._mutating_policies = MutatingPolicies(namespaces, authorizer, source)
-        self._mutating_webhooks = MutatingWebhooks(caller, namespaces, authorizer, kube)
-        self._validating_policies = ValidatingPolicies(namespaces, authorizer, source)
-        self._validating_webhooks = ValidatingWebhooks(caller, namespaces, authorizer)
+    def __init__(self, configurations: Configurations, context: PluginContext) -> None:
+        self._configurations, self._context = configurations, context
+        self._mutating = _Phase(
+            _Instances(kinds.MUTATING_POLICY, MutatingPolicy), kinds.MUTATING_POLICY_BINDING, kinds.MUTATING_WEBHOOKS
+        )
+        self._validating = _Phase(
+            _Instances(kinds.VALIDATING_POLICY, ValidatingPolicy),
+            kinds.VALIDATING_POLICY_BINDING,
+            kinds.VALIDATING_WEBHOOKS,
+        )
 
     async def mutate(self, attributes: Attributes) -> None:
-        """Let the object be changed, in up to two passes. Raises a `Refusal`."""
-        self._in_force.refresh()
-        policies, webhooks, first = Reinvocation(), Reinvocation(), Round()
-        await self._mutate(attributes, first, policies, webhooks)
-        if first.must_repeat:
-            await self._mutate(attributes, Round(repeats=True), policies, webhooks)
-
-    async def _mutate(
-        self, attributes: Attributes, round_: Round, policies: Reinvocation, webhooks: Reinvocation
-    ) -> None:
-        await self._mutating_policies.run(self._in_force.mutating_policies, attributes, round_, policies)
-        await self._mutating_webhooks.run(self._in_force.mutating_webhooks, attributes, round_, webhooks)
+        """Run the mutating plugins, and run them once more if the object changed. Raises `StatusError`."""
+        self._mutating.refresh(self._configurations, self._context.kube)
+        policies, webhooks = self._mutating.policies, self._mutating.webhooks
+        policy_state, webhook_state = Reinvocation(), Reinvocation()
+        for is_second_pass in (False, True):
+            policy_state.is_second_pass = webhook_state.is_second_pass = is_second_pass
+            await run_mutating_policies(self._context, policies, attributes, policy_state)
+            await run_mutating_webhooks(self._context, webhooks, attributes, webhook_state)
+            if not policy_state.changed and not webhook_state.changed:
+                break
 
     async def validate(self, attributes: Attributes) -> None:
-        """Let the object be judged. Raises a `Refusal`."""
-        self._in_force.refresh()
-        await self._validating_policies.run(self._in_force.validating_policies, attributes)
-        await self._validating_webhooks.run(self._in_force.validating_webhooks, attributes)
+        """Run the validating plugins. Raises `StatusError`."""
+        self._validating.refresh(self._configurations, self._context.kube)
+        await run_validating_policies(self._context, self._validating.policies, attributes)
+        await run_validating_webhooks(self._context, self._validating.webhooks, attributes)

@@ -1,4 +1,4 @@
-"""Namespaces as selectors and expressions see them."""
+"""Look up a request's namespace for namespace selectors and CEL expressions."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
 
-_ABOUT: Final = GroupResource("", "namespaces")
-_SHOWN: Final = (
+_NAMESPACES: Final = GroupResource("", "namespaces")
+_VISIBLE_METADATA: Final = (
     "name",
     "generateName",
     "namespace",
@@ -29,25 +29,28 @@ _SHOWN: Final = (
 
 
 class Namespaces:
-    """Reads namespaces from the cache."""
+    """Reads Namespace objects from the storage cache."""
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
 
     def labels(self, attributes: Attributes) -> dict[str, str]:
-        """The labels of a request's namespace, or of the namespace that it writes. Raises a `Refusal` (404) if there is none."""
+        """Return the labels of the request's namespace, or of the Namespace being written.
+
+        Raises `StatusError` (404).
+        """
         if attributes.is_namespace_resource and not attributes.subresource and attributes.operation != DELETE:
             return _labels(attributes.obj or {})
         return _labels(self._get(attributes.namespace))
 
     def shown(self, attributes: Attributes) -> JsonObject | None:
-        """The namespace of a request as an expression sees it; None where it is for none. Raises a `Refusal` (404)."""
+        """Return CEL's ``namespaceObject``, or None for a cluster-scoped request. Raises `StatusError` (404)."""
         if not attributes.namespace or attributes.is_namespace_resource:
             return None
         namespace = self._get(attributes.namespace)
         metadata = namespace["metadata"]
         return {
-            "metadata": {name: metadata[name] for name in _SHOWN if name in metadata},
+            "metadata": {name: metadata[name] for name in _VISIBLE_METADATA if name in metadata},
             "spec": namespace.get("spec") or {},
             "status": namespace.get("status") or {},
         }
@@ -55,7 +58,7 @@ class Namespaces:
     def _get(self, name: str) -> JsonObject:
         entry = self._cache.get(NAMESPACE.prefix + name)
         if entry is None:
-            raise not_found(_ABOUT, name)
+            raise not_found(_NAMESPACES, name)
         namespace: JsonObject = json.decode(entry.value)
         namespace["metadata"]["resourceVersion"] = str(entry.revision)
         return namespace

@@ -1,52 +1,43 @@
-"""Asking again those whose object others have changed since (apiserver's admission/reinvocation)."""
+"""Track which mutating webhooks or policies must run again under ``reinvocationPolicy: IfNeeded``."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable
-from dataclasses import field
 
-from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
-from crdkit.patch.json_patch import equal
+from crdkit.patch import json_patch
 
 
-@record(frozen=False)
-class Round:
-    """One pass over all that mutate a request's object: the first, or the second and last."""
-
-    repeats: bool = False
-    must_repeat: bool = False
-
-
-@record(frozen=False)
 class Reinvocation:
-    """Who of one sort (webhooks, policies) was asked and wants to be asked again, and who is to be."""
+    """The state of one mutating plugin across the two passes over a request."""
 
-    _asked: set[Hashable] = field(default_factory=set)
-    _again: set[Hashable] = field(default_factory=set)
-    _output: JsonObject | None = None
+    def __init__(self) -> None:
+        self.is_second_pass = False
+        self.changed = False
+        self._invoked: set[Hashable] = set()
+        self._pending: set[Hashable] = set()
+        self._output: JsonObject | None = None
 
-    def begin(self, round_: Round, obj: JsonObject | None) -> None:
-        """In the second pass, what others made of the object since the first counts as a change."""
-        if round_.repeats and not _same(self._output, obj):
-            self.note_change()
+    def begin(self, obj: JsonObject | None) -> None:
+        """Start a pass, recording a change if another plugin has modified the object since this one ran."""
+        if self.is_second_pass and not json_patch.equal(self._output, obj):
+            self.record_change()
 
     def end(self, obj: JsonObject | None) -> None:
-        self._output = deep_copy(obj)
+        """Finish a pass. Mutations replace the object instead of modifying it, so it needs no copy."""
+        self._output = obj
 
-    def note_change(self) -> None:
-        """All that were asked before the object changed are to be asked again."""
-        self._again |= self._asked
-        self._asked = set()
+    def record_change(self) -> None:
+        """Schedule everything invoked so far for reinvocation."""
+        self.changed = True
+        self._pending |= self._invoked
+        self._invoked.clear()
 
-    def note_asked(self, key: Hashable) -> None:
-        self._asked.add(key)
+    def record_invocation(self, key: Hashable, spec: JsonObject) -> None:
+        """Remember a webhook or policy that has run, if its spec asks for reinvocation."""
+        if spec.get("reinvocationPolicy") == "IfNeeded":
+            self._invoked.add(key)
 
-    def skips(self, round_: Round, key: Hashable) -> bool:
-        """Whether somebody is left out: in the second pass all are who have no reason to be asked again."""
-        return round_.repeats and key not in self._again
-
-
-def _same(one: JsonObject | None, other: JsonObject | None) -> bool:
-    return one is other or (one is not None and other is not None and equal(one, other))
+    def skips(self, key: Hashable) -> bool:
+        """Return whether the current pass must skip a webhook or policy."""
+        return self.is_second_pass and key not in self._pending

@@ -1,0 +1,1 @@
+"""Compile and evaluate the CEL expressions of admission policies and match conditions."""

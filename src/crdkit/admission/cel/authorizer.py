@@ -1,36 +1,34 @@
-"""The authorizer as expressions ask it, on behalf of a request's user."""
+"""Connect CEL's ``authorizer`` variable to the server's authorizer."""
 
 from __future__ import annotations
 
-from typing import Final
-
 from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
 from crdkit.auth.authorization import Authorizer
-from crdkit.auth.user import AUTHENTICATED, User
+from crdkit.auth.user import User, service_account_user
 from crdkit.cel.libraries.authorization import AuthorizationResult, ResourceCheck, UserAuthorizer
 from crdkit.meta.records import record
 
-_SERVICE_ACCOUNT: Final = "system:serviceaccount"
-
 
 @record
-class Rights:
-    """What one user may do."""
+class BoundAuthorizer:
+    """An authorizer bound to one user."""
 
     authorizer: Authorizer
     user: User
 
     def check_path(self, verb: str, path: str) -> AuthorizationResult:
-        return self._answer(NonResourceAttributes(verb, path))
+        """Authorize a verb on a non-resource path."""
+        return self._authorize(NonResourceAttributes(verb, path))
 
     def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult:
-        action = ResourceAttributes(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
-        return self._answer(action)
+        """Authorize a verb on a resource."""
+        request = ResourceAttributes(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
+        return self._authorize(request)
 
     def as_service_account(self, namespace: str, name: str) -> UserAuthorizer:
-        groups = (f"{_SERVICE_ACCOUNT}s", f"{_SERVICE_ACCOUNT}s:{namespace}", AUTHENTICATED)
-        return Rights(self.authorizer, User(f"{_SERVICE_ACCOUNT}:{namespace}:{name}", groups))
+        """Return an authorizer for a ServiceAccount. As in kube-apiserver, it is not in ``system:authenticated``."""
+        return BoundAuthorizer(self.authorizer, service_account_user(namespace, name))
 
-    def _answer(self, action: RequestAttributes) -> AuthorizationResult:
-        decision = self.authorizer.authorize(self.user, action)
+    def _authorize(self, request: RequestAttributes) -> AuthorizationResult:
+        decision = self.authorizer.authorize(self.user, request)
         return AuthorizationResult(decision.allowed, decision.reason)

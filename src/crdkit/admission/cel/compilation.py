@@ -1,39 +1,25 @@
-"""The expressions of webhooks and policies: what they may refer to, and how they are compiled (apiserver's admission/plugin/cel)."""
+"""The variables and types available to admission expressions, and their compiler.
+
+See https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#validation-expression.
+"""
 
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import field
+from collections.abc import Container, Mapping, Sequence
 from typing import Final
 
 from crdkit.admission.cel import mutation_types
 from crdkit.cel.declarations import Library
-from crdkit.cel.environment import Environment, Expression, environment
+from crdkit.cel.environment import Environment, environment
 from crdkit.cel.errors import CompileError, ProgramError
 from crdkit.cel.libraries import libraries
 from crdkit.cel.libraries.authorization import AUTHORIZER, RESOURCE_CHECK
 from crdkit.cel.program import Program
-from crdkit.cel.types import (
-    BOOL,
-    DYN,
-    INT,
-    NULL,
-    STRING,
-    TIMESTAMP,
-    Kind,
-    Type,
-    list_of,
-    map_of,
-    object_type,
-)
+from crdkit.cel.types import BOOL, DYN, INT, NULL, STRING, TIMESTAMP, Kind, Type, list_of, map_of, object_type
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
-from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-
-OBJECT: Final = mutation_types.OBJECT
-PATCHES: Final = list_of(mutation_types.JSON_PATCH)
 
 _KIND: Final = object_type("kubernetes.GroupVersionKind")
 _RESOURCE: Final = object_type("kubernetes.GroupVersionResource")
@@ -89,7 +75,7 @@ _FIELDS: Final[Mapping[str, Mapping[str, Type]]] = {
         "reason": STRING,
     },
 }
-_MUTATIONS: Final[Mapping[str, Type]] = {"op": STRING, "from": STRING, "path": STRING, "value": DYN}
+_PATCH_FIELDS: Final[Mapping[str, Type]] = {"op": STRING, "from": STRING, "path": STRING, "value": DYN}
 _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
 
 _JSON_PATCH: Final = Library("kubernetes.jsonpatch")
@@ -97,105 +83,115 @@ _JSON_PATCH: Final = Library("kubernetes.jsonpatch")
 
 @_JSON_PATCH.function("jsonpatch.escapeKey", (STRING,), STRING, id="string_jsonpatch_escapeKey_string")
 def escape_key(key: str) -> str:
-    """A key as it stands in a path: ``jsonpatch.escapeKey('a/b') == 'a~1b'``."""
+    """Escape a key for use in a JSON Pointer: ``jsonpatch.escapeKey('a/b') == 'a~1b'``."""
     return key.translate(_ESCAPES)
 
 
-class ExpressionError(ValueError):
-    """An expression does not compile; ``str()`` is what a client is told."""
-
-
 @record
-class Scope:
-    """What an expression may refer to beside the request and its objects."""
+class CompiledExpression:
+    """The result of compiling an expression: a program and its result type, or else an error message."""
 
-    params: bool = False
-    authorizer: bool = True
-    mutates: bool = False
-    """Whether it may write objects and patches."""
-    variables: dict[str, Type] | None = None
-    """The types of the policy's variables known so far; None where there are no such things."""
+    source: str
+    program: Program | None = None
+    type: Type = DYN
+    error: str = ""
 
 
-ANY: Final = ()
-"""Any type will do."""
-BOOLEAN: Final = (BOOL,)
-TEXT: Final = (STRING,)
-ANNOTATION: Final = (STRING, NULL)
-MUTATIONS: Final[Mapping[str, Sequence[Type]]] = {"ApplyConfiguration": (OBJECT,), "JSONPatch": (PATCHES,)}
-"""What the mutations of a policy evaluate to, by their ``patchType``."""
+class Compiler:
+    """Compiles the expressions of one policy or webhook.
 
+    ``stored`` holds the expressions that are already persisted; None means all of them. Only those may use the CEL
+    libraries added in the current release, so that a cluster can be rolled back.
+    """
 
-def compile_expression(text: str, scope: Scope, returns: Sequence[Type], kube: KubeVersion, *, stored: bool) -> Program:
-    """Compile an expression whose value is of one of these types. Raises `ExpressionError`."""
-    return compile_typed(text, scope, returns, kube, stored=stored)[0]
+    def __init__(
+        self,
+        kube: KubeVersion,
+        *,
+        has_params: bool = False,
+        has_variables: bool = False,
+        stored: Container[str] | None = None,
+    ) -> None:
+        self._kube, self._stored = kube, stored
+        self._declarations = {"object": DYN, "oldObject": DYN, "namespaceObject": _NAMESPACE, "request": _REQUEST}
+        if has_params:
+            self._declarations["params"] = DYN
+        if has_variables:
+            self._declarations["variables"] = _VARIABLES
+        self.variables: dict[str, CompiledExpression] = {}
 
+    def add_variable(self, name: str, source: str) -> CompiledExpression:
+        """Compile a policy variable. Later expressions may refer to it even if it fails to compile."""
+        self.variables[name] = self._compile(source, ())
+        return self.variables[name]
 
-def compile_typed(
-    text: str, scope: Scope, returns: Sequence[Type], kube: KubeVersion, *, stored: bool
-) -> tuple[Program, Type]:
-    """The same, and the type of the value."""
-    expression = _compile(text, scope, kube, stored=stored)
-    if returns and expression.type not in returns:
-        raise ExpressionError(_unfit(expression.type, returns))
-    try:
-        return expression.program(), expression.type
-    except ProgramError as error:
-        msg = f"program instantiation failed: {error}"
-        raise ExpressionError(msg) from error
+    def condition(self, source: str) -> CompiledExpression:
+        """Compile a match condition or a validation."""
+        return self._compile(source, (BOOL,))
 
+    def message(self, source: str) -> CompiledExpression:
+        """Compile a messageExpression, which may not use the authorizer."""
+        return self._compile(source, (STRING,), authorizer=False)
 
-def _compile(text: str, scope: Scope, kube: KubeVersion, *, stored: bool) -> Expression:
-    provider = _Mutable(scope.variables or {}) if scope.mutates else _Types(scope.variables or {})
-    chosen = _mutating(kube, stored=stored) if scope.mutates else environment(kube, stored=stored)
-    try:
-        return chosen.compile(text, _declared(scope), provider)
-    except CompileError as error:
-        msg = f"compilation failed: {error}"
-        raise ExpressionError(msg) from error
+    def audit_annotation(self, source: str) -> CompiledExpression:
+        """Compile the valueExpression of an audit annotation."""
+        return self._compile(source, (STRING, NULL))
+
+    def mutation(self, source: str, patch_type: str) -> CompiledExpression:
+        """Compile a mutation whose patchType is ApplyConfiguration or JSONPatch."""
+        result = list_of(mutation_types.JSON_PATCH) if patch_type == "JSONPatch" else mutation_types.OBJECT
+        return self._compile(source, (result,), mutating=True)
+
+    def _compile(
+        self, source: str, results: Sequence[Type], *, authorizer: bool = True, mutating: bool = False
+    ) -> CompiledExpression:
+        stored = self._stored is None or source in self._stored
+        env = _mutation_environment(self._kube, stored=stored) if mutating else environment(self._kube, stored=stored)
+        provider = _MutationTypeProvider(self.variables) if mutating else _TypeProvider(self.variables)
+        declarations = dict(self._declarations)
+        if authorizer:
+            declarations |= {"authorizer": AUTHORIZER, "authorizer.requestResource": RESOURCE_CHECK}
+        try:
+            expression = env.compile(source, declarations, provider)
+            if results and expression.type not in results:
+                return CompiledExpression(source, error=_result_type_error(expression.type, results))
+            return CompiledExpression(source, expression.program(), expression.type)
+        except CompileError as error:
+            return CompiledExpression(source, error=f"compilation failed: {error}")
+        except ProgramError as error:
+            return CompiledExpression(source, error=f"program instantiation failed: {error}")
 
 
 @functools.cache
-def _mutating(kube: KubeVersion, *, stored: bool) -> Environment:
-    known = kube if stored else kube.previous
-    return Environment([*libraries(known, kube), _JSON_PATCH])
+def _mutation_environment(kube: KubeVersion, *, stored: bool) -> Environment:
+    compatibility_version = kube if stored else kube.previous
+    return Environment([*libraries(compatibility_version, kube), _JSON_PATCH])
 
 
-def _declared(scope: Scope) -> Mapping[str, Type]:
-    declared = {"object": DYN, "oldObject": DYN, "namespaceObject": _NAMESPACE, "request": _REQUEST}
-    if scope.params:
-        declared["params"] = DYN
-    if scope.authorizer:
-        declared |= {"authorizer": AUTHORIZER, "authorizer.requestResource": RESOURCE_CHECK}
-    if scope.variables is not None:
-        declared["variables"] = _VARIABLES
-    return declared
+def _result_type_error(actual: Type, expected: Sequence[Type]) -> str:
+    names = [_format_type(type_) for type_ in expected]
+    choice = names[0] if len(names) == 1 else f"one of [{' '.join(names)}]"
+    return f"must evaluate to {choice} but got {_format_type(actual)}"
 
 
-def _unfit(found: Type, wanted: Sequence[Type]) -> str:
-    shown = [declared_name(type_) for type_ in wanted]
-    choice = shown[0] if len(shown) == 1 else f"one of [{' '.join(shown)}]"
-    return f"must evaluate to {choice} but got {declared_name(found)}"
-
-
-def declared_name(type_: Type) -> str:
-    """A type as Go prints it outside of the checker's messages."""
+def _format_type(type_: Type) -> str:
+    """Format a type as cel-go does outside the type checker's own messages."""
     if not type_.parameters:
         return type_.name
-    return f"{type_.name}({', '.join(map(declared_name, type_.parameters))})"
+    return f"{type_.name}({', '.join(map(_format_type, type_.parameters))})"
 
 
-def variable_type(type_: Type) -> Type:
-    """The type under which a variable of that type is known to what refers to it: those with fields are dynamic."""
+def _variable_type(type_: Type) -> Type:
+    """Return the type that a policy variable is declared with: object and opaque types become ``dyn``."""
     if type_.kind is Kind.LIST or type_.kind is Kind.MAP:
-        return Type(type_.kind, type_.name, tuple(map(variable_type, type_.parameters)))
+        return Type(type_.kind, type_.name, tuple(map(_variable_type, type_.parameters)))
     return DYN if type_.kind in (Kind.OBJECT, Kind.OPAQUE, Kind.WRAPPER, Kind.TYPE, Kind.PARAMETER) else type_
 
 
-class _Types:
-    """The types of the request, of namespaces, and of a policy's variables."""
+class _TypeProvider:
+    """Provides the types of ``request``, ``namespaceObject`` and ``variables``."""
 
-    def __init__(self, variables: Mapping[str, Type]) -> None:
+    def __init__(self, variables: Mapping[str, CompiledExpression]) -> None:
         self._variables = variables
 
     def find_type(self, name: str) -> Type | None:
@@ -203,12 +199,12 @@ class _Types:
 
     def find_field(self, type_name: str, field: str) -> Type | None:
         if type_name == _VARIABLES.name:
-            return self._variables.get(field)
+            return _variable_type(self._variables[field].type) if field in self._variables else None
         return _FIELDS.get(type_name, {}).get(field)
 
 
-class _Mutable(_Types):
-    """The same, and objects and patches, which are written as messages."""
+class _MutationTypeProvider(_TypeProvider):
+    """Adds the ``Object`` and ``JSONPatch`` types that mutations construct."""
 
     def find_type(self, name: str) -> Type | None:
         if name == mutation_types.JSON_PATCH.name or _is_object(name):
@@ -219,77 +215,12 @@ class _Mutable(_Types):
         if _is_object(type_name):
             return DYN
         if type_name == mutation_types.JSON_PATCH.name:
-            return _MUTATIONS.get(field, DYN)
+            return _PATCH_FIELDS.get(field, DYN)
         return super().find_field(type_name, field)
 
     def make(self, type_name: str, fields: Mapping[str, Value]) -> Value:
-        return mutation_types.make(type_name, fields)
+        return mutation_types.construct(type_name, fields)
 
 
 def _is_object(name: str) -> bool:
-    return name == OBJECT.name or name.startswith(f"{OBJECT.name}.")
-
-
-@record(frozen=False)
-class Compilation:
-    """Compiles the expressions of one object. Those among ``known`` were there before, and may use all that is served."""
-
-    kube: KubeVersion
-    known: frozenset[str] = frozenset()
-    variables: dict[str, Type] | None = field(default_factory=dict)
-    """None where expressions cannot speak of variables."""
-
-    def check_condition(self, text: str, *, params: bool) -> str:
-        """What is wrong with a condition for a webhook or policy to be asked, which cannot refer to variables; empty if nothing is."""
-        return self._fault(text, BOOLEAN, Scope(params))
-
-    def check_condition_of_policy(self, text: str, *, params: bool) -> str:
-        """The same of a validation."""
-        return self._fault(text, BOOLEAN, Scope(params, variables=self.variables))
-
-    def check_message(self, text: str, *, params: bool) -> str:
-        """The same of a message, which cannot ask for rights."""
-        return self._fault(text, TEXT, Scope(params, authorizer=False, variables=self.variables))
-
-    def check_annotation(self, text: str, *, params: bool) -> str:
-        return self._fault(text, ANNOTATION, Scope(params, variables=self.variables))
-
-    def check_mutation(self, text: str, kind: str, *, params: bool) -> str:
-        return self._fault(text, MUTATIONS[kind], Scope(params, mutates=True, variables=self.variables))
-
-    def check_variable(self, name: str, text: str, *, params: bool) -> str:
-        """What is wrong with a variable. What comes after it may refer to it, whether it compiles or not."""
-        assert self.variables is not None
-        scope = Scope(params, variables=self.variables)
-        try:
-            _, found = compile_typed(text, scope, ANY, self.kube, stored=text in self.known)
-        except ExpressionError as error:
-            self.variables[name] = DYN
-            return str(error)
-        self.variables[name] = variable_type(found)
-        return ""
-
-    def _fault(self, text: str, returns: Sequence[Type], scope: Scope) -> str:
-        try:
-            compile_expression(text, scope, returns, self.kube, stored=text in self.known)
-        except ExpressionError as error:
-            return str(error)
-        return ""
-
-
-def expressions_of(spec: JsonObject) -> frozenset[str]:
-    """All expressions of a policy."""
-    return frozenset(_expressions(spec))
-
-
-def _expressions(spec: JsonObject) -> Iterable[str]:
-    for part in ("matchConditions", "variables", "validations"):
-        yield from (item["expression"] for item in spec.get(part) or ())
-    yield from (item.get("messageExpression", "") for item in spec.get("validations") or ())
-    yield from (item["valueExpression"] for item in spec.get("auditAnnotations") or ())
-    for mutation in spec.get("mutations") or ():
-        yield from (
-            part.get("expression", "")
-            for part in (mutation.get("applyConfiguration"), mutation.get("jsonPatch"))
-            if part
-        )
+    return name.partition(".")[0] == mutation_types.OBJECT.name

@@ -1,215 +1,154 @@
-"""Evaluating expressions about a request: what they see, and what they may cost altogether (apiserver's plugin/cel)."""
+"""Evaluate CEL expressions against an admission request, within a shared cost budget."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
-from crdkit.admission.cel.authorizer import Rights
-from crdkit.admission.cel.compilation import (
-    ANY,
-    ExpressionError,
-    Scope,
-    compile_expression,
-    compile_typed,
-    variable_type,
-)
-from crdkit.admission.webhooks import review
+from crdkit.admission.cel.authorizer import BoundAuthorizer
+from crdkit.admission.cel.compilation import CompiledExpression
 from crdkit.auth.authorization import Authorizer
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.libraries import authorization
-from crdkit.cel.program import PER_CALL_LIMIT as LIMIT
-from crdkit.cel.program import Program
-from crdkit.cel.types import DYN, Type
+from crdkit.cel.program import PER_CALL_LIMIT, Program
 from crdkit.cel.values import MISSING, MapValue, Value
 from crdkit.meta.offload import BudgetExceeded, run_in_thread
-from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 
-BUDGET: Final = 10_000_000
-"""What the expressions of one policy may cost for one request."""
-CONDITIONS_BUDGET: Final = BUDGET // 4
-_ROOTS: Final = ("object", "oldObject", "request", "namespaceObject", "params")
-PATIENCE: Final = 50_000
-"""What may be evaluated at once: some milliseconds."""
-OUT_OF_BUDGET: Final = "validation failed due to running out of cost budget, no further validation rules will be run"
+T = TypeVar("T")
+
+POLICY_COST_BUDGET: Final = 10_000_000
+_INLINE_COST_BUDGET: Final = 50_000
+_MAX_VARIABLE_DEPTH: Final = 100
 
 
 class OutOfBudget(Exception):
-    """The expressions cost more than they may; ``str()`` is the real server's text."""
+    """The expressions together cost more than their budget."""
 
     def __init__(self) -> None:
-        super().__init__(OUT_OF_BUDGET)
+        super().__init__("validation failed due to running out of cost budget, no further validation rules will be run")
 
 
-class Failed(Exception):
-    """An expression has no value; ``str()`` is the real server's text."""
-
-
-@dataclass(frozen=True)
-class Compiled:
-    """An expression, or why it is none."""
-
-    text: str
-    program: Program | None
-    fault: str = ""
-
-    @classmethod
-    def of(cls, text: str, scope: Scope, returns: Sequence[Type], kube: KubeVersion) -> Compiled:
-        """Compile an expression that is stored."""
-        try:
-            return cls(text, compile_expression(text, scope, returns, kube, stored=True))
-        except ExpressionError as error:
-            return cls(text, None, str(error))
-
-
-class Variables:
-    """A policy's variables, compiled in order: each may refer to those before."""
-
-    def __init__(self, variables: Sequence[JsonObject], kube: KubeVersion, *, params: bool) -> None:
-        self.types: dict[str, Type] = {}
-        self.compiled: dict[str, Compiled] = {}
-        for variable in variables:
-            name, text = variable["name"], variable["expression"]
-            try:
-                program, found = compile_typed(text, Scope(params, variables=self.types), ANY, kube, stored=True)
-            except ExpressionError as error:
-                self.types[name] = DYN
-                self.compiled[name] = Compiled(text, None, str(error))
-            else:
-                self.types[name] = variable_type(found)
-                self.compiled[name] = Compiled(text, program)
+class ExpressionFailed(Exception):
+    """An expression failed to compile or evaluate. The message matches kube-apiserver's."""
 
 
 class Activation(NamedTuple):
-    """What the expressions about one request see."""
+    """The inputs of an admission expression."""
 
     attributes: Attributes
-    variant: EquivalentResource
+    matched: EquivalentResource
     obj: JsonObject | None
     old: JsonObject | None
     authorizer: Authorizer | None = None
     namespace: JsonObject | None = None
     params: JsonObject | None = None
-    patience: int | None = None
-    """What evaluating may cost at once; above it `BudgetExceeded` is raised."""
+    inline_budget: int | None = None
+    """The cost above which evaluation raises `BudgetExceeded`, to be repeated in a worker thread."""
 
     def bindings(self) -> dict[str, Value]:
+        """Return the values of the CEL variables other than ``variables``."""
         attributes = self.attributes
-        found: dict[str, Value] = {
+        bindings: dict[str, Value] = {
             "object": self.obj,
             "oldObject": self.old,
-            "request": review.request_of(attributes, self.variant),
+            "request": attributes.admission_request(self.matched),
             "namespaceObject": self.namespace,
             "params": self.params,
         }
         if self.authorizer is not None:
-            rights = Rights(self.authorizer, attributes.user)
-            place = attributes.target.requested.resource
-            found["authorizer"] = authorization.Authorizer(rights)
-            found["authorizer.requestResource"] = authorization.ResourceCheck(
-                rights, place.group, place.resource, attributes.subresource, attributes.namespace, attributes.name
+            authorizer = BoundAuthorizer(self.authorizer, attributes.user)
+            group, _, resource = attributes.target.requested.resource
+            bindings["authorizer"] = authorization.Authorizer(authorizer)
+            bindings["authorizer.requestResource"] = authorization.ResourceCheck(
+                authorizer, group, resource, attributes.subresource, attributes.namespace, attributes.name
             )
-        return found
+        return bindings
 
 
-@record(frozen=False)
-class Evaluation:
-    """Evaluates expressions about one request, until they have cost too much. Variables are worked out once, when they are looked at."""
+class Evaluator:
+    """Evaluates expressions against one activation. ``budget`` is the cost that remains."""
 
-    sight: Activation
-    variables: Variables | None = None
-    budget: int = BUDGET
-    spent_on_variables: int = 0
-    spent: int = 0
-    _bindings: dict[str, Value] = field(init=False)
+    def __init__(
+        self, activation: Activation, variables: Mapping[str, CompiledExpression], budget: int = POLICY_COST_BUDGET
+    ) -> None:
+        self.bindings = activation.bindings()
+        if variables:
+            self.bindings["variables"] = _LazyVariables(variables, self._run)
+        else:
+            self.bindings["variables"] = {}  # avoids a reference cycle that would keep the objects alive
+        self.budget = budget
+        self._inline_budget = activation.inline_budget
 
-    def __post_init__(self) -> None:
-        self._bindings = self.sight.bindings()
-        if self.variables is not None:
-            self._bindings["variables"] = _VariableMap(self, self.variables.compiled)
+    def evaluate(self, expression: CompiledExpression) -> Value:
+        """Return the value of an expression. Raises `ExpressionFailed`, `OutOfBudget` or `BudgetExceeded`."""
+        if expression.program is None:
+            raise ExpressionFailed(f"compilation error: {expression.error}")
+        result = self._run(expression.program)
+        if isinstance(result, CelError):
+            raise ExpressionFailed(f"expression '{expression.source}' resulted in error: {result}") from result
+        return result
 
-    def evaluate(self, compiled: Compiled) -> Value:
-        """The value of an expression. Raises `Failed` or `OutOfBudget`."""
-        if compiled.program is None:
-            msg = f"compilation error: {compiled.fault}"
-            raise Failed(msg)
-        value, cost, error = self.run(compiled.program)
-        cost += self.spent_on_variables
-        self.spent_on_variables = 0
-        if cost > self.budget:
-            raise OutOfBudget
-        self.budget -= cost
-        if error is not None:
-            msg = f"expression '{compiled.text}' resulted in error: {error}"
-            raise Failed(msg) from error
-        return value
-
-    def roots(self) -> list[Value]:
-        """What of all that expressions see stands for objects."""
-        return [self._bindings[name] for name in _ROOTS]
-
-    def run(self, program: Program) -> tuple[Value, int, CelError | None]:
-        """The value or the error, and the cost. Raises `BudgetExceeded`."""
-        patience = self.sight.patience
-        limit = LIMIT if patience is None else min(LIMIT, patience - self.spent)
-        error: CelError | None = None
-        value: Value = None
+    def _run(self, program: Program) -> Value | CelError:
+        """Run a program and charge its cost, even if it fails."""
+        inline_budget = self._inline_budget
         try:
-            value, cost = program.evaluate(self._bindings, limit)
-        except CostLimitExceeded as failure:
-            if limit < LIMIT:
-                raise BudgetExceeded from failure
-            error, cost = failure, failure.cost
-        except CelError as failure:
-            error, cost = failure, failure.cost
-        self.spent += cost
-        return value, cost, error
+            result, cost = program.evaluate(self.bindings, PER_CALL_LIMIT if inline_budget is None else inline_budget)
+        except CelError as error:
+            if inline_budget is not None and isinstance(error, CostLimitExceeded):
+                raise BudgetExceeded from error
+            result, cost = error, error.cost
+        if self._inline_budget is not None:
+            self._inline_budget -= cost
+        self.budget -= cost
+        if self.budget < 0:
+            raise OutOfBudget
+        return result
 
 
-class _VariableMap(MapValue):
-    """The variables of a policy, evaluated when they are looked at first."""
+class _LazyVariables(MapValue):
+    """A policy's ``variables`` map. Each variable is evaluated once, on first use."""
 
-    __slots__ = ("_compiled", "_evaluation", "_found")
-
-    def __init__(self, evaluation: Evaluation, compiled: Mapping[str, Compiled]) -> None:
-        self._evaluation = evaluation
-        self._compiled = compiled
-        self._found: dict[str, Value | EvaluationError] = {}
+    def __init__(
+        self, expressions: Mapping[str, CompiledExpression], run: Callable[[Program], Value | CelError]
+    ) -> None:
+        self._expressions, self._run = expressions, run
+        self._results: dict[str, Value | EvaluationError] = {}
+        self._depth = 0
 
     def __len__(self) -> int:
-        return len(self._compiled)
+        return len(self._expressions)
 
     def __iter__(self) -> Iterator[Value]:
-        return iter(self._compiled)
+        return iter(self._expressions)
 
     def find(self, key: Value) -> Value:
-        if key not in self._compiled:
+        if not isinstance(key, str) or key not in self._expressions:
             return MISSING
-        if key not in self._found:
-            self._found[key] = self._evaluated(key, self._compiled[key])
-        found = self._found[key]
-        if isinstance(found, EvaluationError):
-            raise found
-        return found
+        if key not in self._results:
+            self._results[key] = self._evaluate(key, self._expressions[key])
+        result = self._results[key]
+        if isinstance(result, EvaluationError):
+            raise result
+        return result
 
-    def _evaluated(self, name: str, compiled: Compiled) -> Value | EvaluationError:
-        if compiled.program is None:
-            return EvaluationError(f'composited variable "{name}" fails to compile: {compiled.fault}')
-        value, cost, error = self._evaluation.run(compiled.program)
-        self._evaluation.spent_on_variables += cost
-        return value if error is None else EvaluationError(f'composited variable "{name}" fails to evaluate: {error}')
+    def _evaluate(self, name: str, expression: CompiledExpression) -> Value | EvaluationError:
+        if expression.program is None:
+            return EvaluationError(f'composited variable "{name}" fails to compile: {expression.error}')
+        if self._depth >= _MAX_VARIABLE_DEPTH:  # through dyn(variables), a variable can refer to itself
+            return EvaluationError("variables are nested too deeply")
+        self._depth += 1
+        result = self._run(expression.program)
+        self._depth -= 1
+        if isinstance(result, CelError):
+            return EvaluationError(f'composited variable "{name}" fails to evaluate: {result}')
+        return result
 
 
-T = TypeVar("T")
-
-
-async def in_time(run: Callable[[Activation], T], sight: Activation) -> T:
-    """Evaluate at once, or if that takes long in a worker thread: then all of it anew."""
+async def evaluate_without_blocking(evaluate: Callable[[Activation], T], activation: Activation) -> T:
+    """Evaluate on the event loop, starting over in a worker thread if that proves expensive."""
     try:
-        return run(sight._replace(patience=PATIENCE))
+        return evaluate(activation._replace(inline_budget=_INLINE_COST_BUDGET))
     except BudgetExceeded:
-        return await run_in_thread(run, sight)
+        return await run_in_thread(evaluate, activation)

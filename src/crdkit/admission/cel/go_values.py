@@ -1,16 +1,18 @@
-"""Objects that expressions write, as a real server has them before they are merged: with values that JSON has no form of.
+"""Convert an ``Object{...}`` value to the Go values that kube-apiserver merges, including those invalid in JSON.
 
-A list or map that an expression writes as a field becomes one of JSON; one within it does not, unless it was taken from an object or joined.
+A list or map literal is converted only if it is the direct value of a field. A nested one keeps its CEL
+representation and fails validation, unless it came from an input object or from list concatenation.
 """
 
 from __future__ import annotations
 
 import base64
+import calendar
 import math
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.admission.cel.mutation_types import NotJson, ObjectValue, no_number, to_plain
+from crdkit.admission.cel.mutation_types import NotJson, ObjectValue, non_finite_message, to_patch_value
 from crdkit.cel.time_values import format_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import (
@@ -32,64 +34,57 @@ from crdkit.meta.types import Json, JsonObject
 
 _NULL: Final = NonJsonValue("NULL_VALUE", "0", "structpb.NullValue")
 _UNITS: Final = (("h", 3600 * 10**9), ("m", 60 * 10**9))
-_MONTHS: Final = (
-    "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November", "December",
-)  # fmt: skip
 
 
-class Unkeyed(Exception):
-    """A map has a key that is no text; ``str()`` is what a real server says of the object whose field it is."""
+class NonStringKey(Exception):
+    """A map has a key that is not a string. The message matches kube-apiserver's."""
 
 
-class Natives:
-    """Translates the values of one expression. ``roots`` are what it could take values from. ``foreign``: some have no form in JSON."""
+class GoValueConverter:
+    """Converts the result of one expression. ``inputs`` are the values of the variables that it could read."""
 
-    def __init__(self, roots: Iterable[Value]) -> None:
-        self._roots = roots
-        self._known: set[int] | None = None
-        self.foreign = False
+    def __init__(self, inputs: Iterable[Value]) -> None:
+        self._inputs = inputs
+        self._input_ids: set[int] | None = None
 
-    def object(self, value: ObjectValue) -> JsonObject:
-        """Raises `Unkeyed`."""
-        found: JsonObject = {}
+    def convert(self, value: ObjectValue) -> JsonObject:
+        """Convert an object, using `NonJsonValue` for values that JSON lacks. Raises `NonStringKey`."""
+        converted: JsonObject = {}
         for name, field in value.fields.items():
             try:
-                found[name] = self._field(field)
-            except _OtherKey as error:
-                msg = f"fail to convert field {fmt.quote(name)}: {error}"
-                raise Unkeyed(msg) from error
-        return found
+                converted[name] = self._field(field)
+            except NonStringKey as error:
+                raise NonStringKey(f"fail to convert field {fmt.quote(name)}: {error}") from error
+        return converted
 
     def _field(self, value: Value) -> Json:
-        value = _held(value)
+        value = _unwrap_optional(value)
         if isinstance(value, LISTS) and not isinstance(value, StringList):
-            return value if self._is_taken(value) else [self._element(element) for element in value]
+            return value if self._is_from_input(value) else [self._element(element) for element in value]
         if isinstance(value, MAPS):
-            return value if self._is_taken(value) else {_key(key): self._element(find(value, key)) for key in value}
+            return (
+                value if self._is_from_input(value) else {_key(key): self._element(find(value, key)) for key in value}
+            )
         return self._element(value)
 
     def _element(self, value: Value) -> Json:
-        value = _held(value)
+        value = _unwrap_optional(value)
         if value is NONE:
             return None
         if isinstance(value, Type):
             return value.name
         if isinstance(value, ObjectValue):
             try:
-                return self.object(value)
-            except Unkeyed as error:
-                return self._strange(NonJsonValue(str(error), "(*types.Err)", "*types.Err"))
+                return self.convert(value)
+            except NonStringKey as error:
+                return NonJsonValue(str(error), "(*types.Err)", "*types.Err")
         if isinstance(value, ConcatList):
             return [self._element(element) for element in value]
         if isinstance(value, (*LISTS, *MAPS)):
-            return value if self._is_taken(value) else self._strange(self._container(value))
+            return value if self._is_from_input(value) else self._container(value)
         if isinstance(value, bool | float | str) or (isinstance(value, int) and not isinstance(value, Uint)):
             return value
-        return self._strange(_scalar(value))
-
-    def _strange(self, value: NonJsonValue) -> NonJsonValue:
-        self.foreign = True
-        return value
+        return _scalar(value)
 
     def _container(self, value: Value) -> NonJsonValue:
         if isinstance(value, LISTS):
@@ -102,16 +97,12 @@ class Natives:
         syntax = fmt.go_syntax(entries).replace("map[string]interface {}", "map[ref.Val]ref.Val", 1)
         return NonJsonValue(fmt.format_value(entries), syntax, "map[ref.Val]ref.Val")
 
-    def _is_taken(self, value: Value) -> bool:
-        if self._known is None:
-            self._known = set()
-            for root in self._roots:
-                _collect(root, self._known)
-        return id(value) in self._known
-
-
-class _OtherKey(Exception):
-    """A key that is no text."""
+    def _is_from_input(self, value: Value) -> bool:
+        if self._input_ids is None:
+            self._input_ids = set()
+            for root in self._inputs:
+                _collect_ids(root, self._input_ids)
+        return id(value) in self._input_ids
 
 
 def _key(key: Value) -> str:
@@ -120,22 +111,22 @@ def _key(key: Value) -> str:
     if isinstance(key, bool):
         msg = f"map key %!q(types.Bool={'true' if key else 'false'}) is of type types.Bool, not string"
     else:
-        shown = f"'{fmt.quote(chr(key))[1:-1]}'" if 0 <= key < 0xD800 else "'\ufffd'"
-        msg = f"map key {shown} is of type types.{'Uint' if isinstance(key, Uint) else 'Int'}, not string"
-    raise _OtherKey(msg)
+        display = f"'{fmt.quote(chr(key))[1:-1]}'" if 0 <= key < 0xD800 else "'\ufffd'"
+        msg = f"map key {display} is of type types.{'Uint' if isinstance(key, Uint) else 'Int'}, not string"
+    raise NonStringKey(msg)
 
 
-def _held(value: Value) -> Value:
+def _unwrap_optional(value: Value) -> Value:
     while isinstance(value, Optional) and value is not NONE:
         value = value.held()
     return value
 
 
-def _collect(value: Value, known: set[int]) -> None:
+def _collect_ids(value: Value, ids: set[int]) -> None:
     if isinstance(value, dict | list):
-        known.add(id(value))
-        for below in value.values() if isinstance(value, dict) else value:
-            _collect(below, known)
+        ids.add(id(value))
+        for child in value.values() if isinstance(value, dict) else value:
+            _collect_ids(child, ids)
 
 
 def _scalar(value: Value) -> NonJsonValue:
@@ -146,25 +137,25 @@ def _scalar(value: Value) -> NonJsonValue:
     if isinstance(value, bytes):
         return NonJsonValue(fmt.format_value(list(value)), f"[]uint8{{{', '.join(map(hex, value))}}}", "[]uint8")
     if isinstance(value, Duration):
-        return NonJsonValue(_duration(value.nanos), str(value.nanos), "time.Duration")
+        return NonJsonValue(_format_duration(value.nanos), str(value.nanos), "time.Duration")
     if isinstance(value, Timestamp):
-        return _moment(value)
+        return _timestamp(value)
     name = type(value).__name__.lower()
     return NonJsonValue(name, name, name)
 
 
-def _duration(nanos: int) -> str:
-    """Go's text of a duration: ``1m30s``."""
+def _format_duration(nanos: int) -> str:
+    """Format a duration as Go does, for example ``1m30s``."""
     sign, rest = "-" if nanos < 0 else "", abs(nanos)
     if 0 < rest < 10**9:
         unit, size = next(each for each in (("ms", 10**6), ("µs", 10**3), ("ns", 1)) if rest >= each[1])
         return f"{sign}{_fraction(rest, size)}{unit}"
-    text = sign
+    formatted = sign
     for unit, size in _UNITS:
         if abs(nanos) >= size:
-            text += f"{rest // size}{unit}"
+            formatted += f"{rest // size}{unit}"
         rest %= size
-    return f"{text}{_fraction(rest, 10**9)}s"
+    return f"{formatted}{_fraction(rest, 10**9)}s"
 
 
 def _fraction(value: int, size: int) -> str:
@@ -172,47 +163,45 @@ def _fraction(value: int, size: int) -> str:
     return f"{whole}.{rest:0{len(str(size)) - 1}d}".rstrip("0") if rest else str(whole)
 
 
-def _moment(value: Timestamp) -> NonJsonValue:
-    text = format_timestamp(value)
-    date, _, clock = text.partition("T")
+def _timestamp(value: Timestamp) -> NonJsonValue:
+    formatted = format_timestamp(value)
+    date, _, clock = formatted.partition("T")
     clock, zone = (clock[:-1], "Z") if clock.endswith("Z") else (clock[:-6], clock[-6:])
     offset = zone.replace(":", "")
-    shown = f"{date} {clock} {'+0000 UTC' if zone == 'Z' else f'{offset} {offset}'}"
+    display = f"{date} {clock} {'+0000 UTC' if zone == 'Z' else f'{offset} {offset}'}"
     year, month, day = map(int, date.split("-"))
     hour, minute, second = map(int, clock.partition(".")[0].split(":"))
-    place = "time.UTC" if zone == "Z" else 'time.Location("")'
+    location = "time.UTC" if zone == "Z" else 'time.Location("")'
     nanos = value.nanos % 10**9
     return NonJsonValue(
-        shown,
-        f"time.Date({year}, time.{_MONTHS[month - 1]}, {day}, {hour}, {minute}, {second}, {nanos}, {place})",
+        display,
+        f"time.Date({year}, time.{calendar.month_name[month]}, {day}, {hour}, {minute}, {second}, {nanos}, {location})",
         "time.Time",
     )
 
 
-def in_protobuf(value: Json) -> Json:
-    """A native value as protocol buffers hold it, whose numbers are doubles. Raises `NotJson`."""
+def to_struct_value(value: Json) -> Json:
+    """Convert a Go value to a protobuf Struct value, in which all numbers are doubles. Raises `NotJson`."""
     if isinstance(value, dict):
-        return {name: in_protobuf(below) for name, below in value.items()}
+        return {name: to_struct_value(child) for name, child in value.items()}
     if isinstance(value, list):
-        return [in_protobuf(element) for element in value]
+        return [to_struct_value(element) for element in value]
     if isinstance(value, NonJsonValue):
-        return _foreign_in_protobuf(value)
+        return _non_json_to_struct_value(value)
     if isinstance(value, int | float) and not isinstance(value, bool):
         return _double(float(value))
     return value
 
 
-def _foreign_in_protobuf(value: NonJsonValue) -> Json:
+def _non_json_to_struct_value(value: NonJsonValue) -> Json:
     if value.go_type == "uint64":
         return _double(float(value))
     if value.go_type == "[]uint8":
         return base64.b64encode(bytes(map(int, value[1:-1].split()))).decode()
-    msg = f"proto: invalid type: {value.go_type}"
-    raise NotJson(msg)
+    raise NotJson(f"proto: invalid type: {value.go_type}")
 
 
 def _double(value: float) -> Json:
     if not math.isfinite(value):
-        msg = f"json: error calling MarshalJSON for type *structpb.Struct: {no_number(value)}"
-        raise NotJson(msg)
-    return to_plain(value)
+        raise NotJson(f"json: error calling MarshalJSON for type *structpb.Struct: {non_finite_message(value)}")
+    return to_patch_value(value)

@@ -1,73 +1,45 @@
-"""Conditions for a webhook or policy to be asked at all (apiserver's webhook/matchconditions)."""
+"""The matchConditions of a webhook or policy."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from typing import Final
 
-from crdkit.admission.cel.compilation import BOOLEAN, Scope
-from crdkit.admission.cel.evaluation import (
-    CONDITIONS_BUDGET,
-    Activation,
-    Compiled,
-    Evaluation,
-    Failed,
-    OutOfBudget,
-    Variables,
-)
+from crdkit.admission.cel.compilation import Compiler
+from crdkit.admission.cel.evaluation import Activation, Evaluator, ExpressionFailed, OutOfBudget
+from crdkit.meta.errors import join_messages
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+
+_COST_BUDGET: Final = 2_500_000
 
 
-class ConditionFailed(Exception):
-    """No condition is false, but some have no value, and what depends on them may not fail. ``str()`` tells why."""
+class MatchConditions:
+    """The compiled matchConditions of a webhook or a policy spec."""
 
+    def __init__(self, spec: JsonObject, compiler: Compiler) -> None:
+        self._expressions = [compiler.condition(item["expression"]) for item in spec.get("matchConditions") or ()]
+        self._variables = compiler.variables
+        self._ignores_failures = spec["failurePolicy"] == "Ignore"
 
-class Conditions:
-    """Expressions that must all be true. One that is false decides, whatever becomes of the others."""
+    def match(self, activation: Activation) -> bool:
+        """Return whether all conditions are true. A false condition takes precedence over errors in the others.
 
-    def __init__(
-        self,
-        conditions: Sequence[JsonObject],
-        kube: KubeVersion,
-        *,
-        params: bool,
-        ignores_failures: bool,
-        variables: Variables | None = None,
-    ) -> None:
-        scope = Scope(params, variables=None if variables is None else variables.types)
-        self._compiled = [Compiled.of(condition["expression"], scope, BOOLEAN, kube) for condition in conditions]
-        self._ignores_failures = ignores_failures
-        self._variables = variables
-
-    def hold(self, sight: Activation) -> bool:
-        """Raises `ConditionFailed`."""
-        place = (
-            sight.attributes.target.requested.resource
-        )  # the real server tells conditions the resource that was asked for
-        sight = sight._replace(variant=sight.variant._replace(resource=place), namespace=None)
-        try:
-            return self._all_hold(Evaluation(sight, self._variables, CONDITIONS_BUDGET))
-        except (Failed, OutOfBudget) as error:
-            if self._ignores_failures:
-                return False
-            raise ConditionFailed(str(error)) from error
-
-    def _all_hold(self, evaluation: Evaluation) -> bool:
-        faults: list[str] = []
-        held = True
-        for compiled in self._compiled:
+        Otherwise an error raises `ExpressionFailed`, or counts as no match under ``failurePolicy: Ignore``.
+        """
+        if not self._expressions:
+            return True
+        # kube-apiserver gives conditions the requested resource, even if an equivalent one matched.
+        matched = activation.matched._replace(resource=activation.attributes.target.requested.resource)
+        evaluator = Evaluator(activation._replace(matched=matched, namespace=None), self._variables, _COST_BUDGET)
+        errors: list[str] = []
+        any_false = False
+        for expression in self._expressions:
             try:
-                held = evaluation.evaluate(compiled) is not False and held
-            except Failed as error:
-                faults.append(str(error))
-        if not held:
-            return False
-        if faults:
-            raise Failed(aggregated(faults))
-        return True
-
-
-def aggregated(faults: Sequence[str]) -> str:
-    """Several faults as one text, each told once."""
-    told = list(dict.fromkeys(faults))
-    return told[0] if len(told) == 1 else f"[{', '.join(told)}]"
+                any_false |= evaluator.evaluate(expression) is False
+            except ExpressionFailed as error:
+                errors.append(str(error))
+            except OutOfBudget as error:
+                errors, any_false = [str(error)], False
+                break
+        if errors and not any_false and not self._ignores_failures:
+            raise ExpressionFailed(join_messages(errors))
+        return not errors and not any_false

@@ -1,229 +1,154 @@
-"""MutatingAdmissionPolicies in force: what they make of a request's object (apiserver's policy/mutating/dispatcher.go)."""
+"""The MutatingAdmissionPolicy plugin, which applies each matching policy per binding and parameter."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
-from dataclasses import field
+from collections.abc import Hashable, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
+from urllib.parse import quote
 
-from crdkit.admission import matching
 from crdkit.admission.attributes import Attributes, EquivalentResource, GroupVersionKind
-from crdkit.admission.cel.evaluation import Activation, in_time
-from crdkit.admission.cel.match_conditions import ConditionFailed
-from crdkit.admission.namespaces import Namespaces
-from crdkit.admission.policies import params
-from crdkit.admission.policies.forbidding import forbidden_by
+from crdkit.admission.cel.evaluation import Activation, ExpressionFailed, evaluate_without_blocking
+from crdkit.admission.context import PluginContext
+from crdkit.admission.matching import match_resources
+from crdkit.admission.params import ConfigurationError, collect_params, find_param_resource
 from crdkit.admission.policies.mutating_policy import MutatingPolicy, MutationFailed
-from crdkit.admission.policies.params import ConfigurationError, ParamResource, ParamSource
-from crdkit.admission.policies.policy import Binding
-from crdkit.admission.policies.validating_policy import INVALID
-from crdkit.admission.reinvocation import Reinvocation, Round
-from crdkit.admission.versioned import converted
-from crdkit.auth.authorization import Authorizer
+from crdkit.admission.policies.policy import Binding, denial_error
+from crdkit.admission.reinvocation import Reinvocation
+from crdkit.admission.versioned import VersionedObjects
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.gocompat.fmt import quote
 from crdkit.managedfields.typed.schema import Type
-from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, failure, internal_error
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.patch import json_patch
 
-InForce = tuple[MutatingPolicy, Sequence[Binding]]
+
+async def run_mutating_policies(
+    context: PluginContext,
+    policies: Mapping[MutatingPolicy, Sequence[Binding]],
+    attributes: Attributes,
+    reinvocation: Reinvocation,
+) -> None:
+    """Run one pass over the policies, replacing ``attributes.obj`` if they mutate it. Raises `StatusError`."""
+    dispatcher = _Dispatcher(context, attributes, reinvocation)
+    invocations = []
+    async for policy, bindings in time_sliced(policies.items()):
+        invocations += await dispatcher.match(policy, bindings)
+    if invocations:
+        await dispatcher.run(invocations)
+    if dispatcher.errors:
+        error = denial_error(attributes, dispatcher.first_reason, dispatcher.errors)
+        error.status["message"] = dispatcher.errors[0]
+        raise error
 
 
 class _Invocation(NamedTuple):
-    """A policy to be followed by way of a binding, with one parameter."""
-
     policy: MutatingPolicy
     binding: Binding
-    variant: EquivalentResource
+    matched: EquivalentResource
     param: JsonObject | None
 
     @property
     def key(self) -> Hashable:
+        """The identity of this invocation across passes."""
         metadata = (self.param or {}).get("metadata") or {}
         return self.policy.name, self.binding.name, metadata.get("namespace", ""), metadata.get("name", "")
 
 
-@record(frozen=False)
-class _Faults:
-    """What went wrong with policies that may not fail: the texts, and the reason of the first."""
+class _Dispatcher:
+    """One pass over the policies for one request.
 
-    told: list[tuple[str, str]] = field(default_factory=list)
+    As in kube-apiserver, each version of the object is mutated separately, and only the version used last is kept.
+    """
 
-    def add(self, policy: MutatingPolicy, binding: Binding | None, why: str, reason: str = "") -> None:
-        if policy.ignores_failures:
-            return
-        who = (
-            f"policy {quote(policy.name)}"
-            if binding is None
-            else f"policy '{policy.name}' with binding '{binding.name}'"
-        )
-        self.told.append((f"{who} denied request: {why}", reason))
+    def __init__(self, context: PluginContext, attributes: Attributes, reinvocation: Reinvocation) -> None:
+        self._context, self._attributes, self._reinvocation = context, attributes, reinvocation
+        self._versions = VersionedObjects(attributes)
+        self._mutated: dict[GroupVersionKind, JsonObject] = {}
+        self._last_kind = attributes.target.requested.kind
+        self.errors: list[str] = []
+        self.first_reason = ""
 
-
-@record(frozen=False)
-class _Objects:
-    """The object in each version that policies wanted, as they have left it there."""
-
-    attributes: Attributes
-    known: dict[GroupVersionKind, tuple[JsonObject | None, JsonObject | None]] = field(default_factory=dict)
-    rewritten: set[GroupVersionKind] = field(default_factory=set)
-    """The versions in which a mutation had an outcome, be it the object as it was."""
-    last: GroupVersionKind | None = None
-    """The version that a policy was followed in last: what it is there is what counts."""
-
-    @property
-    def is_rewritten(self) -> bool:
-        return self.last in self.rewritten
-
-    async def warm(self, kind: GroupVersionKind) -> None:
-        """Have the objects in a version. Raises `ConversionFailed`."""
-        if kind not in self.known:
-            target = self.attributes.target
-            old = await converted(target, self.attributes.old, kind)
-            self.known[kind] = await converted(target, self.attributes.obj, kind), old
-
-    async def finish(self) -> None:
-        """Leave the outcome with the request. Raises `ConversionFailed`."""
-        if self.last is not None and self.is_rewritten and (obj := self.known[self.last][0]) is not None:
-            self.attributes.obj = await self.attributes.target.to_request_version(obj)
-
-
-@record(frozen=False)
-class _Pass:
-    """One pass over the policies for one request."""
-
-    objects: _Objects
-    round: Round
-    again: Reinvocation
-    authorizer: Authorizer
-    faults: _Faults = field(default_factory=_Faults)
-
-    async def follow(self, invocation: _Invocation, namespace: JsonObject | None) -> None:
-        """Raises a `StatusError` where the object cannot be changed at all."""
-        policy, binding, variant, param = invocation
-        before, old = self.objects.known[variant.kind]
-        sight = Activation(self.objects.attributes, variant, before, old, self.authorizer, namespace, param)
+    async def match(self, policy: MutatingPolicy, bindings: Sequence[Binding]) -> list[_Invocation]:
+        """Return an invocation for each parameter of each matching binding."""
+        attributes, namespaces = self._attributes, self._context.namespaces
         try:
-            if policy.conditions is not None and not await in_time(policy.conditions.hold, sight):
-                return
-        except ConditionFailed as error:
-            self.faults.add(policy, binding, str(error), INVALID)
-            return
-        if self.again.skips(self.round, invocation.key) or before is None:
-            return
-        after = await self._mutated(invocation, sight, before)
-        self.objects.known[variant.kind] = after, old
-        self.objects.last = variant.kind
-        if not json_patch.equal(before, after):
-            self.note_change()
-        if policy.is_reinvoked:
-            self.again.note_asked(invocation.key)
-
-    def note_change(self) -> None:
-        self.again.note_change()
-        self.round.must_repeat = True
-
-    async def _mutated(self, invocation: _Invocation, sight: Activation, obj: JsonObject) -> JsonObject:
-        policy, target = invocation.policy, self.objects.attributes.target
-        type_ = _type_of(self.objects.attributes, invocation.variant.kind)
-        for mutation in policy.mutations:
+            matched = match_resources(policy.spec["matchConstraints"], attributes, namespaces)
+            if matched is None:
+                return []
+            resource = find_param_resource(policy.spec, self._context.params)
+        except (ConfigurationError, StatusError) as error:
+            self._fail(policy, None, f"failed to configure policy: {error}")
+            return []
+        await policy.compile()
+        invocations = []
+        async for binding in time_sliced(bindings):
             try:
-                apply = partial(mutation.apply, policy=policy, type_=type_)
-                obj = target.apply_defaults(await in_time(apply, sight._replace(obj=obj)))
-                self.objects.rewritten.add(invocation.variant.kind)
-            except MutationFailed as error:
-                self.faults.add(policy, invocation.binding, str(error), INVALID)
-        return obj
+                if binding.matches(attributes, namespaces):
+                    await self._versions.get(matched.kind)
+                    params = await collect_params(resource, binding.spec, attributes.namespace)
+                    invocations += [_Invocation(policy, binding, matched, param) for param in params]
+            except ConversionFailed as error:
+                self._fail(policy, None, f"failed to configure policy: {error}")
+            except (ConfigurationError, StatusError) as error:
+                self._fail(policy, binding, f"failed to configure binding: {error}")
+        return invocations
 
-
-class MutatingPolicies:
-    """Follows the policies that change objects."""
-
-    def __init__(self, namespaces: Namespaces, authorizer: Authorizer, source: ParamSource) -> None:
-        self._namespaces = namespaces
-        self._authorizer = authorizer
-        self._source = source
-
-    async def run(
-        self, policies: Sequence[InForce], attributes: Attributes, round_: Round, again: Reinvocation
-    ) -> None:
-        """Let them change the request's object. Raises a `StatusError`."""
-        if not policies:
-            return
-        pass_ = _Pass(_Objects(attributes), round_, again, self._authorizer)
-        invocations = [
-            found for policy, bindings in policies for found in await self._invocations(policy, bindings, pass_)
-        ]
-        if invocations:
-            again.begin(round_, attributes.obj)
-            namespace = self._namespaces.shown(attributes)
-            for invocation in invocations:
-                await pass_.follow(invocation, namespace)
-            if (
-                pass_.objects.is_rewritten
-            ):  # a real server does not look whether it became another: so a policy also follows itself
-                pass_.note_change()
+    async def run(self, invocations: Sequence[_Invocation]) -> None:
+        """Apply the invocations in order and store the resulting object in the attributes."""
+        attributes = self._attributes
+        self._reinvocation.begin(attributes.obj)
+        namespace = self._context.namespaces.namespace_object(attributes)
+        async for invocation in time_sliced(invocations):
+            await self._invoke(invocation, namespace)
+        if self._last_kind in self._mutated:
+            # kube-apiserver does not compare the objects here, so a policy can trigger its own reinvocation.
+            self._reinvocation.record_change()
             try:
-                await pass_.objects.finish()
+                attributes.obj = await attributes.target.to_request_version(self._mutated[self._last_kind])
             except ConversionFailed as error:
                 raise internal_error(f"failed to convert object: {error}") from error
-            again.end(attributes.obj)
-        if pass_.faults.told:
-            raise _refusal(attributes, pass_.faults)
+        self._reinvocation.end(attributes.obj)
 
-    async def _invocations(
-        self, policy: MutatingPolicy, bindings: Sequence[Binding], pass_: _Pass
-    ) -> list[_Invocation]:
-        attributes, faults = pass_.objects.attributes, pass_.faults
+    async def _invoke(self, invocation: _Invocation, namespace: JsonObject | None) -> None:
+        policy, binding, matched, param = invocation
+        new, old = await self._versions.get(matched.kind)
+        original = self._mutated.get(matched.kind, new)
+        activation = Activation(self._attributes, matched, original, old, self._context.authorizer, namespace, param)
         try:
-            variant = matching.match_resources(policy.spec["matchConstraints"], attributes, self._namespaces)
-            if variant is None:
-                return []
-            resource = params.resource_of(policy.spec, self._source)
-        except (ConfigurationError, StatusError) as error:
-            faults.add(policy, None, f"failed to configure policy: {error}")
-            return []
-        found: list[_Invocation] = []
-        for binding in bindings:
+            applies = await evaluate_without_blocking(policy.conditions.match, activation)
+        except ExpressionFailed as error:
+            self._fail(policy, binding, str(error), "Invalid")
+            return
+        if not applies or original is None or self._reinvocation.skips(invocation.key):
+            return
+        merge_type = self._merge_type(matched.kind)
+        async for mutation in time_sliced(policy.mutations):
             try:
-                found += await self._bound(_Invocation(policy, binding, variant, None), resource, pass_.objects)
-            except ConversionFailed as error:
-                faults.add(policy, None, f"failed to configure policy: {error}")
-            except (ConfigurationError, StatusError) as error:
-                faults.add(policy, binding, f"failed to configure binding: {error}")
-        return found
+                obj = await evaluate_without_blocking(partial(policy.apply, mutation, merge_type), activation)
+            except MutationFailed as error:
+                self._fail(policy, binding, str(error), "Invalid")
+            else:
+                obj = self._mutated[matched.kind] = self._attributes.target.apply_defaults(obj)
+                activation = activation._replace(obj=obj)
+        self._last_kind = matched.kind
+        if not json_patch.equal(original, activation.obj):
+            self._reinvocation.record_change()
+        self._reinvocation.record_invocation(invocation.key, policy.spec)
 
-    async def _bound(
-        self, invocation: _Invocation, resource: ParamResource | None, objects: _Objects
-    ) -> list[_Invocation]:
-        """The invocation once for each parameter; none if the binding is not about the request."""
-        attributes, spec = objects.attributes, invocation.binding.spec
-        constraints = spec.get("matchResources")
-        if constraints is not None and matching.match_resources(constraints, attributes, self._namespaces) is None:
-            return []
-        await objects.warm(invocation.variant.kind)
-        chosen = await params.collect(resource, spec, attributes.namespace)
-        return [invocation._replace(param=param) for param in chosen]
+    def _merge_type(self, kind: GroupVersionKind) -> Type:
+        merge_type = self._attributes.target.merge_type(kind)
+        if merge_type is None:
+            message = (
+                f"Resource kind {kind.api_version}, Kind={kind.kind} not found. "
+                "There can be a delay between when CustomResourceDefinitions are created and when they are available."
+            )
+            raise StatusError(failure(503, "ServiceUnavailable", message))
+        return merge_type
 
-
-def _type_of(attributes: Attributes, kind: GroupVersionKind) -> Type:
-    """Raises a `StatusError` (503) where it is not known how such objects are merged."""
-    type_ = attributes.target.merge_type(kind)
-    if type_ is None:
-        why = "There can be a delay between when CustomResourceDefinitions are created and when they are available."
-        message = f"Resource kind {kind.api_version}, Kind={kind.kind} not found. {why}"
-        raise StatusError(failure(503, "ServiceUnavailable", message))
-    return type_
-
-
-def _refusal(attributes: Attributes, faults: _Faults) -> StatusError:
-    """All that went wrong is told, the first of it as the message."""
-    refusal = forbidden_by(attributes, "admission request denied by policy")
-    message, reason = faults.told[0]
-    refusal.status["message"] = message
-    refusal.status["reason"] = reason or refusal.status["reason"]
-    refusal.status["details"]["causes"] = [{"message": told} for told, _ in faults.told]
-    return refusal
+    def _fail(self, policy: MutatingPolicy, binding: Binding | None, message: str, reason: str = "Forbidden") -> None:
+        if not policy.ignores_failures:
+            source = f"'{policy.name}' with binding '{binding.name}'" if binding else quote(policy.name)
+            self.errors.append(f"policy {source} denied request: {message}")
+            self.first_reason = self.first_reason or reason

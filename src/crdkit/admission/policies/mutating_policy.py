@@ -1,16 +1,16 @@
-"""What one MutatingAdmissionPolicy makes of an object (apiserver's policy/mutating/patch)."""
+"""Apply the ApplyConfiguration and JSONPatch mutations of one MutatingAdmissionPolicy."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from functools import cached_property
-from typing import Final
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 
-from crdkit.admission.cel.compilation import MUTATIONS, Scope
-from crdkit.admission.cel.evaluation import Activation, Compiled, Evaluation, Failed, OutOfBudget
-from crdkit.admission.cel.go_values import Natives, Unkeyed, in_protobuf
-from crdkit.admission.cel.mutation_types import NotJson, ObjectValue, Operation
+from typing_extensions import override
+
+from crdkit.admission.cel.compilation import CompiledExpression, Compiler
+from crdkit.admission.cel.evaluation import Activation, Evaluator, ExpressionFailed, OutOfBudget
+from crdkit.admission.cel.go_values import GoValueConverter, NonStringKey, to_struct_value
+from crdkit.admission.cel.mutation_types import NotJson, ObjectValue, PatchOperation, to_patch_value, type_name_errors
 from crdkit.admission.policies.policy import Policy
 from crdkit.cel.values import Value
 from crdkit.managedfields.typed.list_items import InvalidListItem
@@ -22,139 +22,121 @@ from crdkit.meta.values import deep_copy
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import PatchFailed, TestFailed
 
-_FIELDS: Final = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
+_PATCH_FIELDS: Final = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
 
 
 class MutationFailed(Exception):
-    """A mutation has no outcome: the policy's failure policy decides what that means. ``str()`` is the real server's text."""
+    """A mutation could not be applied. The policy's failurePolicy decides whether the request is rejected."""
 
 
-@dataclass(frozen=True)
-class Mutation:
-    """One mutation of a policy."""
+class Mutation(NamedTuple):
+    """A compiled item of a policy's ``mutations``."""
 
-    compiled: Compiled
-    patch: Callable[[Value, JsonObject, Type, Sequence[Value]], JsonObject]
-    """What the value of the expression makes of an object; the last are what the expression could take values from."""
-
-    def apply(self, sight: Activation, policy: Policy, type_: Type) -> JsonObject:
-        """The object as the mutation makes it. Raises `MutationFailed`."""
-        obj = sight.obj
-        assert obj is not None
-        if self.compiled.program is None:
-            raise MutationFailed(self.compiled.fault)
-        try:
-            evaluation = Evaluation(sight, policy.variables)
-            return self.patch(evaluation.evaluate(self.compiled), obj, type_, evaluation.roots())
-        except (Failed, OutOfBudget) as error:
-            raise MutationFailed(str(error)) from error
+    patch_type: str
+    expression: CompiledExpression
 
 
-@dataclass(frozen=True)
 class MutatingPolicy(Policy):
-    """A policy that changes objects."""
+    """A MutatingAdmissionPolicy."""
 
-    @property
-    def is_reinvoked(self) -> bool:
-        """Whether it wants to be followed again if others changed the object."""
-        return self.spec.get("reinvocationPolicy") == "IfNeeded"
+    @override
+    def _compile_body(self, compiler: Compiler) -> None:
+        self.mutations: list[Mutation] = []
+        for item in self.spec.get("mutations") or ():
+            patch_type = item["patchType"]
+            source = item[_PATCH_FIELDS[patch_type]]["expression"]
+            self.mutations.append(Mutation(patch_type, compiler.mutation(source, patch_type)))
 
-    @cached_property
-    def mutations(self) -> list[Mutation]:
-        return [self._mutation(raw) for raw in self.spec.get("mutations") or ()]
+    def apply(self, mutation: Mutation, merge_type: Type, activation: Activation) -> JsonObject:
+        """Return the result of one mutation, leaving the activation's object unchanged. Raises `MutationFailed`."""
+        assert activation.obj is not None
+        if mutation.expression.program is None:
+            raise MutationFailed(mutation.expression.error)
+        evaluator = Evaluator(activation, self.variables)
+        try:
+            value = evaluator.evaluate(mutation.expression)
+        except (ExpressionFailed, OutOfBudget) as error:
+            raise MutationFailed(str(error)) from error
+        converter = GoValueConverter(evaluator.bindings.values())
+        if mutation.patch_type == "JSONPatch":
+            return _apply_json_patch(value, activation.obj, converter)
+        return _apply_configuration(value, activation.obj, merge_type, converter)
 
-    def _mutation(self, raw: JsonObject) -> Mutation:
-        kind = raw["patchType"]
-        scope = Scope(self.has_params, mutates=True, variables=self.variables.types)
-        compiled = Compiled.of(raw[_FIELDS[kind]]["expression"], scope, MUTATIONS[kind], self.kube)
-        return Mutation(compiled, _merged if kind == "ApplyConfiguration" else _patched)
 
-
-def _patched(value: Value, obj: JsonObject, type_: Type, roots: Sequence[Value]) -> JsonObject:
-    """A JSON patch whose test fails changes nothing."""
-    del type_
-    operations: list[JsonObject] = []
-    for operation in value:
-        if not isinstance(operation, Operation):
-            msg = "type mismatch: JSONPatchType.expression should evaluate to array of JSONPatch"
-            raise MutationFailed(msg)
-        written = operation.fields.get("value")
-        if isinstance(written, ObjectValue):
-            _check_places(written)
-        operations.append(_json(operation, roots))
+def _apply_json_patch(value: Value, obj: JsonObject, converter: GoValueConverter) -> JsonObject:
+    """Apply a list of JSONPatch values. A failed ``test`` operation skips the whole patch without an error."""
+    operations = [_encode_operation(operation, converter) for operation in value]
     try:
         return json_patch.apply_patch(deep_copy(obj), operations)
     except TestFailed:
         return obj
     except PatchFailed as error:
-        msg = f"JSON Patch: {error}"
-        raise MutationFailed(msg) from error
+        raise MutationFailed(f"JSON Patch: {error}") from error
 
 
-def _merged(value: Value, obj: JsonObject, type_: Type, roots: Sequence[Value]) -> JsonObject:
-    """An object that names some fields is merged into the one that has all."""
+def _apply_configuration(value: Value, obj: JsonObject, type_: Type, converter: GoValueConverter) -> JsonObject:
+    """Merge a partial object into a copy of ``obj`` by the rules of server-side apply."""
     if not isinstance(value, ObjectValue):
-        msg = f"unsupported return type from ApplyConfiguration expression: {value}"
-        raise MutationFailed(msg)
-    _check_places(value)
-    natives = Natives(roots)
+        raise MutationFailed(f"unsupported return type from ApplyConfiguration expression: {value}")
+    _check_type_names(value)
     try:
-        patch = {**natives.object(value), "apiVersion": obj["apiVersion"], "kind": obj["kind"]}
-    except Unkeyed as error:
-        msg = "invalid return type: *dynamic.ObjectVal"
-        raise MutationFailed(msg) from error
-    try:
-        if natives.foreign and (wrong := list(find_errors(type_, patch, duplicates=False))):
-            raise ValidationErrors(wrong)  # noqa: TRY301 (told like all that does not fit)
-        validate(type_, patch, duplicates=False)
-    except ValidationErrors as error:
-        msg = f"error applying patch: failed to convert patch object to typed object: {error}"
-        raise MutationFailed(msg) from error
-    if wholes := list(_wholes(type_, patch, "")):
-        msg = f"error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: {', '.join(wholes)}"
-        raise MutationFailed(msg)
+        patch = {**converter.convert(value), "apiVersion": obj["apiVersion"], "kind": obj["kind"]}
+    except NonStringKey as error:
+        raise MutationFailed("invalid return type: *dynamic.ObjectVal") from error
+    if errors := list(find_errors(type_, patch, duplicates=False)):
+        reason = f"failed to convert patch object to typed object: {ValidationErrors(errors)}"
+        raise MutationFailed(f"error applying patch: {reason}")
+    if paths := list(_atomic_paths(type_, patch, "")):
+        reason = f"may not mutate atomic arrays, maps or structs: {', '.join(paths)}"
+        raise MutationFailed(f"error applying patch: invalid ApplyConfiguration: {reason}")
     try:
         validate(type_, obj, duplicates=True)
     except ValidationErrors as error:
-        msg = f"error applying patch: failed to convert original object to typed object: {error}"
-        raise MutationFailed(msg) from error
+        raise MutationFailed(
+            f"error applying patch: failed to convert original object to typed object: {error}"
+        ) from error
     try:
         merged: JsonObject = deep_copy(merge(type_, obj, patch))
     except InvalidListItem as error:
-        msg = f"error applying patch: failed to merge patch: {error}"
-        raise MutationFailed(msg) from error
+        raise MutationFailed(f"error applying patch: failed to merge patch: {error}") from error
     return merged
 
 
-def _json(operation: Operation, roots: Sequence[Value]) -> JsonObject:
-    written = operation.fields.get("value")
+def _encode_operation(operation: Value, converter: GoValueConverter) -> JsonObject:
+    if not isinstance(operation, PatchOperation):
+        raise MutationFailed("type mismatch: JSONPatchType.expression should evaluate to array of JSONPatch")
+    fields = operation.fields
+    encoded = {"op": fields.get("op", ""), "path": fields.get("path", "")}
+    if fields.get("from"):
+        encoded["from"] = fields["from"]
     try:
-        if not isinstance(written, ObjectValue):
-            return operation.json()
-        rest = Operation({name: value for name, value in operation.fields.items() if name != "value"})
-        return {**rest.json(), "value": in_protobuf(Natives(roots).object(written))}
-    except (NotJson, Unkeyed) as error:
-        msg = f"JSONPath valueExpression evaluated to a type that could not marshal to JSON: {error}"
-        raise MutationFailed(msg) from error
+        if isinstance(value := fields.get("value"), ObjectValue):
+            _check_type_names(value)
+            encoded["value"] = to_struct_value(converter.convert(value))
+        elif "value" in fields:
+            encoded["value"] = to_patch_value(value)
+    except (NotJson, NonStringKey) as error:
+        raise MutationFailed(
+            f"JSONPath valueExpression evaluated to a type that could not marshal to JSON: {error}"
+        ) from error
+    return encoded
 
 
-def _check_places(value: ObjectValue) -> None:
-    if faults := list(value.misplaced()):
-        told = "\n".join(faults)
-        msg = f"type mismatch: {told}"
-        raise MutationFailed(msg)
+def _check_type_names(value: ObjectValue) -> None:
+    if errors := list(type_name_errors(value, value.type_name)):
+        raise MutationFailed("type mismatch: " + "\n".join(errors))
 
 
-def _wholes(type_: Type, value: Json, path: str) -> Iterator[str]:
-    """The paths of what a value names that has no parts to be merged."""
+def _atomic_paths(type_: Type, value: Json, path: str) -> Iterator[str]:
+    """Yield the paths of the atomic lists, maps and structs that a value sets."""
     if isinstance(value, dict) and (map_ := type_.map) is not None:
         if map_.atomic:
             yield path
         for name, child in value.items():
-            if (below := map_.fields.get(name)) is not None:
-                yield from _wholes(below, child, f"{path}.{name}")
+            if (child_type := map_.fields.get(name)) is not None:
+                yield from _atomic_paths(child_type, child, f"{path}.{name}")
     elif isinstance(value, list) and (list_ := type_.list) is not None:
         if list_.atomic:
             yield path
         for index, child in enumerate(value):
-            yield from _wholes(list_.items, child, f"{path}[{index}]")
+            yield from _atomic_paths(list_.items, child, f"{path}[{index}]")

@@ -1,56 +1,75 @@
-"""What validating and mutating policies have in common: conditions and variables, bindings, and what a failure of theirs means."""
+"""The parts shared by validating and mutating admission policies."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, field
-from functools import cached_property
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import Mapping, Sequence
 
-from crdkit.admission.cel.evaluation import Variables
-from crdkit.admission.cel.match_conditions import Conditions
+from crdkit.admission.attributes import Attributes
+from crdkit.admission.cel.compilation import CompiledExpression, Compiler
+from crdkit.admission.cel.match_conditions import MatchConditions
+from crdkit.admission.matching import match_resources
+from crdkit.admission.namespaces import Namespaces
+from crdkit.meta.offload import run_in_thread
 from crdkit.meta.records import record
+from crdkit.meta.status import StatusError, forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 
-@dataclass(frozen=True)
-class Policy:
-    """A policy as its object describes it; its expressions are compiled when they are first needed."""
+class Policy(ABC):
+    """An admission policy. Await `compile` before evaluating it."""
 
-    name: str
-    spec: JsonObject = field(repr=False)
-    kube: KubeVersion
+    variables: Mapping[str, CompiledExpression]
+    conditions: MatchConditions
 
-    @property
-    def has_params(self) -> bool:
-        return self.spec.get("paramKind") is not None
+    def __init__(self, obj: JsonObject, kube: KubeVersion) -> None:
+        self.name: str = obj["metadata"]["name"]
+        self.spec: JsonObject = obj["spec"]
+        self.ignores_failures: bool = self.spec["failurePolicy"] == "Ignore"
+        self._kube = kube
+        self._compilation: asyncio.Task[None] | None = None
 
-    @property
-    def ignores_failures(self) -> bool:
-        return bool(self.spec["failurePolicy"] == "Ignore")
+    async def compile(self) -> None:
+        """Compile the policy's expressions in a worker thread, once for all requests."""
+        if self._compilation is None:
+            self._compilation = asyncio.create_task(run_in_thread(self._compile))
+        await asyncio.shield(self._compilation)
 
-    @cached_property
-    def variables(self) -> Variables:
-        return Variables(self.spec.get("variables") or (), self.kube, params=self.has_params)
+    def _compile(self) -> None:
+        compiler = Compiler(self._kube, has_params=self.spec.get("paramKind") is not None, has_variables=True)
+        for variable in self.spec.get("variables") or ():
+            compiler.add_variable(variable["name"], variable["expression"])
+        self.variables = compiler.variables
+        self.conditions = MatchConditions(self.spec, compiler)
+        self._compile_body(compiler)
 
-    @cached_property
-    def conditions(self) -> Conditions | None:
-        """What must hold for the policy to be followed; None if nothing must."""
-        conditions: Sequence[JsonObject] = self.spec.get("matchConditions") or ()
-        if not conditions:
-            return None
-        return Conditions(
-            conditions,
-            self.kube,
-            params=self.has_params,
-            ignores_failures=self.ignores_failures,
-            variables=self.variables,
-        )
+    @abstractmethod
+    def _compile_body(self, compiler: Compiler) -> None:
+        """Compile the expressions that are specific to this kind of policy."""
 
 
 @record
 class Binding:
-    """Where a policy is in force."""
+    """A ValidatingAdmissionPolicyBinding or MutatingAdmissionPolicyBinding."""
 
     name: str
-    spec: JsonObject = field(repr=False)
+    spec: JsonObject
+
+    def matches(self, attributes: Attributes, namespaces: Namespaces) -> bool:
+        """Return whether the binding's matchResources, if any, match a request. Raises `StatusError` (404)."""
+        criteria = self.spec.get("matchResources")
+        return criteria is None or match_resources(criteria, attributes, namespaces) is not None
+
+
+def denial_error(attributes: Attributes, reason: str, messages: Sequence[str]) -> StatusError:
+    """Build the 403 error for a request that policies deny, with one cause per message."""
+    name, metadata = attributes.name, (attributes.obj or {}).get("metadata")
+    if not name and isinstance(metadata, dict):
+        candidates = (metadata.get("name"), metadata.get("generateName"))
+        name = next((value for value in candidates if value and isinstance(value, str)), "")
+    error = forbidden(attributes.group_resource, name or "Unknown", messages[0])
+    error.status["reason"] = reason
+    error.status["details"]["causes"] = [{"message": message} for message in messages]
+    return error

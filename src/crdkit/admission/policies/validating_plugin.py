@@ -1,153 +1,118 @@
-"""ValidatingAdmissionPolicies in force: what they make of a request (apiserver's policy/validating/dispatcher.go)."""
+"""The ValidatingAdmissionPolicy plugin, which evaluates each matching policy per binding and parameter."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import field
-from typing import Final, NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import Final
 
-from crdkit.admission import matching
 from crdkit.admission.attributes import Attributes, EquivalentResource
-from crdkit.admission.cel.evaluation import Activation, in_time
-from crdkit.admission.namespaces import Namespaces
-from crdkit.admission.policies import params
-from crdkit.admission.policies.forbidding import forbidden_by
-from crdkit.admission.policies.params import ConfigurationError, ParamResource, ParamSource
-from crdkit.admission.policies.policy import Binding
-from crdkit.admission.policies.validating_policy import INVALID, Objection, Opinion, ValidatingPolicy
-from crdkit.admission.versioned import Versions
-from crdkit.auth.authorization import Authorizer
+from crdkit.admission.cel.evaluation import Activation, evaluate_without_blocking
+from crdkit.admission.context import PluginContext
+from crdkit.admission.matching import match_resources
+from crdkit.admission.params import ConfigurationError, ParamResource, collect_params, find_param_resource
+from crdkit.admission.policies.policy import Binding, denial_error
+from crdkit.admission.policies.validating_policy import ValidatingPolicy, ValidationResult
+from crdkit.admission.versioned import VersionedObjects
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
-from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 
-_CODES: Final = {"Forbidden": 403, "Unauthorized": 401, "RequestEntityTooLarge": 413, INVALID: 422}
-_FAILURES: Final = "validation.policy.admission.k8s.io/validation_failure"
-_MOST_FAILURES: Final = 50
-
-InForce = tuple[ValidatingPolicy, Sequence[Binding]]
+_STATUS_CODES: Final = {"Forbidden": 403, "Unauthorized": 401, "RequestEntityTooLarge": 413}
+_AUDIT_ANNOTATION: Final = "validation.policy.admission.k8s.io/validation_failure"
+_MAX_AUDITED_FAILURES: Final = 50
 
 
-class _Denial(NamedTuple):
-    """Why a request is denied, and by which policy and binding."""
-
-    policy: str
-    binding: str
-    objection: Objection
-
-    def __str__(self) -> str:
-        binding = f" with binding '{self.binding}'" if self.binding else ""
-        return f"ValidatingAdmissionPolicy '{self.policy}'{binding} denied request: {self.objection.message}"
-
-
-@record(frozen=False)
-class _Outcome:
-    denials: list[_Denial] = field(default_factory=list)
-    failures: list[JsonObject] = field(default_factory=list)
-    """What audits are told of failed validations."""
+async def run_validating_policies(
+    context: PluginContext, policies: Mapping[ValidatingPolicy, Sequence[Binding]], attributes: Attributes
+) -> None:
+    """Evaluate all policies for their warnings and audit annotations, then raise the first denial as `StatusError`."""
+    dispatcher = _Dispatcher(context, attributes)
+    async for policy, bindings in time_sliced(policies.items()):
+        await dispatcher.run(policy, bindings)
+    if dispatcher.audited_failures:
+        attributes.annotations[_AUDIT_ANNOTATION] = json.encode(dispatcher.audited_failures).decode()
+    if dispatcher.denial is not None:
+        raise dispatcher.denial
 
 
-class ValidatingPolicies:
-    """Follows the policies that judge."""
+class _Dispatcher:
+    """Collects the results of the policies for one request."""
 
-    def __init__(self, namespaces: Namespaces, authorizer: Authorizer, source: ParamSource) -> None:
-        self._namespaces = namespaces
-        self._authorizer = authorizer
-        self._source = source
+    def __init__(self, context: PluginContext, attributes: Attributes) -> None:
+        self._context, self._attributes = context, attributes
+        self._versions = VersionedObjects(attributes)
+        self.denial: StatusError | None = None
+        self.audited_failures: list[JsonObject] = []
 
-    async def run(self, policies: Sequence[InForce], attributes: Attributes) -> None:
-        """Raises the `StatusError` of the first policy that denies the request."""
-        versions, outcome = Versions(attributes), _Outcome()
-        for policy, bindings in policies:
-            await self._follow(policy, bindings, versions, outcome)
-        if outcome.failures:
-            attributes.annotations[_FAILURES] = json.encode(outcome.failures[:_MOST_FAILURES]).decode()
-        if outcome.denials:
-            raise _refusal(attributes, outcome.denials[0])
-
-    async def _follow(
-        self, policy: ValidatingPolicy, bindings: Sequence[Binding], versions: Versions, outcome: _Outcome
-    ) -> None:
-        attributes = versions.attributes
+    async def run(self, policy: ValidatingPolicy, bindings: Sequence[Binding]) -> None:
+        """Evaluate one policy, if it matches, for each of its bindings."""
         try:
-            variant = matching.match_resources(policy.spec["matchConstraints"], attributes, self._namespaces)
-            if variant is None:
+            matched = match_resources(policy.spec["matchConstraints"], self._attributes, self._context.namespaces)
+            if matched is None:
                 return
-            resource = params.resource_of(policy.spec, self._source)
+            resource = find_param_resource(policy.spec, self._context.params)
         except (ConfigurationError, StatusError) as error:
-            _deny(outcome, policy, "", f"failed to configure policy: {error}")
+            self._fail(policy, None, f"failed to configure policy: {error}")
             return
-        namespace = self._namespaces.shown(attributes)
+        await policy.compile()
+        namespace = self._context.namespaces.namespace_object(self._attributes)
         annotations: dict[str, list[str]] = {}
-        for binding in bindings:
+        async for binding in time_sliced(bindings):
             try:
-                sights = await self._sights(binding, variant, resource, versions)
+                activations = await self._activations(binding, matched, resource)
             except (ConfigurationError, StatusError) as error:
-                _deny(outcome, policy, binding.name, f"failed to configure binding: {error}")
+                self._fail(policy, binding, f"failed to configure binding: {error}")
                 continue
-            for sight in sights:
-                opinion = await in_time(policy.judge, sight._replace(namespace=namespace))
-                _act(policy, binding, opinion, attributes, outcome)
-                for key, value in opinion.annotations.items():
+            async for activation in time_sliced(activations):
+                result = await evaluate_without_blocking(policy.evaluate, activation._replace(namespace=namespace))
+                self._enforce(policy, binding, result)
+                for key, value in result.annotations.items():
                     annotations.setdefault(key, []).append(value)
         for key, values in annotations.items():
-            attributes.annotations[f"{policy.name}/{key}"] = ", ".join(dict.fromkeys(values))
+            self._attributes.annotations[f"{policy.name}/{key}"] = ", ".join(dict.fromkeys(values))
 
-    async def _sights(
-        self, binding: Binding, variant: EquivalentResource, resource: ParamResource | None, versions: Versions
+    async def _activations(
+        self, binding: Binding, matched: EquivalentResource, resource: ParamResource | None
     ) -> list[Activation]:
-        """What a policy sees by way of a binding, once for each parameter. Raises `ConfigurationError`, or a `Refusal`."""
-        attributes = versions.attributes
-        constraints = binding.spec.get("matchResources")
-        if constraints is not None and matching.match_resources(constraints, attributes, self._namespaces) is None:
+        """Return one activation per parameter of a matching binding."""
+        attributes = self._attributes
+        if not binding.matches(attributes, self._context.namespaces):
             return []
-        chosen = await params.collect(resource, binding.spec, attributes.namespace)
-        if not chosen:
+        params = await collect_params(resource, binding.spec, attributes.namespace)
+        if not params:
             return []
         try:
-            objects = await versions.objects(variant.kind)
+            objects = await self._versions.get(matched.kind)
         except ConversionFailed as error:
-            msg = f"failed to convert object version: {error}"
-            raise ConfigurationError(msg) from error
-        return [Activation(attributes, variant, *objects, self._authorizer, params=param) for param in chosen]
+            raise ConfigurationError(f"failed to convert object version: {error}") from error
+        return [Activation(attributes, matched, *objects, self._context.authorizer, params=param) for param in params]
+
+    def _enforce(self, policy: ValidatingPolicy, binding: Binding, result: ValidationResult) -> None:
+        """Apply a binding's validationActions to each failure."""
+        actions = binding.spec.get("validationActions") or ()
+        for index, message, reason in result.failures:
+            if "Deny" in actions:
+                self._deny(policy, binding, message, reason)
+            if "Warn" in actions:
+                self._attributes.warnings.append(f"Validation failed for {_describe(policy, binding)}: {message}")
+            if "Audit" in actions and len(self.audited_failures) < _MAX_AUDITED_FAILURES:
+                entry = {"message": message, "policy": policy.name, "binding": binding.name}
+                self.audited_failures.append({**entry, "expressionIndex": index, "validationActions": actions})
+        for message in result.annotation_errors:
+            self._deny(policy, binding, message)
+
+    def _fail(self, policy: ValidatingPolicy, binding: Binding | None, message: str) -> None:
+        if not policy.ignores_failures:
+            self._deny(policy, binding, message)
+
+    def _deny(self, policy: ValidatingPolicy, binding: Binding | None, message: str, reason: str = "Invalid") -> None:
+        if self.denial is None:
+            message = f"{_describe(policy, binding)} denied request: {message}"
+            self.denial = denial_error(self._attributes, reason, [message])
+            self.denial.status["code"] = _STATUS_CODES.get(reason, 422)
 
 
-def _deny(outcome: _Outcome, policy: ValidatingPolicy, binding: str, why: str) -> None:
-    if not policy.ignores_failures:
-        outcome.denials.append(_Denial(policy.name, binding, Objection(why)))
-
-
-def _act(
-    policy: ValidatingPolicy, binding: Binding, opinion: Opinion, attributes: Attributes, outcome: _Outcome
-) -> None:
-    """Do what a binding wants done about objections."""
-    actions = binding.spec.get("validationActions") or ()
-    for objection in opinion.objections:
-        if "Deny" in actions:
-            outcome.denials.append(_Denial(policy.name, binding.name, objection))
-        if "Warn" in actions:
-            head = f"Validation failed for ValidatingAdmissionPolicy '{policy.name}' with binding '{binding.name}'"
-            attributes.warnings.append(f"{head}: {objection.message}")
-        if "Audit" in actions:
-            outcome.failures.append(
-                {
-                    "message": objection.message,
-                    "policy": policy.name,
-                    "binding": binding.name,
-                    "expressionIndex": objection.index,
-                    "validationActions": list(actions),
-                }
-            )
-    outcome.denials += [_Denial(policy.name, binding.name, Objection(fault)) for fault in opinion.faults]
-
-
-def _refusal(attributes: Attributes, denial: _Denial) -> StatusError:
-    message = str(denial)
-    refusal = forbidden_by(attributes, message)
-    reason = denial.objection.reason
-    refusal.status["reason"] = reason
-    refusal.status["code"] = _CODES.get(reason, 422)
-    refusal.status["details"]["causes"] = [{"message": message}]
-    return refusal
+def _describe(policy: ValidatingPolicy, binding: Binding | None) -> str:
+    return f"ValidatingAdmissionPolicy '{policy.name}'" + (f" with binding '{binding.name}'" if binding else "")

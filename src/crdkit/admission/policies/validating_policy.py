@@ -1,131 +1,116 @@
-"""What one ValidatingAdmissionPolicy says about an object (apiserver's policy/validating/validator.go)."""
+"""Evaluate the validations and audit annotations of one ValidatingAdmissionPolicy."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from functools import cached_property
+from collections.abc import Iterator
+from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.admission.cel.compilation import ANNOTATION, BOOLEAN, TEXT, Scope
-from crdkit.admission.cel.evaluation import Activation, Compiled, Evaluation, Failed, OutOfBudget
-from crdkit.admission.cel.match_conditions import ConditionFailed
+from typing_extensions import override
+
+from crdkit.admission.cel.compilation import CompiledExpression, Compiler
+from crdkit.admission.cel.evaluation import Activation, Evaluator, ExpressionFailed, OutOfBudget
 from crdkit.admission.policies.policy import Policy
-from crdkit.cel.values import Value
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
-INVALID: Final = "Invalid"
-_LONGEST_MESSAGE: Final = 5 * 1024
-_LONGEST_ANNOTATION: Final = 10 * 1024
+_MAX_MESSAGE_BYTES: Final = 5 * 1024
+_MAX_ANNOTATION_LENGTH: Final = 10 * 1024
 
 
-@record
-class Objection:
-    """What a policy has against an object. ``index`` is that of the validation."""
+class ValidationFailure(NamedTuple):
+    """A failed validation, which is handled according to the binding's validationActions."""
 
+    expression_index: int
     message: str
-    reason: str = INVALID
-    index: int = 0
+    reason: str = "Invalid"
 
 
 @record(frozen=False)
-class Opinion:
-    """All that a policy says about an object. ``faults`` deny the request whatever the binding's actions are."""
+class ValidationResult:
+    """The result of evaluating a policy. ``annotation_errors`` deny the request regardless of validationActions."""
 
-    objections: list[Objection] = field(default_factory=list)
+    failures: list[ValidationFailure] = field(default_factory=list)
     annotations: dict[str, str] = field(default_factory=dict)
-    faults: list[str] = field(default_factory=list)
+    annotation_errors: list[str] = field(default_factory=list)
 
 
 class _Validation(NamedTuple):
-    raw: JsonObject
-    expression: Compiled
-    message: Compiled | None
+    spec: JsonObject
+    expression: CompiledExpression
+    message_expression: CompiledExpression | None
 
 
-@dataclass(frozen=True)
 class ValidatingPolicy(Policy):
-    """A policy that judges."""
+    """A ValidatingAdmissionPolicy."""
 
-    @cached_property
-    def _validations(self) -> list[_Validation]:
-        scope = Scope(self.has_params, variables=self.variables.types)
-        told = Scope(self.has_params, authorizer=False, variables=self.variables.types)
-        return [
+    @override
+    def _compile_body(self, compiler: Compiler) -> None:
+        self._validations = [
             _Validation(
-                raw,
-                Compiled.of(raw["expression"], scope, BOOLEAN, self.kube),
-                Compiled.of(text, told, TEXT, self.kube) if (text := raw.get("messageExpression")) else None,
+                item,
+                compiler.condition(item["expression"]),
+                compiler.message(item["messageExpression"]) if item.get("messageExpression") else None,
             )
-            for raw in self.spec.get("validations") or ()
+            for item in self.spec.get("validations") or ()
         ]
+        self._annotations = {
+            item["key"]: compiler.audit_annotation(item["valueExpression"])
+            for item in self.spec.get("auditAnnotations") or ()
+        }
 
-    @cached_property
-    def _annotations(self) -> list[tuple[str, Compiled]]:
-        scope = Scope(self.has_params, variables=self.variables.types)
-        return [
-            (raw["key"], Compiled.of(raw["valueExpression"], scope, ANNOTATION, self.kube))
-            for raw in self.spec.get("auditAnnotations") or ()
-        ]
-
-    def judge(self, sight: Activation) -> Opinion:
-        """What the policy says about a request."""
-        opinion = Opinion()
+    def evaluate(self, activation: Activation) -> ValidationResult:
+        """Evaluate the policy for one request and parameter, applying its failurePolicy to errors."""
+        result = ValidationResult()
         try:
-            if self.conditions is not None and not self.conditions.hold(sight):
-                return opinion
-            self._validate(sight, opinion)
-            self._annotate(sight, opinion)
-        except (ConditionFailed, OutOfBudget) as error:
-            opinion.objections = [] if self.ignores_failures else [Objection(str(error))]
-        return opinion
+            if self.conditions.match(activation):
+                result.failures = sorted(self._validate(activation))
+                if self._annotations:
+                    self._annotate(activation, result)
+        except (ExpressionFailed, OutOfBudget) as error:
+            result.failures = [] if self.ignores_failures else [ValidationFailure(0, str(error))]
+        return result
 
-    def _validate(self, sight: Activation, opinion: Opinion) -> None:
-        evaluation = Evaluation(sight, self.variables)
-        failed: list[tuple[int, _Validation]] = []
+    def _validate(self, activation: Activation) -> Iterator[ValidationFailure]:
+        evaluator = Evaluator(activation, self.variables)
+        failed = []
         for index, validation in enumerate(self._validations):
             try:
-                if evaluation.evaluate(validation.expression) is not True:
+                if evaluator.evaluate(validation.expression) is not True:
                     failed.append((index, validation))
-            except Failed as error:
+            except ExpressionFailed as error:
                 if not self.ignores_failures:
-                    opinion.objections.append(Objection(str(error), index=index))
-        if not failed:
-            return
-        messages = Evaluation(sight._replace(authorizer=None), self.variables, evaluation.budget)
-        for index, validation in failed:
-            reason = validation.raw.get("reason") or INVALID
-            opinion.objections.append(Objection(_message(validation, messages), reason, index))
-        opinion.objections.sort(key=lambda objection: objection.index)
+                    yield ValidationFailure(index, str(error))
+        if failed:
+            evaluator = Evaluator(activation._replace(authorizer=None), self.variables, evaluator.budget)
+        for index, (spec, expression, message_expression) in failed:
+            message = (
+                _evaluate_message(message_expression, evaluator)
+                or spec.get("message", "").strip()
+                or f"failed expression: {expression.source.strip()}"
+            )
+            yield ValidationFailure(index, message, spec.get("reason") or "Invalid")
 
-    def _annotate(self, sight: Activation, opinion: Opinion) -> None:
-        evaluation = Evaluation(sight._replace(authorizer=None), self.variables)
-        for key, compiled in self._annotations:
+    def _annotate(self, activation: Activation, result: ValidationResult) -> None:
+        evaluator = Evaluator(activation._replace(authorizer=None), self.variables)
+        for key, expression in self._annotations.items():
             try:
-                value: Value = evaluation.evaluate(compiled)
-            except Failed as error:
+                value = evaluator.evaluate(expression)
+            except ExpressionFailed as error:
                 if not self.ignores_failures:
-                    opinion.faults.append(str(error))
-                continue
-            if isinstance(value, str) and (text := value.strip()):
-                opinion.annotations[key] = text[:_LONGEST_ANNOTATION]
+                    result.annotation_errors.append(str(error))
+            else:
+                if isinstance(value, str) and value.strip():
+                    result.annotations[key] = value.strip()[:_MAX_ANNOTATION_LENGTH]
 
 
-def _message(validation: _Validation, evaluation: Evaluation) -> str:
-    """What is told of a validation that failed: an expression's text if it is one line, else a fixed one, else the expression itself."""
-    text = ""
-    if validation.message is not None:
-        try:
-            value = evaluation.evaluate(validation.message)
-        except Failed:
-            value = ""
-        except OutOfBudget as error:
-            return f"failed messageExpression: {error}"
-        text = value.strip() if isinstance(value, str) else ""
-        if "\n" in text or len(text.encode(errors="surrogatepass")) > _LONGEST_MESSAGE:
-            text = ""
-    return (
-        text
-        or validation.raw.get("message", "").strip()
-        or f"failed expression: {validation.raw['expression'].strip()}"
-    )
+def _evaluate_message(expression: CompiledExpression | None, evaluator: Evaluator) -> str:
+    """Return the result of a messageExpression, or "" if it is absent, fails, or is not one short line."""
+    try:
+        value = evaluator.evaluate(expression) if expression else ""
+    except ExpressionFailed:
+        return ""
+    except OutOfBudget as error:
+        return f"failed messageExpression: {error}"
+    message = value.strip() if isinstance(value, str) else ""
+    return "" if "\n" in message or len(message.encode(errors="surrogatepass")) > _MAX_MESSAGE_BYTES else message

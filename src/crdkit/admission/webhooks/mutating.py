@@ -1,117 +1,103 @@
-"""Webhooks that may change objects: asked one after the other (apiserver's webhook/mutating)."""
+"""The MutatingAdmissionWebhook plugin, which calls the matching webhooks in order and applies their patches."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
+from urllib.parse import quote
 
-from crdkit.admission import matching
-from crdkit.admission.asking import condition_holds, conversion_refused
 from crdkit.admission.attributes import Attributes, EquivalentResource
-from crdkit.admission.failures import WebhookError, modification_unsupported, refused
-from crdkit.admission.namespaces import Namespaces
-from crdkit.admission.reinvocation import Reinvocation, Round
-from crdkit.admission.versioned import Changing
-from crdkit.admission.webhooks.review import JSON_PATCH, Verdict
-from crdkit.admission.webhooks.webhook import Webhook
-from crdkit.auth.authorization import Authorizer
+from crdkit.admission.cel.evaluation import Activation
+from crdkit.admission.context import PluginContext
+from crdkit.admission.matching import match_webhook
+from crdkit.admission.reinvocation import Reinvocation
+from crdkit.admission.versioned import WorkingCopy
+from crdkit.admission.webhooks.review import JSON_PATCH, AdmissionResponse
+from crdkit.admission.webhooks.webhook import Webhook, WebhookError
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
-from crdkit.gocompat.fmt import quote
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import internal_error, unknown
-from crdkit.meta.types import JsonObject
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import InvalidPatch, PatchFailed
-from crdkit.webhooks.caller import Caller
 
 
-class MutatingWebhooks:
-    """Asks the webhooks of all configurations that may change objects."""
-
-    def __init__(self, caller: Caller, namespaces: Namespaces, authorizer: Authorizer, kube: KubeVersion) -> None:
-        self._caller = caller
-        self._namespaces = namespaces
-        self._authorizer = authorizer
-        self._kube = kube
-
-    async def run(
-        self, webhooks: Sequence[Webhook], attributes: Attributes, round_: Round, again: Reinvocation
-    ) -> None:
-        """Let them change the request's object. Raises a `Refusal`."""
-        if not webhooks:
-            return
-        again.begin(round_, attributes.obj)
-        changing = Changing.of(attributes)
-        for webhook in webhooks:
-            variant = await self._variant(webhook, changing)
-            if variant is None or again.skips(round_, webhook.key):
-                continue
-            await self._turn(changing, variant)
-            try:
-                if await self._ask(webhook, changing, variant):
-                    again.note_change()
-                    round_.must_repeat = True
-            except WebhookError as failure:
-                if not webhook.ignores_failures:
-                    raise refused(failure) from failure
-            if webhook.is_reinvoked:
-                again.note_asked(webhook.key)
+async def run_mutating_webhooks(
+    context: PluginContext, webhooks: Sequence[Webhook], attributes: Attributes, reinvocation: Reinvocation
+) -> None:
+    """Run one pass over the webhooks, replacing ``attributes.obj`` if they patch it. Raises `StatusError`."""
+    if not webhooks:
+        return
+    reinvocation.begin(attributes.obj)
+    working = WorkingCopy(attributes)
+    async for webhook in time_sliced(webhooks):
+        matched = await _match(context, webhook, working)
+        if matched is None or reinvocation.skips(webhook):
+            continue
+        await _convert(working, matched)
         try:
-            await changing.finish()
-        except ConversionFailed as error:
-            raise unknown(str(error)) from error
-        again.end(attributes.obj)
-
-    async def _variant(self, webhook: Webhook, changing: Changing) -> EquivalentResource | None:
-        """The version in which a webhook is to be asked now; None if it is not."""
-        attributes = changing.attributes
-        given, attributes.obj = attributes.obj, changing.obj  # selectors see what has become of the object so far
-        try:
-            variant = matching.match_webhook(webhook.raw, attributes, self._namespaces)
-        finally:
-            attributes.obj = given
-        if variant is None or webhook.conditions is None:
-            return variant
-        await self._turn(changing, variant)
-        holds = await condition_holds(webhook, attributes, variant, (changing.obj, changing.old), self._authorizer)
-        return variant if holds else None
-
-    async def _turn(self, changing: Changing, variant: EquivalentResource) -> None:
-        try:
-            await changing.turn_to(variant.kind)
-        except ConversionFailed as error:
-            raise conversion_refused(error, twice=True) from error
-
-    async def _ask(self, webhook: Webhook, changing: Changing, variant: EquivalentResource) -> bool:
-        """Ask one webhook, and do as it says. Tells whether the object became another one."""
-        verdict = await webhook.ask(self._caller, changing.attributes, variant, changing.obj, changing.old)
-        long = is_large(verdict.patch)
-        operations = await run_in_thread_if(long, self._operations, webhook, verdict)
-        if not operations:
-            return False
-        before = changing.obj
-        if before is None:
-            raise modification_unsupported(webhook.name)
-        if verdict.patch_type != JSON_PATCH:
-            raise WebhookError(webhook.name, f"unsupported patch type {quote(verdict.patch_type)}")
-        try:
-            after = await run_in_thread_if(long, json_patch.apply_patch, deep_copy(before), operations, self._kube)
-        except PatchFailed as error:
-            raise internal_error(str(error)) from error
-        is_other = changing.is_retyped_by_patch or not json_patch.equal(before, after)
-        changing.replace(changing.attributes.target.apply_defaults(after))
-        return is_other
-
-    def _operations(self, webhook: Webhook, verdict: Verdict) -> list[JsonObject]:
-        if not verdict.patch:
-            return []
-        try:
-            return json_patch.decode_patch(json.decode(verdict.patch))
-        except (JsonError, InvalidPatch) as error:
-            if not self._kube.has(Feature.IGNORABLE_UNDECODABLE_PATCH):
+            response = await webhook.call(context.caller, attributes, matched, working.objects, mutating=True)
+            if await run_in_thread_if(
+                _is_expensive(response.patch), _apply_patch, webhook, response, working, context.kube
+            ):
+                reinvocation.record_change()
+        except WebhookError as error:
+            if not webhook.ignores_failures:
                 raise internal_error(str(error)) from error
+        reinvocation.record_invocation(webhook, webhook.spec)
+    try:
+        await working.write_back()
+    except ConversionFailed as error:
+        raise unknown(str(error)) from error
+    reinvocation.end(attributes.obj)
+
+
+async def _match(context: PluginContext, webhook: Webhook, working: WorkingCopy) -> EquivalentResource | None:
+    """Match a webhook against the object as earlier webhooks have left it."""
+    matched = match_webhook(webhook.spec, replace(working.attributes, obj=working.objects.new), context.namespaces)
+    if matched is None or not webhook.spec.get("matchConditions"):
+        return matched
+    await _convert(working, matched)
+    activation = Activation(working.attributes, matched, *working.objects, context.authorizer)
+    return matched if await webhook.conditions_match(activation) else None
+
+
+async def _convert(working: WorkingCopy, matched: EquivalentResource) -> None:
+    try:
+        await working.convert_to(matched.kind)
+    except ConversionFailed as error:
+        raise internal_error(f"Internal error occurred: {error}") from error  # kube-apiserver wraps this twice
+
+
+def _is_expensive(patch: bytes) -> bool:
+    return is_large(patch) or b'"copy"' in patch  # each copy operation can double the object
+
+
+def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: WorkingCopy, kube: KubeVersion) -> bool:
+    """Apply a response's patch to the working copy and return whether that counts as a change."""
+    try:
+        operations = json_patch.decode_patch(json.decode(response.patch)) if response.patch else []
+    except (JsonError, InvalidPatch) as error:
+        if kube.has(Feature.IGNORABLE_UNDECODABLE_PATCH):
             raise WebhookError(webhook.name, f"received undecodable patch in webhook response: {error}") from error
+        raise internal_error(str(error)) from error
+    if not operations:
+        return False
+    original, target = working.objects.new, working.attributes.target
+    if original is None:
+        reason = "attempted to modify the object, which is not supported for this operation"
+        raise internal_error(f"admission webhook {quote(webhook.name)} {reason}")
+    if response.patch_type != JSON_PATCH:
+        raise WebhookError(webhook.name, f"unsupported patch type {quote(response.patch_type)}")
+    try:
+        patched = json_patch.apply_patch(deep_copy(original), operations, kube)
+    except PatchFailed as error:
+        raise internal_error(str(error)) from error
+    changed = (target.becomes_unstructured and not working.dirty) or not json_patch.equal(original, patched)
+    working.replace(target.apply_defaults(patched))
+    return changed

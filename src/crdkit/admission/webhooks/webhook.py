@@ -1,106 +1,110 @@
-"""One webhook of a configuration: whether it is to be asked, and what it answers."""
+"""A single admission webhook: evaluating its match conditions and calling it."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final
+from urllib.parse import quote
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
-from crdkit.admission.cel.match_conditions import Conditions
-from crdkit.admission.failures import WebhookError, denied, dry_run_unsupported
-from crdkit.admission.webhooks import review
-from crdkit.admission.webhooks.review import InvalidReview, UnreadableReview, Verdict
-from crdkit.meta.offload import run_in_thread_if
+from crdkit.admission.cel.compilation import Compiler
+from crdkit.admission.cel.evaluation import Activation, ExpressionFailed, evaluate_without_blocking
+from crdkit.admission.cel.match_conditions import MatchConditions
+from crdkit.admission.versioned import Objects
+from crdkit.admission.webhooks.review import AdmissionResponse, InvalidResponse, decode_response, encode_request
+from crdkit.meta.offload import run_in_thread, run_in_thread_if
+from crdkit.meta.status import StatusError, bad_request, forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.decode_errors import DecodeError
 from crdkit.webhooks.caller import Caller, CallFailed
 from crdkit.webhooks.client_config import ClientConfig
-from crdkit.webhooks.documents import is_large_document
+from crdkit.webhooks.documents import DocumentError, is_large_document, select_review_version
 from crdkit.webhooks.responses import call_webhook
 
-_QUIET: Final = ("None", "NoneOnDryRun")
-_PEM: Final = b"-----BEGIN"
+
+class WebhookError(Exception):
+    """A webhook call failed. The webhook's failurePolicy decides whether the request is rejected."""
+
+    def __init__(self, name: str, reason: str) -> None:
+        super().__init__(f"failed calling webhook {quote(name)}: {reason}")
 
 
-@dataclass(frozen=True)
 class Webhook:
-    """A webhook as its configuration describes it. ``key`` tells it from all others."""
+    """An item of the ``webhooks`` list of a mutating or validating webhook configuration."""
 
-    key: str
-    raw: JsonObject = field(repr=False)
-    kube: KubeVersion
-    mutating: bool
-
-    @property
-    def name(self) -> str:
-        name: str = self.raw["name"]
-        return name
-
-    @property
-    def ignores_failures(self) -> bool:
-        return bool(self.raw["failurePolicy"] == "Ignore")
-
-    @property
-    def is_reinvoked(self) -> bool:
-        """Whether it wants to be asked again if others changed the object."""
-        return self.raw.get("reinvocationPolicy") == "IfNeeded"
+    def __init__(self, spec: JsonObject, kube: KubeVersion) -> None:
+        self.spec = spec
+        self.name: str = spec["name"]
+        self.ignores_failures: bool = spec["failurePolicy"] == "Ignore"
+        self._kube = kube
+        self._conditions: MatchConditions | None = None
 
     @cached_property
-    def conditions(self) -> Conditions | None:
-        """What must hold for the webhook to be asked; None if nothing must."""
-        conditions = self.raw.get("matchConditions")
-        if not conditions:
-            return None
-        return Conditions(conditions, self.kube, params=False, ignores_failures=self.ignores_failures)
+    def _client_config(self) -> ClientConfig:
+        return ClientConfig.parse(self.spec["clientConfig"])
 
-    @cached_property
-    def _address(self) -> ClientConfig:
-        return ClientConfig.parse(self.raw["clientConfig"])
-
-    @cached_property
-    def _review_version(self) -> str | None:
-        return review.review_version(self.raw["admissionReviewVersions"] or ())
-
-    async def ask(
-        self,
-        caller: Caller,
-        attributes: Attributes,
-        variant: EquivalentResource,
-        obj: JsonObject | None,
-        old: JsonObject | None,
-    ) -> Verdict:
-        """Ask about a request, whose objects are given in the version wanted. The verdict allows it.
-
-        Raises `WebhookError`, or a `Refusal` if the webhook denies the request.
-        """
-        if attributes.dry_run and self.raw["sideEffects"] not in _QUIET:
-            raise dry_run_unsupported(self.name)
-        verdict = await self._verdict(caller, review.request_of(attributes, variant), obj, old)
-        attributes.annotations.update({f"{self.name}/{key}": value for key, value in verdict.annotations.items()})
-        attributes.warnings.extend(verdict.warnings)
-        if not verdict.allowed:
-            raise denied(self.name, verdict.status)
-        return verdict
-
-    async def _verdict(
-        self, caller: Caller, told: JsonObject, obj: JsonObject | None, old: JsonObject | None
-    ) -> Verdict:
-        version, uid = self._review_version, new_uid()
-        if version is None:
-            why = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)"
-            raise WebhookError(self.name, why)
-        if self._address.ca_bundle and _PEM not in self._address.ca_bundle:
-            why = "could not get REST client: unable to load root certificates: unable to parse bytes as PEM block"
-            raise WebhookError(self.name, why)
-        body = review.request(version, uid, told, obj, old)
+    async def conditions_match(self, activation: Activation) -> bool:
+        """Return whether the webhook's matchConditions hold. Raises `StatusError` (403) if they cannot be evaluated."""
+        if not self.spec.get("matchConditions"):
+            return True
+        if self._conditions is None:
+            self._conditions = await run_in_thread(MatchConditions, self.spec, Compiler(self._kube))
         try:
-            answer = await call_webhook(caller, self._address, body, timeout_seconds=self.raw["timeoutSeconds"])
+            return await evaluate_without_blocking(self._conditions.match, activation)
+        except ExpressionFailed as error:
+            raise forbidden(activation.attributes.group_resource, activation.attributes.name, str(error)) from error
+
+    async def call(
+        self, caller: Caller, attributes: Attributes, matched: EquivalentResource, objects: Objects, *, mutating: bool
+    ) -> AdmissionResponse:
+        """Call the webhook and add its warnings and audit annotations to ``attributes``.
+
+        Raises `StatusError` if it denies the request, and `WebhookError` if the call fails.
+        """
+        if attributes.dry_run and self.spec["sideEffects"] not in ("None", "NoneOnDryRun"):
+            raise bad_request(f"admission webhook {quote(self.name)} does not support dry run")
+        response = await self._review(caller, attributes.admission_request(matched), objects, mutating=mutating)
+        for key, value in response.audit_annotations.items():
+            attributes.annotations[f"{self.name}/{key}"] = value
+        attributes.warnings.extend(response.warnings)
+        if not response.allowed:
+            raise self._denial(response.status)
+        return response
+
+    async def _review(
+        self, caller: Caller, request: JsonObject, objects: Objects, *, mutating: bool
+    ) -> AdmissionResponse:
+        config, uid = self._client_config, new_uid()
+        version = select_review_version(self.spec["admissionReviewVersions"] or ())
+        if version is None:
+            reason = "webhook does not accept known AdmissionReview versions (v1, v1beta1)"
+            raise WebhookError(self.name, f"could not create admission objects: {reason}")
+        if config.ca_bundle and b"-----BEGIN" not in config.ca_bundle:
+            reason = "unable to load root certificates: unable to parse bytes as PEM block"
+            raise WebhookError(self.name, f"could not get REST client: {reason}")
+        body = encode_request(version, uid, request, objects)
+        try:
+            data = await call_webhook(caller, config, body, timeout_seconds=self.spec["timeoutSeconds"])
             return await run_in_thread_if(
-                is_large_document(answer), review.verdict, answer, version, uid, self.kube, mutating=self.mutating
+                is_large_document(data), decode_response, data, version, uid, self._kube, mutating=mutating
             )
-        except (CallFailed, UnreadableReview) as error:
+        except (CallFailed, DocumentError, DecodeError) as error:
             raise WebhookError(self.name, f"failed to call webhook: {error}") from error
-        except InvalidReview as error:
+        except InvalidResponse as error:
             raise WebhookError(self.name, f"received invalid webhook response: {error}") from error
+
+    def _denial(self, result: JsonObject) -> StatusError:
+        """Build the client's error from the Status in a denying response."""
+        prefix = f"admission webhook {quote(self.name)} denied the request"
+        reason = result.get("message") or result.get("reason")
+        status = {
+            "kind": "Status",
+            "apiVersion": "v1",
+            "metadata": result.get("metadata") or {},
+            "status": "Failure" if result.get("status", "") in ("", "Success") else result["status"],
+            "message": f"{prefix}: {reason}" if reason else f"{prefix} without explanation",
+            **{name: result[name] for name in ("reason", "details") if result.get(name)},
+            "code": min(max(result.get("code") or 0, 400), 599),
+        }
+        return StatusError(status)
