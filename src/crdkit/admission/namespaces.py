@@ -43,7 +43,7 @@ class Namespaces:
             return _labels(attributes.obj or {})
         return _labels(self._get(attributes.namespace))
 
-    def shown(self, attributes: Attributes) -> JsonObject | None:
+    def namespace_object(self, attributes: Attributes) -> JsonObject | None:
         """Return CEL's ``namespaceObject``, or None for a cluster-scoped request. Raises `StatusError` (404)."""
         if not attributes.namespace or attributes.is_namespace_resource:
             return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from crdkit.meta.types import JsonObject
-from crdkit.patch import json_patch
+from crdkit.meta.values import deep_equal
 
 
 class Reinvocation:
@@ -20,7 +20,7 @@ class Reinvocation:
 
     def begin(self, obj: JsonObject | None) -> None:
         """Start a pass, recording a change if another plugin has modified the object since this one ran."""
-        if self.is_second_pass and not json_patch.equal(self._output, obj):
+        if self.is_second_pass and not deep_equal(self._output, obj):
             self.record_change()
 
     def end(self, obj: JsonObject | None) -> None:

@@ -21,7 +21,7 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.patch import json_patch
+from crdkit.meta.values import deep_equal
 
 
 async def run_mutating_policies(
@@ -133,7 +133,7 @@ class _Dispatcher:
                 obj = self._mutated[matched.kind] = self._attributes.target.apply_defaults(obj)
                 activation = activation._replace(obj=obj)
         self._last_kind = matched.kind
-        if not json_patch.equal(original, activation.obj):
+        if not deep_equal(original, activation.obj):
             self._reinvocation.record_change()
         self._reinvocation.record_invocation(invocation.key, policy.spec)
 

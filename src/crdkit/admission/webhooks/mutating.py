@@ -21,7 +21,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import internal_error, unknown
 from crdkit.meta.time_slice import time_sliced
-from crdkit.meta.values import deep_copy
+from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import InvalidPatch, PatchFailed
@@ -98,6 +98,6 @@ def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: Working
         patched = json_patch.apply_patch(deep_copy(original), operations, kube)
     except PatchFailed as error:
         raise internal_error(str(error)) from error
-    changed = (target.becomes_unstructured and not working.dirty) or not json_patch.equal(original, patched)
+    changed = (target.becomes_unstructured and not working.dirty) or not deep_equal(original, patched)
     working.replace(target.apply_defaults(patched))
     return changed
