@@ -1,4 +1,4 @@
-"""A registry whose webhooks are functions."""
+"""A registry whose admission webhooks are Python functions."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
-from tests.admission.doubles import Hooks, Respond, configuration, webhook
+from tests.admission.doubles import FakeWebhooks, Handler, configuration, webhook
 from tests.registry.conftest import Answer, Api, kiln
 
 Json = Any
@@ -66,42 +66,42 @@ def version(name: str, *, storage: bool = False, **more: Json) -> Json:
 
 
 @dataclass
-class Admitting(Api):
-    """A registry that serves kilns, and the webhooks it asks."""
+class AdmissionApi(Api):
+    """A registry that serves the Kiln CRD, together with its fake webhooks."""
 
-    hooks: Hooks
+    hooks: FakeWebhooks
 
-    async def put_up(self, *objects: Json) -> None:
+    async def install(self, *objects: Json) -> None:
         """Create configurations, policies or bindings."""
         for obj in objects:
-            answer = await self.configure(obj)
-            assert answer.code == 201, answer.body
+            response = await self.configure(obj)
+            assert response.code == 201, response.body
 
     async def configure(self, obj: Json) -> Answer:
         group, _, version = obj["apiVersion"].rpartition("/")
         return await self.ask("create", body=obj, of=(group, version, PLURALS[obj["kind"]]))
 
-    async def hook(self, respond: Respond, *, kind: str = "Validating", **fields: Json) -> None:
-        """Put up one webhook that responds so."""
-        self.hooks.responses["/check"] = respond
-        await self.put_up(configuration(webhook(**fields), kind=kind))
+    async def install_webhook(self, respond: Handler, *, kind: str = "Validating", **fields: Json) -> None:
+        """Install a single webhook with this handler."""
+        self.hooks.handlers["/check"] = respond
+        await self.install(configuration(webhook(**fields), kind=kind))
 
     async def create(self, name: str = "a", **more: Json) -> Answer:
-        asked = {key: more.pop(key) for key in ("query", "version", "namespace") if key in more}
-        return await self.ask("create", body=kiln(name, version=asked.get("version", "v1"), **more), **asked)
+        options = {key: more.pop(key) for key in ("query", "version", "namespace") if key in more}
+        return await self.ask("create", body=kiln(name, version=options.get("version", "v1"), **more), **options)
 
 
-async def admitting(
+async def admission_api(
     kube: KubeVersion, versions: list[Json], access_control: AccessControl | None = None
-) -> AsyncIterator[Admitting]:
-    hooks = Hooks()
+) -> AsyncIterator[AdmissionApi]:
+    hooks = FakeWebhooks()
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(
         cache, kube, controllers=False, access_control=access_control, conversion=ConverterFactory(hooks)
     )
     await registry.start()
-    api = Admitting(registry, hooks)
+    api = AdmissionApi(registry, hooks)
     await api.define(versions=versions)
     yield api
     await registry.stop()
@@ -109,13 +109,13 @@ async def admitting(
 
 
 @pytest.fixture
-async def api() -> AsyncIterator[Admitting]:
-    async for api in admitting(V1_36, [version("v1", storage=True), version("v2")]):
+async def api() -> AsyncIterator[AdmissionApi]:
+    async for api in admission_api(V1_36, [version("v1", storage=True), version("v2")]):
         yield api
 
 
 @pytest.fixture
-async def old_api() -> AsyncIterator[Admitting]:
-    """The same as version 1.33 has it."""
-    async for api in admitting(V1_33, [version("v1", storage=True), version("v2")]):
+async def old_api() -> AsyncIterator[AdmissionApi]:
+    """The `api` fixture for Kubernetes 1.33."""
+    async for api in admission_api(V1_33, [version("v1", storage=True), version("v2")]):
         yield api

@@ -1,4 +1,4 @@
-"""Webhooks without a network, and the objects that say whom to ask."""
+"""In-process admission webhooks, and builders for webhook configurations and policies."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from crdkit.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.webhooks.client_config import ClientConfig
 
 Json = Any
-Respond = Callable[[Json], Json]
-"""Makes of a review's request what the webhook responds, beside the request's uid."""
+Handler = Callable[[Json], Json]
+"""Maps an AdmissionRequest to the fields of the response, other than its uid."""
 
 GROUP = "example.com"
 HOOK = "check.example.com"
@@ -21,58 +21,58 @@ KILNS = {"apiGroups": [GROUP], "apiVersions": ["v1"], "operations": ["*"], "reso
 
 
 @dataclass
-class Hooks:
-    """Webhooks by the path of their URL. ``asked`` has the reviews, ``timeout_seconds`` how long each was given."""
+class FakeWebhooks:
+    """A webhook caller that dispatches on the URL path and records each call."""
 
-    responses: dict[str, Respond] = field(default_factory=dict)
-    asked: list[Json] = field(default_factory=list)
+    handlers: dict[str, Handler] = field(default_factory=dict)
+    reviews: list[Json] = field(default_factory=list)
     paths: list[str] = field(default_factory=list)
     timeout_seconds: list[float] = field(default_factory=list)
 
-    async def post(self, address: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
+    async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         review = json.loads(body)
-        self.asked.append(review)
-        self.paths.append(address.path)
+        self.reviews.append(review)
+        self.paths.append(config.path)
         self.timeout_seconds.append(timeout_seconds)
-        response = self.responses[address.path](review["request"])
+        response = self.handlers[config.path](review["request"])
         if isinstance(response, CallFailed):
             raise response
         if isinstance(response, bytes):
             return WebhookResponse(response)
-        answer = {"apiVersion": review["apiVersion"], "kind": review["kind"]}
+        envelope = {"apiVersion": review["apiVersion"], "kind": review["kind"]}
         if response is not None:
-            answer["response"] = {"uid": review["request"]["uid"], **response}
-        return WebhookResponse(json.dumps(answer).encode())
+            envelope["response"] = {"uid": review["request"]["uid"], **response}
+        return WebhookResponse(json.dumps(envelope).encode())
 
     @property
     def requests(self) -> list[Json]:
-        return [review["request"] for review in self.asked]
+        return [review["request"] for review in self.reviews]
 
 
 def allow(_: Json) -> Json:
     return {"allowed": True}
 
 
-def deny(message: str = "no", **status: Json) -> Respond:
+def deny(message: str = "no", **status: Json) -> Handler:
     return lambda _: {"allowed": False, "status": {"message": message, **status}}
 
 
-def respond(**response: Json) -> Respond:
+def respond(**response: Json) -> Handler:
     return lambda _: {"allowed": True, **response}
 
 
-def patch(*operations: Json, **response: Json) -> Respond:
-    """Allowed, with a JSON patch; a response's own parts count more."""
-    text = base64.b64encode(json.dumps(list(operations)).encode()).decode()
-    return lambda _: {"allowed": True, "patchType": "JSONPatch", "patch": text, **response}
+def patch(*operations: Json, **response: Json) -> Handler:
+    """Return a handler that allows the request with a JSON patch. Keyword arguments override response fields."""
+    encoded = base64.b64encode(json.dumps(list(operations)).encode()).decode()
+    return lambda _: {"allowed": True, "patchType": "JSONPatch", "patch": encoded, **response}
 
 
 def add(path: str, value: Json) -> Json:
     return {"op": "add", "path": path, "value": value}
 
 
-def trace(name: str) -> Respond:
-    """Appends a name to the object's ``spec.trace``."""
+def trace(name: str) -> Handler:
+    """Return a handler that appends a name to the object's ``spec.trace``."""
 
     def run(request: Json) -> Json:
         seen = request["object"]["spec"].get("trace", [])
@@ -102,25 +102,25 @@ def configuration(*webhooks: Json, kind: str = "Validating", name: str = "c") ->
 
 
 def policy(*validations: Json, kind: str = "Validating", name: str = "p", **spec: Json) -> Json:
-    """A policy about kilns; a validation is an expression, or all of it."""
-    judged = [{"expression": validation} if isinstance(validation, str) else validation for validation in validations]
+    """Return a policy for kilns. Each validation is an expression or a complete validation object."""
+    items = [{"expression": validation} if isinstance(validation, str) else validation for validation in validations]
     return {
         "apiVersion": "admissionregistration.k8s.io/v1",
         "kind": f"{kind}AdmissionPolicy",
         "metadata": {"name": name},
-        "spec": {"matchConstraints": {"resourceRules": [KILNS]}, **({"validations": judged} if judged else {}), **spec},
+        "spec": {"matchConstraints": {"resourceRules": [KILNS]}, **({"validations": items} if items else {}), **spec},
     }
 
 
 def mutating(*mutations: Json, name: str = "p", **spec: Json) -> Json:
-    """A policy that changes kilns: expressions of objects, or JSON patches (lists)."""
-    written = [
+    """Return a mutating policy for kilns. An expression that starts with ``[`` is a JSON patch."""
+    items = [
         {"patchType": "JSONPatch", "jsonPatch": {"expression": mutation}}
         if mutation.startswith("[")
         else {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": mutation}}
         for mutation in mutations
     ]
-    return policy(kind="Mutating", name=name, mutations=written, **{"reinvocationPolicy": "Never", **spec})
+    return policy(kind="Mutating", name=name, mutations=items, **{"reinvocationPolicy": "Never", **spec})
 
 
 def binding(kind: str = "Validating", name: str = "b", of: str = "p", **spec: Json) -> Json:

@@ -1,12 +1,14 @@
-"""Which webhooks are asked about which requests."""
+"""Matching webhooks against requests."""
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from tests.admission.conftest import Admitting
+from crdkit.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource
+from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import KILNS, add, allow, configuration, deny, patch, policy, webhook
 from tests.registry.conftest import MERGE
 
@@ -14,7 +16,7 @@ Json = Any
 
 
 @pytest.mark.parametrize(
-    ("changed", "asked"),
+    ("changed", "called"),
     [
         ({}, True),
         ({"operations": ["CREATE"]}, True),
@@ -30,36 +32,36 @@ Json = Any
         ({"scope": "Cluster"}, False),
     ],
 )
-async def test_rules(api: Admitting, changed: Json, asked: bool) -> None:
-    await api.hook(allow, rules=[{**KILNS, **changed}])
+async def test_rules(api: AdmissionApi, changed: Json, called: bool) -> None:
+    await api.install_webhook(allow, rules=[{**KILNS, **changed}])
     await api.create()
-    assert bool(api.hooks.asked) is asked
+    assert bool(api.hooks.reviews) is called
 
 
-async def test_without_rules_nobody_is_asked(api: Admitting) -> None:
-    await api.hook(allow, rules=[])
+async def test_webhook_without_rules_is_not_called(api: AdmissionApi) -> None:
+    await api.install_webhook(allow, rules=[])
     assert (await api.create()).code == 201
-    assert api.hooks.asked == []
+    assert api.hooks.reviews == []
 
 
-async def test_a_rule_without_subresources_is_about_none(api: Admitting) -> None:
+async def test_resource_rule_excludes_subresources(api: AdmissionApi) -> None:
     await api.create()
-    await api.hook(allow)
+    await api.install_webhook(allow)
     await api.ask("patch", "a", {"status": {"phase": "Hot"}}, type=MERGE, subresource="status")
-    assert api.hooks.asked == []
+    assert api.hooks.reviews == []
 
 
-async def test_an_object_is_chosen_by_what_it_was_or_is(api: Admitting) -> None:
+async def test_object_selector_matches_the_old_object(api: AdmissionApi) -> None:
     await api.create(metadata={"labels": {"check": "yes"}})
     await api.create("b")
-    await api.hook(deny(), objectSelector={"matchLabels": {"check": "yes"}})
+    await api.install_webhook(deny(), objectSelector={"matchLabels": {"check": "yes"}})
     unlabelled = {"metadata": {"labels": {"check": None}}}
     assert (await api.ask("patch", "a", unlabelled, type=MERGE)).code == 400
     assert (await api.ask("patch", "b", unlabelled, type=MERGE)).code == 200
 
 
 @pytest.mark.parametrize(
-    ("selector", "asked"),
+    ("selector", "called"),
     [
         ({"matchLabels": {"kubernetes.io/metadata.name": "default"}}, True),
         (
@@ -69,74 +71,97 @@ async def test_an_object_is_chosen_by_what_it_was_or_is(api: Admitting) -> None:
         ({"matchExpressions": [{"key": "team", "operator": "Exists"}]}, False),
     ],
 )
-async def test_namespaces_are_chosen_by_their_labels(api: Admitting, selector: Json, asked: bool) -> None:
-    await api.hook(allow, namespaceSelector=selector)
+async def test_namespace_selector(api: AdmissionApi, selector: Json, called: bool) -> None:
+    await api.install_webhook(allow, namespaceSelector=selector)
     await api.create()
-    assert bool(api.hooks.asked) is asked
+    assert bool(api.hooks.reviews) is called
 
 
-async def test_a_rule_for_one_version_catches_the_others(api: Admitting) -> None:
-    await api.hook(lambda request: patch(add("/spec/glaze", request["object"]["apiVersion"]))(request), kind="Mutating")
-    answer = await api.create(version="v2", spec={})
-    assert (answer.body["apiVersion"], answer.body["spec"]["glaze"]) == ("example.com/v2", "example.com/v1")
+async def test_equivalent_match_policy(api: AdmissionApi) -> None:
+    await api.install_webhook(
+        lambda request: patch(add("/spec/glaze", request["object"]["apiVersion"]))(request), kind="Mutating"
+    )
+    response = await api.create(version="v2", spec={})
+    assert (response.body["apiVersion"], response.body["spec"]["glaze"]) == ("example.com/v2", "example.com/v1")
     (request,) = api.hooks.requests
     assert (request["kind"]["version"], request["resource"]["version"]) == ("v1", "v1")
     assert (request["requestKind"]["version"], request["requestResource"]["version"]) == ("v2", "v2")
 
 
-async def test_a_rule_for_exactly_one_version_does_not(api: Admitting) -> None:
-    await api.hook(allow, matchPolicy="Exact")
+async def test_exact_match_policy(api: AdmissionApi) -> None:
+    await api.install_webhook(allow, matchPolicy="Exact")
     await api.create(version="v2")
-    assert api.hooks.asked == []
+    assert api.hooks.reviews == []
 
 
-async def test_a_rule_that_matches_as_it_is_goes_before_others(api: Admitting) -> None:
-    await api.hook(allow, rules=[KILNS, {**KILNS, "apiVersions": ["v2"]}])
+async def test_exact_match_takes_precedence(api: AdmissionApi) -> None:
+    await api.install_webhook(allow, rules=[KILNS, {**KILNS, "apiVersions": ["v2"]}])
     await api.create(version="v2")
     assert api.hooks.requests[0]["kind"]["version"] == "v2"
 
 
-async def test_conditions_must_all_be_true(api: Admitting) -> None:
+async def test_conditions_must_all_be_true(api: AdmissionApi) -> None:
     conditions = [
         {"name": "hot", "expression": "object.spec.heat > 5"},
         {"name": "open", "expression": "request.operation == 'CREATE'"},
     ]
-    await api.hook(deny("asked"), matchConditions=conditions)
+    await api.install_webhook(deny("called"), matchConditions=conditions)
     assert (await api.create(spec={"heat": 1})).code == 201
     assert (await api.create("b", spec={"heat": 9})).code == 400
 
 
-async def test_a_condition_without_a_value_forbids_the_request(api: Admitting) -> None:
+async def test_condition_error_forbids_the_request(api: AdmissionApi) -> None:
     conditions = [{"name": "hot", "expression": "object.spec.heat > 5"}]
-    await api.hook(allow, matchConditions=conditions)
-    answer = await api.create(spec={"glaze": "red"})
-    told = "expression 'object.spec.heat > 5' resulted in error: no such key: heat"
-    assert (answer.code, answer.message) == (403, f'kilns.example.com "a" is forbidden: {told}')
-    assert answer.body["details"] == {"name": "a", "group": "example.com", "kind": "kilns"}
+    await api.install_webhook(allow, matchConditions=conditions)
+    response = await api.create(spec={"glaze": "red"})
+    expected = "expression 'object.spec.heat > 5' resulted in error: no such key: heat"
+    assert (response.code, response.message) == (403, f'kilns.example.com "a" is forbidden: {expected}')
+    assert response.body["details"] == {"name": "a", "group": "example.com", "kind": "kilns"}
 
 
-async def test_a_condition_that_is_false_decides_whatever_becomes_of_others(api: Admitting) -> None:
+async def test_false_condition_overrides_errors(api: AdmissionApi) -> None:
     conditions = [{"name": "hot", "expression": "object.spec.heat > 5"}, {"name": "never", "expression": "false"}]
-    await api.hook(deny(), matchConditions=conditions)
+    await api.install_webhook(deny(), matchConditions=conditions)
     assert (await api.create(spec={})).code == 201
 
 
-async def test_a_condition_of_a_webhook_that_may_fail_may_have_no_value(api: Admitting) -> None:
+async def test_condition_error_follows_failure_policy(api: AdmissionApi) -> None:
     conditions = [{"name": "hot", "expression": "object.spec.heat > 5"}]
-    await api.hook(deny(), matchConditions=conditions, failurePolicy="Ignore")
+    await api.install_webhook(deny(), matchConditions=conditions, failurePolicy="Ignore")
     assert (await api.create(spec={})).code == 201
 
 
-async def test_nobody_is_asked_about_those_who_are_asked(api: Admitting) -> None:
+async def test_admission_configuration_is_exempt(api: AdmissionApi) -> None:
     everything = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*/*"]}
-    await api.hook(deny(), rules=[everything])
-    await api.put_up(configuration(webhook(), kind="Mutating", name="d"), policy("true"))
-    assert api.hooks.asked == []
+    await api.install_webhook(deny(), rules=[everything])
+    await api.install(configuration(webhook(), kind="Mutating", name="d"), policy("true"))
+    assert api.hooks.reviews == []
 
 
-async def test_a_configuration_that_is_gone_is_forgotten(api: Admitting) -> None:
-    await api.hook(deny())
+async def test_deleted_configuration_no_longer_applies(api: AdmissionApi) -> None:
+    await api.install_webhook(deny())
     assert (await api.create()).code == 400
     await api.ask("delete", "c", of=("admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"))
-    assert api.registry.store.admission.configurations.idle
     assert (await api.create()).code == 201
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ({}, True),
+        ({"apiGroups": ["*"], "resources": ["*"]}, True),
+        ({"apiGroups": ["equivalent.com"]}, True),
+        ({"apiGroups": ["other.com"]}, False),
+        ({"resources": ["kilns/status"]}, False),
+        ({"operations": ["DELETE"]}, False),
+    ],
+)
+async def test_prefilter(api: AdmissionApi, changed: Json, expected: bool) -> None:
+    versions = [
+        EquivalentResource(GroupVersionResource(group, "v1", "kilns"), GroupVersionKind(group, "v1", "Kiln"))
+        for group in ("example.com", "equivalent.com")
+    ]
+    admission, target = api.registry.store.admission, SimpleNamespace(requested=versions[0], equivalents=versions)
+    assert not admission.matches(target, "CREATE", "")
+    await api.install_webhook(allow, rules=[{**KILNS, **changed}])
+    assert admission.matches(target, "CREATE", "") is expected

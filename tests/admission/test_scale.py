@@ -1,4 +1,4 @@
-"""What admission sees of changes of scales, and what becomes of what it makes of them."""
+"""Admission of the scale subresource."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from tests.admission.conftest import Admitting
-from tests.admission.doubles import Respond, add, allow, configuration, patch, webhook
+from tests.admission.conftest import AdmissionApi
+from tests.admission.doubles import Handler, add, allow, configuration, patch, webhook
 from tests.admission.webhooks.test_review import ALL
 from tests.registry.conftest import MERGE, Answer
 
@@ -15,7 +15,7 @@ Json = Any
 UNREGISTERED = (
     'no kind "Foo" is registered for version "x/v1" in scheme "k8s.io/client-go/kubernetes/scheme/register.go:{}"'
 )
-OWNER = {
+MANAGED_FIELDS_ENTRY = {
     "manager": "me",
     "operation": "Update",
     "apiVersion": "autoscaling/v1",
@@ -35,70 +35,70 @@ def scale(**fields: Json) -> Json:
     }
 
 
-def replacing(value: Json, path: str = "") -> Respond:
+def replacing(value: Json, path: str = "") -> Handler:
     return patch({"op": "replace", "path": path, "value": value})
 
 
-async def put(api: Admitting, body: Json, query: str = "fieldManager=me") -> Answer:
+async def put(api: AdmissionApi, body: Json, query: str = "fieldManager=me") -> Answer:
     return await api.ask("update", "a", body, subresource="scale", query=query)
 
 
-def untimed(owners: Json) -> Json:
-    return [{name: value for name, value in owner.items() if name != "time"} for owner in owners]
+def without_times(entries: Json) -> Json:
+    return [{name: value for name, value in entry.items() if name != "time"} for entry in entries]
 
 
-async def test_those_who_change_see_what_was_sent_with_the_owners_of_the_scale(api: Admitting) -> None:
+async def test_mutating_webhook_sees_the_request_with_scale_managed_fields(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
-    await api.hook(allow, kind="Mutating", rules=[ALL])
+    await api.install_webhook(allow, kind="Mutating", rules=[ALL])
     await put(api, scale(status={"replicas": 9}), "fieldManager=me&dryRun=All")
     (request,) = api.hooks.requests
     new, old = request["object"], request["oldObject"]
     assert (new["metadata"]["name"], new["metadata"].keys()) == ("a", {"name", "namespace", "managedFields"})
     assert (new["spec"], new["status"], old["status"]) == ({"replicas": 5}, {"replicas": 9}, {"replicas": 0})
-    told = {"f:spec": {"f:replicas": {}}, "f:status": {"f:replicas": {}}}
-    assert untimed(new["metadata"]["managedFields"]) == [{**OWNER, "fieldsV1": told}]
-    assert [owner["apiVersion"] for owner in old["metadata"]["managedFields"]] == ["autoscaling/v1"]
+    expected = {"f:spec": {"f:replicas": {}}, "f:status": {"f:replicas": {}}}
+    assert without_times(new["metadata"]["managedFields"]) == [{**MANAGED_FIELDS_ENTRY, "fieldsV1": expected}]
+    assert [entry["apiVersion"] for entry in old["metadata"]["managedFields"]] == ["autoscaling/v1"]
 
 
-async def test_those_who_judge_see_scales_as_they_are_answered(api: Admitting) -> None:
+async def test_validating_webhook_sees_the_response_scale(api: AdmissionApi) -> None:
     await api.create(spec={})
-    await api.hook(allow, rules=[ALL])
-    answer = await put(api, scale(status={"replicas": 9}))
+    await api.install_webhook(allow, rules=[ALL])
+    response = await put(api, scale(status={"replicas": 9}))
     (request,) = api.hooks.requests
-    assert request["object"] == {**answer.body, "metadata": request["object"]["metadata"]}
+    assert request["object"] == {**response.body, "metadata": request["object"]["metadata"]}
     assert not {"managedFields"} & (request["object"]["metadata"].keys() | request["oldObject"]["metadata"].keys())
     assert (request["object"]["status"], request["oldObject"]["spec"]) == ({"replicas": 0}, {})
 
 
-async def test_a_count_that_was_not_there_is_shown_as_the_least_there_is(api: Admitting) -> None:
+async def test_missing_replicas_appear_as_min_int32(api: AdmissionApi) -> None:
     await api.create(spec={})
-    await api.hook(allow, kind="Mutating", rules=[ALL])
-    answer = await api.ask("patch", "a", {}, type=MERGE, subresource="scale")
-    assert answer.message == 'the spec replicas field ".spec.heat" cannot be empty'
+    await api.install_webhook(allow, kind="Mutating", rules=[ALL])
+    response = await api.ask("patch", "a", {}, type=MERGE, subresource="scale")
+    assert response.message == 'the spec replicas field ".spec.heat" cannot be empty'
     assert api.hooks.requests[0]["object"]["spec"] == {"replicas": -2147483648}
 
 
-async def test_a_scale_that_does_not_tell_its_type_is_shown_with_it(api: Admitting) -> None:
+async def test_missing_type_meta_is_defaulted(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
-    await api.hook(allow, kind="Mutating", rules=[ALL])
+    await api.install_webhook(allow, kind="Mutating", rules=[ALL])
     await put(api, {"metadata": {"name": "a"}, "spec": {"replicas": 5}})
-    shown = api.hooks.requests[0]["object"]
-    assert (shown["kind"], shown["apiVersion"], shown["metadata"]) == (
+    received = api.hooks.requests[0]["object"]
+    assert (received["kind"], received["apiVersion"], received["metadata"]) == (
         "Scale",
         "autoscaling/v1",
         {"name": "a", "namespace": "default"},
     )
 
 
-async def test_an_absent_time_is_told_by_earlier_versions(old_api: Admitting) -> None:
+async def test_null_creation_timestamp_in_1_33(old_api: AdmissionApi) -> None:
     await old_api.create(spec={"heat": 1})
-    await old_api.hook(allow, kind="Mutating", rules=[ALL])
+    await old_api.install_webhook(allow, kind="Mutating", rules=[ALL])
     await put(old_api, scale())
     assert old_api.hooks.requests[0]["object"]["metadata"]["creationTimestamp"] is None
 
 
 @pytest.mark.parametrize(
-    ("change", "code", "told"),
+    ("change", "code", "expected"),
     [
         (replacing({"apiVersion": "x/v1", "kind": "Foo"}), 500, UNREGISTERED.format(82)),
         (
@@ -123,52 +123,52 @@ async def test_an_absent_time_is_told_by_earlier_versions(old_api: Admitting) ->
         (replacing({"name": "other", "namespace": "elsewhere"}, "/metadata"), 200, ""),
     ],
 )
-async def test_what_was_made_of_a_scale_must_be_one(api: Admitting, change: Respond, code: int, told: str) -> None:
+async def test_patched_scale_is_decoded(api: AdmissionApi, change: Handler, code: int, expected: str) -> None:
     await api.create(spec={"heat": 1})
-    await api.hook(change, kind="Mutating", rules=[ALL])
-    answer = await put(api, scale())
-    assert (answer.code, answer.body.get("message", "")) == (code, told)
+    await api.install_webhook(change, kind="Mutating", rules=[ALL])
+    response = await put(api, scale())
+    assert (response.code, response.body.get("message", "")) == (code, expected)
 
 
-async def test_the_place_of_a_scheme_is_that_of_the_version(old_api: Admitting) -> None:
+async def test_scheme_location_depends_on_the_version(old_api: AdmissionApi) -> None:
     await old_api.create(spec={"heat": 1})
-    await old_api.hook(replacing({"apiVersion": "x/v1", "kind": "Foo"}), kind="Mutating", rules=[ALL])
+    await old_api.install_webhook(replacing({"apiVersion": "x/v1", "kind": "Foo"}), kind="Mutating", rules=[ALL])
     assert (await put(old_api, scale())).message == UNREGISTERED.format(84)
 
 
-async def test_owners_that_admission_tells_of_count(api: Admitting) -> None:
+async def test_mutated_managed_fields_are_used(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
-    await api.hook(replacing("hooked", "/metadata/managedFields/0/manager"), kind="Mutating", rules=[ALL])
+    await api.install_webhook(replacing("hooked", "/metadata/managedFields/0/manager"), kind="Mutating", rules=[ALL])
     await put(api, scale())
-    owners = (await api.ask("get", "a")).body["metadata"]["managedFields"]
-    assert {owner["manager"]: owner["fieldsV1"] for owner in owners}["hooked"] == {"f:spec": {"f:heat": {}}}
+    entries = (await api.ask("get", "a")).body["metadata"]["managedFields"]
+    assert {entry["manager"]: entry["fieldsV1"] for entry in entries}["hooked"] == {"f:spec": {"f:heat": {}}}
 
 
-async def test_a_revision_that_admission_tells_of_counts(api: Admitting) -> None:
+async def test_mutated_resource_version_is_used(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
-    await api.hook(patch(add("/metadata/resourceVersion", "5")), kind="Mutating", rules=[ALL])
+    await api.install_webhook(patch(add("/metadata/resourceVersion", "5")), kind="Mutating", rules=[ALL])
     assert (await put(api, scale())).code == 409
 
 
-async def test_a_patched_scale_is_always_another_one(api: Admitting) -> None:
-    """A real server has it as an object without a type from then on."""
+async def test_any_patch_triggers_reinvocation(api: AdmissionApi) -> None:
+    """kube-apiserver holds a patched Scale as an unstructured object, which never equals the typed one."""
     await api.create(spec={"heat": 1})
     same = patch(add("/spec/replicas", 5))
-    api.hooks.responses |= {"/first": allow, "/second": same}
+    api.hooks.handlers |= {"/first": allow, "/second": same}
     hooks = (
         webhook("/first", name="a.example.com", rules=[ALL], reinvocationPolicy="IfNeeded"),
         webhook("/second", name="b.example.com", rules=[ALL]),
     )
-    await api.put_up(configuration(*hooks, kind="Mutating"))
+    await api.install(configuration(*hooks, kind="Mutating"))
     await put(api, scale())
     assert len(api.hooks.requests) == 3
 
 
-async def test_a_patch_that_does_not_apply_tells_of_the_owners(api: Admitting) -> None:
+async def test_patch_error_includes_managed_fields(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     operations = [{"op": "add", "path": "/spec/replicas", "value": "x"}]
-    answer = await api.ask("patch", "a", operations, type="application/json-patch+json", subresource="scale")
+    response = await api.ask("patch", "a", operations, type="application/json-patch+json", subresource="scale")
     assert (
         '\\"managedFields\\":[{\\"manager\\":\\"unknown\\",\\"operation\\":\\"Update\\",\\"apiVersion\\":\\"autoscaling/v1\\",'
-        in answer.message
+        in response.message
     )

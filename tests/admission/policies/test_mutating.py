@@ -1,4 +1,4 @@
-"""MutatingAdmissionPolicies: objects merged, patches applied, and what is said when neither works."""
+"""MutatingAdmissionPolicy: apply configurations, JSON patches and their errors."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from tests.admission.conftest import Admitting
+from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import add, binding, configuration, mutating, patch, trace, webhook
 
 Json = Any
 DENIED = "policy 'p' with binding 'b' denied request: "
 
 
-async def bound(api: Admitting, *mutations: Json, **spec: Json) -> None:
-    await api.put_up(mutating(*mutations, **spec), binding("Mutating"))
+async def install_policy(api: AdmissionApi, *mutations: Json, **spec: Json) -> None:
+    await api.install(mutating(*mutations, **spec), binding("Mutating"))
 
 
 @pytest.mark.parametrize(
@@ -42,15 +42,15 @@ async def bound(api: Admitting, *mutations: Json, **spec: Json) -> None:
         ("object.spec.heat > 5 ? [JSONPatch{op: 'remove', path: '/spec/heat'}] : []", {"heat": 1}),
     ],
 )
-async def test_mutations(api: Admitting, mutation: str, spec: Json) -> None:
+async def test_mutations(api: AdmissionApi, mutation: str, spec: Json) -> None:
     if "?" in mutation:
         raw = mutating("[]")
         raw["spec"]["mutations"] = [{"patchType": "JSONPatch", "jsonPatch": {"expression": mutation}}]
-        await api.put_up(raw, binding("Mutating"))
+        await api.install(raw, binding("Mutating"))
     else:
-        await bound(api, mutation)
-    answer = await api.create(spec={"heat": 1})
-    assert (answer.code, answer.body["spec"]) == (201, {"lid": "on", **spec})
+        await install_policy(api, mutation)
+    response = await api.create(spec={"heat": 1})
+    assert (response.code, response.body["spec"]) == (201, {"lid": "on", **spec})
 
 
 @pytest.mark.parametrize(
@@ -63,18 +63,18 @@ async def test_mutations(api: Admitting, mutation: str, spec: Json) -> None:
         ("optional.of('red')", "red"),
     ],
 )
-async def test_a_patch_has_texts_for_what_json_has_no_form_for(api: Admitting, value: str, glaze: str) -> None:
-    await bound(api, f"[JSONPatch{{op: 'add', path: '/spec/glaze', value: {value}}}]")
+async def test_non_json_patch_values_become_strings(api: AdmissionApi, value: str, glaze: str) -> None:
+    await install_policy(api, f"[JSONPatch{{op: 'add', path: '/spec/glaze', value: {value}}}]")
     assert (await api.create(spec={})).body["spec"]["glaze"] == glaze
 
 
-async def test_a_whole_number_of_a_patch_is_an_integer(api: Admitting) -> None:
-    await bound(api, "[JSONPatch{op: 'add', path: '/spec/heat', value: 5.0}]")
+async def test_whole_double_becomes_an_integer(api: AdmissionApi) -> None:
+    await install_policy(api, "[JSONPatch{op: 'add', path: '/spec/heat', value: 5.0}]")
     assert (await api.create(spec={})).body["spec"]["heat"] == 5
 
 
 @pytest.mark.parametrize(
-    ("value", "why"),
+    ("value", "reason"),
     [
         ("optional.none()", "optional.none() dereference"),
         ("string", "type conversion not supported for 'type'"),
@@ -93,29 +93,29 @@ async def test_a_whole_number_of_a_patch_is_an_integer(api: Admitting) -> None:
         ("{true: 2}", "type conversion error from bool to 'string'"),
     ],
 )
-async def test_not_everything_can_be_a_patch(api: Admitting, value: str, why: str) -> None:
-    await bound(api, f"[JSONPatch{{op: 'add', path: '/spec/glaze', value: {value}}}]")
-    answer = await api.create(spec={})
-    told = "JSONPath valueExpression evaluated to a type that could not marshal to JSON"
-    assert (answer.code, answer.message.partition("denied request: ")[2]) == (403, f"{told}: {why}")
+async def test_unencodable_patch_values(api: AdmissionApi, value: str, reason: str) -> None:
+    await install_policy(api, f"[JSONPatch{{op: 'add', path: '/spec/glaze', value: {value}}}]")
+    response = await api.create(spec={})
+    expected = "JSONPath valueExpression evaluated to a type that could not marshal to JSON"
+    assert (response.code, response.message.partition("denied request: ")[2]) == (403, f"{expected}: {reason}")
 
 
-async def test_maps_of_a_merged_object_have_texts_as_keys(api: Admitting) -> None:
-    await bound(api, "Object{metadata: Object.metadata{labels: {1: 'a'}}}")
-    answer = await api.create(spec={})
-    told = "error applying patch: failed to convert patch object to typed object"
-    why = "expected map, got &{fail to convert field \"labels\": map key '\\x01' is of type types.Int, not string}"
-    assert answer.message.partition("denied request: ")[2] == f"{told}: .metadata: {why}"
+async def test_nested_map_keys_must_be_strings(api: AdmissionApi) -> None:
+    await install_policy(api, "Object{metadata: Object.metadata{labels: {1: 'a'}}}")
+    response = await api.create(spec={})
+    expected = "error applying patch: failed to convert patch object to typed object"
+    reason = "expected map, got &{fail to convert field \"labels\": map key '\\x01' is of type types.Int, not string}"
+    assert response.message.partition("denied request: ")[2] == f"{expected}: .metadata: {reason}"
 
 
-async def test_fields_of_a_merged_object_have_texts_as_names(api: Admitting) -> None:
-    await bound(api, "Object{spec: {1: 'a'}}")
-    answer = await api.create(spec={})
-    assert answer.message.partition("denied request: ")[2] == "invalid return type: *dynamic.ObjectVal"
+async def test_top_level_map_keys_must_be_strings(api: AdmissionApi) -> None:
+    await install_policy(api, "Object{spec: {1: 'a'}}")
+    response = await api.create(spec={})
+    assert response.message.partition("denied request: ")[2] == "invalid return type: *dynamic.ObjectVal"
 
 
 @pytest.mark.parametrize(
-    ("fields", "why"),
+    ("fields", "reason"),
     [
         ("glaze: null", ".spec.glaze: expected string, got &value.valueUnstructured{Value:0}"),
         ("heat: null", ".spec.heat: expected numeric (int or float), got structpb.NullValue"),
@@ -150,11 +150,11 @@ async def test_fields_of_a_merged_object_have_texts_as_names(api: Admitting) -> 
         ),
     ],
 )
-async def test_what_has_no_form_in_json_is_not_merged(api: Admitting, fields: str, why: str) -> None:
-    await bound(api, f"Object{{spec: Object.spec{{{fields}}}}}")
-    answer = await api.create(spec={})
-    told = "error applying patch: failed to convert patch object to typed object"
-    assert answer.message.partition("denied request: ")[2] == f"{told}: {why}"
+async def test_non_json_values_cannot_be_merged(api: AdmissionApi, fields: str, reason: str) -> None:
+    await install_policy(api, f"Object{{spec: Object.spec{{{fields}}}}}")
+    response = await api.create(spec={})
+    expected = "error applying patch: failed to convert patch object to typed object"
+    assert response.message.partition("denied request: ")[2] == f"{expected}: {reason}"
 
 
 @pytest.mark.parametrize(
@@ -166,21 +166,21 @@ async def test_what_has_no_form_in_json_is_not_merged(api: Admitting, fields: st
         ("glaze: 'red'.split('')[0]", {"glaze": "r"}),
     ],
 )
-async def test_what_has_another_form_in_json_is_merged(api: Admitting, fields: str, spec: Json) -> None:
-    await bound(api, f"Object{{spec: Object.spec{{{fields}}}}}")
-    answer = await api.create(spec={"ware": [{"name": "a", "height": 1}]})
-    assert answer.body["spec"] == {"lid": "on", "ware": [{"name": "a", "height": 1}], **spec}
+async def test_convertible_values_are_merged(api: AdmissionApi, fields: str, spec: Json) -> None:
+    await install_policy(api, f"Object{{spec: Object.spec{{{fields}}}}}")
+    response = await api.create(spec={"ware": [{"name": "a", "height": 1}]})
+    assert response.body["spec"] == {"lid": "on", "ware": [{"name": "a", "height": 1}], **spec}
 
 
-async def test_items_of_a_list_are_merged_by_their_keys(api: Admitting) -> None:
-    await bound(api, "Object{spec: Object.spec{ware: [Object.spec.ware{name: 'b', height: 9}]}}")
-    answer = await api.create(spec={"ware": [{"name": "a", "height": 1}, {"name": "b", "height": 2}]})
-    assert answer.body["spec"]["ware"] == [{"name": "a", "height": 1}, {"name": "b", "height": 9}]
+async def test_list_items_are_merged_by_key(api: AdmissionApi) -> None:
+    await install_policy(api, "Object{spec: Object.spec{ware: [Object.spec.ware{name: 'b', height: 9}]}}")
+    response = await api.create(spec={"ware": [{"name": "a", "height": 1}, {"name": "b", "height": 2}]})
+    assert response.body["spec"]["ware"] == [{"name": "a", "height": 1}, {"name": "b", "height": 9}]
 
 
-async def test_labels_are_set_with_keys_escaped(api: Admitting) -> None:
+async def test_escape_key(api: AdmissionApi) -> None:
     key = "jsonpatch.escapeKey('example.com/by')"
-    await bound(api, f"[JSONPatch{{op: 'add', path: '/metadata/labels/' + {key}, value: 'policy'}}]")
+    await install_policy(api, f"[JSONPatch{{op: 'add', path: '/metadata/labels/' + {key}, value: 'policy'}}]")
     assert (await api.create(metadata={"labels": {"a": "b"}})).body["metadata"]["labels"] == {
         "a": "b",
         "example.com/by": "policy",
@@ -188,7 +188,7 @@ async def test_labels_are_set_with_keys_escaped(api: Admitting) -> None:
 
 
 @pytest.mark.parametrize(
-    ("mutation", "told"),
+    ("mutation", "expected"),
     [
         (
             "Object{spec: Object.spec{heat: object.spec.heat / 0}}",
@@ -215,29 +215,29 @@ async def test_labels_are_set_with_keys_escaped(api: Admitting) -> None:
         ),
     ],
 )
-async def test_a_mutation_that_fails_refuses_the_request(api: Admitting, mutation: str, told: str) -> None:
-    await bound(api, mutation)
+async def test_failed_mutation_rejects_the_request(api: AdmissionApi, mutation: str, expected: str) -> None:
+    await install_policy(api, mutation)
     assert (await api.create(spec={"heat": 1})).body == {
         "kind": "Status",
         "apiVersion": "v1",
         "metadata": {},
         "status": "Failure",
-        "message": DENIED + told,
+        "message": DENIED + expected,
         "reason": "Invalid",
-        "details": {"name": "a", "group": "example.com", "kind": "kilns", "causes": [{"message": DENIED + told}]},
+        "details": {"name": "a", "group": "example.com", "kind": "kilns", "causes": [{"message": DENIED + expected}]},
         "code": 403,
     }
 
 
-async def test_a_mutation_that_may_fail_is_left_out(api: Admitting) -> None:
-    await bound(
+async def test_failure_policy_ignore_skips_the_mutation(api: AdmissionApi) -> None:
+    await install_policy(
         api, "Object{spec: Object.spec{heat: 1 / 0}}", "Object{spec: Object.spec{glaze: 'red'}}", failurePolicy="Ignore"
     )
     assert (await api.create(spec={})).body["spec"] == {"lid": "on", "glaze": "red"}
 
 
-async def test_variables_and_conditions(api: Admitting) -> None:
-    await bound(
+async def test_variables_and_conditions(api: AdmissionApi) -> None:
+    await install_policy(
         api,
         "Object{spec: Object.spec{heat: variables.twice}}",
         variables=[{"name": "twice", "expression": "object.spec.heat * 2"}],
@@ -247,70 +247,70 @@ async def test_variables_and_conditions(api: Admitting) -> None:
     assert (await api.create("b", spec={"heat": 6})).body["spec"]["heat"] == 12
 
 
-async def test_parameters(api: Admitting) -> None:
+async def test_parameters(api: AdmissionApi) -> None:
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "m"}, "data": {"glaze": "blue"}}
     await api.ask("create", body=body, of=("", "v1", "configmaps"), namespace="default")
     mutation = "Object{spec: Object.spec{glaze: params.data.glaze}}"
-    await api.put_up(
+    await api.install(
         mutating(mutation, paramKind={"apiVersion": "v1", "kind": "ConfigMap"}),
         binding("Mutating", paramRef={"name": "m", "parameterNotFoundAction": "Deny"}),
     )
     assert (await api.create(spec={})).body["spec"]["glaze"] == "blue"
 
 
-async def test_a_rule_for_another_version_sees_and_changes_that(api: Admitting) -> None:
-    await bound(api, "Object{spec: Object.spec{glaze: object.apiVersion}}")
-    answer = await api.create(version="v2", spec={})
-    assert (answer.body["apiVersion"], answer.body["spec"]["glaze"]) == ("example.com/v2", "example.com/v1")
+async def test_equivalent_version_is_mutated(api: AdmissionApi) -> None:
+    await install_policy(api, "Object{spec: Object.spec{glaze: object.apiVersion}}")
+    response = await api.create(version="v2", spec={})
+    assert (response.body["apiVersion"], response.body["spec"]["glaze"]) == ("example.com/v2", "example.com/v1")
 
 
-async def test_a_policy_goes_before_webhooks_and_again_after_them_if_it_wants(api: Admitting) -> None:
+async def test_policy_is_reinvoked_after_webhooks(api: AdmissionApi) -> None:
     grow = "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]"
-    api.hooks.responses["/check"] = trace("webhook")
-    await bound(api, grow, reinvocationPolicy="IfNeeded")
-    await api.put_up(configuration(webhook(), kind="Mutating"))
+    api.hooks.handlers["/check"] = trace("webhook")
+    await install_policy(api, grow, reinvocationPolicy="IfNeeded")
+    await api.install(configuration(webhook(), kind="Mutating"))
     assert (await api.create(spec={})).body["spec"]["trace"] == ["policy", "webhook", "policy"]
 
 
 @pytest.mark.parametrize(
-    ("wants", "trace"),
+    ("spec", "trace"),
     [({"reinvocationPolicy": "IfNeeded"}, ["policy", "policy"]), ({}, ["policy"])],
 )
-async def test_a_policy_that_wants_follows_itself(api: Admitting, wants: Json, trace: Json) -> None:
-    await bound(
-        api, "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]", **wants
+async def test_policy_triggers_its_own_reinvocation(api: AdmissionApi, spec: Json, trace: Json) -> None:
+    await install_policy(
+        api, "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]", **spec
     )
     assert (await api.create(spec={})).body["spec"]["trace"] == trace
 
 
-async def test_what_the_last_policy_makes_in_its_version_counts(api: Admitting) -> None:
-    await bound(api, "Object{spec: Object.spec{glaze: 'red'}}")
+async def test_only_the_last_mutated_version_is_kept(api: AdmissionApi) -> None:
+    await install_policy(api, "Object{spec: Object.spec{glaze: 'red'}}")
     rule = {"operations": ["*"], "apiGroups": ["example.com"], "apiVersions": ["v2"], "resources": ["kilns"]}
     second = mutating(
         "Object{spec: Object.spec{lid: object.spec.lid}}", name="q", matchConstraints={"resourceRules": [rule]}
     )
-    await api.put_up(second, binding("Mutating", name="c", of="q"))
+    await api.install(second, binding("Mutating", name="c", of="q"))
     assert "glaze" not in (await api.create(spec={})).body["spec"]
 
 
-async def test_a_policy_that_does_not_want_is_not_followed_again(api: Admitting) -> None:
+async def test_reinvocation_policy_never(api: AdmissionApi) -> None:
     grow = "[JSONPatch{op: 'add', path: '/spec/trace', value: object.spec.?trace.orValue([]) + ['policy']}]"
-    api.hooks.responses["/check"] = patch(add("/spec/heat", 1))
-    await bound(api, grow)
-    await api.put_up(configuration(webhook(), kind="Mutating"))
+    api.hooks.handlers["/check"] = patch(add("/spec/heat", 1))
+    await install_policy(api, grow)
+    await api.install(configuration(webhook(), kind="Mutating"))
     assert (await api.create(spec={})).body["spec"]["trace"] == ["policy"]
 
 
 @pytest.mark.parametrize(
-    ("mutation", "told"),
+    ("mutation", "expected"),
     [
         ("object", 'applyConfiguration.expression: Invalid value: "object": must evaluate to Object but got dyn'),
         ("[1]", 'jsonPatch.expression: Invalid value: "[1]": must evaluate to list(JSONPatch) but got list(int)'),
     ],
 )
-async def test_mutations_are_checked_when_they_are_written(api: Admitting, mutation: str, told: str) -> None:
-    answer = await api.configure(mutating(mutation))
+async def test_mutations_are_type_checked(api: AdmissionApi, mutation: str, expected: str) -> None:
+    response = await api.configure(mutating(mutation))
     assert (
-        answer.message
-        == f'MutatingAdmissionPolicy.admissionregistration.k8s.io "p" is invalid: spec.mutations[0].{told}'
+        response.message
+        == f'MutatingAdmissionPolicy.admissionregistration.k8s.io "p" is invalid: spec.mutations[0].{expected}'
     )

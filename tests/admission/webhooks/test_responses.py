@@ -1,4 +1,4 @@
-"""Denials and failures of webhooks, in full."""
+"""Webhook denials and failed calls."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ import pytest
 
 from crdkit.registry.request import Request
 from crdkit.webhooks.caller import CallFailed
-from tests.admission.conftest import Admitting
-from tests.admission.doubles import Respond, add, allow, configuration, deny, patch, respond, webhook
+from tests.admission.conftest import AdmissionApi
+from tests.admission.doubles import Handler, add, allow, configuration, deny, patch, respond, webhook
 from tests.registry.conftest import kiln
 
 Json = Any
@@ -20,8 +20,8 @@ FAILED = 'failed calling webhook "check.example.com": '
 INVALID = f"{FAILED}received invalid webhook response: "
 
 
-async def test_a_denial_is_told_as_the_webhook_words_it(api: Admitting) -> None:
-    await api.hook(deny("too hot", code=418, reason="Teapot", details={"retryAfterSeconds": 3}))
+async def test_denial_keeps_the_webhook_status(api: AdmissionApi) -> None:
+    await api.install_webhook(deny("too hot", code=418, reason="Teapot", details={"retryAfterSeconds": 3}))
     assert (await api.create()).body == {
         "kind": "Status",
         "apiVersion": "v1",
@@ -36,7 +36,7 @@ async def test_a_denial_is_told_as_the_webhook_words_it(api: Admitting) -> None:
 
 
 @pytest.mark.parametrize(
-    ("status", "code", "told"),
+    ("status", "code", "expected"),
     [
         (None, 400, f"{DENIED} without explanation"),
         ({}, 400, f"{DENIED} without explanation"),
@@ -46,10 +46,17 @@ async def test_a_denial_is_told_as_the_webhook_words_it(api: Admitting) -> None:
         ({"code": 999}, 599, f"{DENIED} without explanation"),
     ],
 )
-async def test_a_denial_always_has_a_code_and_a_message(api: Admitting, status: Json, code: int, told: str) -> None:
-    await api.hook(lambda _: {"allowed": False, **({} if status is None else {"status": status})})
-    answer = await api.create()
-    assert (answer.code, answer.body["code"], answer.message, answer.body["status"]) == (code, code, told, "Failure")
+async def test_a_denial_always_has_a_code_and_a_message(
+    api: AdmissionApi, status: Json, code: int, expected: str
+) -> None:
+    await api.install_webhook(lambda _: {"allowed": False, **({} if status is None else {"status": status})})
+    response = await api.create()
+    assert (response.code, response.body["code"], response.message, response.body["status"]) == (
+        code,
+        code,
+        expected,
+        "Failure",
+    )
 
 
 FAILURES = [
@@ -68,37 +75,37 @@ FAILURES = [
 ]
 
 
-@pytest.mark.parametrize(("answer", "told"), FAILURES)
-async def test_a_failed_call_refuses_the_request(api: Admitting, answer: Respond, told: str) -> None:
-    await api.hook(answer)
-    refused = await api.create()
-    assert refused.body == {
+@pytest.mark.parametrize(("handler", "expected"), FAILURES)
+async def test_failed_call_rejects_the_request(api: AdmissionApi, handler: Handler, expected: str) -> None:
+    await api.install_webhook(handler)
+    response = await api.create()
+    assert response.body == {
         "kind": "Status",
         "apiVersion": "v1",
         "metadata": {},
         "status": "Failure",
-        "message": f"Internal error occurred: {told}",
+        "message": f"Internal error occurred: {expected}",
         "reason": "InternalError",
-        "details": {"causes": [{"message": told}]},
+        "details": {"causes": [{"message": expected}]},
         "code": 500,
     }
 
 
-@pytest.mark.parametrize("answer", [answer for answer, _ in FAILURES])
-async def test_a_webhook_that_may_fail_does_not(api: Admitting, answer: Respond) -> None:
-    await api.hook(answer, failurePolicy="Ignore")
+@pytest.mark.parametrize("handler", [handler for handler, _ in FAILURES])
+async def test_failure_policy_ignore(api: AdmissionApi, handler: Handler) -> None:
+    await api.install_webhook(handler, failurePolicy="Ignore")
     assert (await api.create()).code == 201
 
 
-async def test_an_answer_to_another_question_is_a_failure(api: Admitting) -> None:
-    await api.hook(respond(uid="other"))
-    asked = (await api.create()).message
+async def test_wrong_uid(api: AdmissionApi) -> None:
+    await api.install_webhook(respond(uid="other"))
+    message = (await api.create()).message
     uid = api.hooks.requests[0]["uid"]
-    assert asked == f'Internal error occurred: {INVALID}expected response.uid="{uid}", got "other"'
+    assert message == f'Internal error occurred: {INVALID}expected response.uid="{uid}", got "other"'
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"),
+    ("handler", "expected"),
     [
         (respond(patch="W10="), f"{INVALID}webhook returned response.patch but not response.patchType"),
         (respond(patchType="JSONPatch"), f"{INVALID}webhook returned response.patchType but not response.patch"),
@@ -110,20 +117,22 @@ async def test_an_answer_to_another_question_is_a_failure(api: Admitting) -> Non
         ),
     ],
 )
-async def test_a_patch_must_be_one(api: Admitting, answer: Respond, told: str) -> None:
-    await api.hook(answer, kind="Mutating")
-    assert (await api.create()).message == f"Internal error occurred: {told}"
+async def test_invalid_patch_fields(api: AdmissionApi, handler: Handler, expected: str) -> None:
+    await api.install_webhook(handler, kind="Mutating")
+    assert (await api.create()).message == f"Internal error occurred: {expected}"
 
 
-async def test_before_1_34_an_unreadable_patch_is_no_failure_that_may_be_ignored(old_api: Admitting) -> None:
-    text = base64.b64encode(b'{"op":"add"}').decode()
-    await old_api.hook(respond(patch=text, patchType="JSONPatch"), kind="Mutating", failurePolicy="Ignore")
-    told = "Internal error occurred: json: cannot unmarshal object into Go value of type jsonpatch.Patch"
-    assert (await old_api.create()).message == told
+async def test_undecodable_patch_cannot_be_ignored_before_1_34(old_api: AdmissionApi) -> None:
+    encoded = base64.b64encode(b'{"op":"add"}').decode()
+    await old_api.install_webhook(
+        respond(patch=encoded, patchType="JSONPatch"), kind="Mutating", failurePolicy="Ignore"
+    )
+    expected = "Internal error occurred: json: cannot unmarshal object into Go value of type jsonpatch.Patch"
+    assert (await old_api.create()).message == expected
 
 
 @pytest.mark.parametrize(
-    ("operation", "told"),
+    ("operation", "expected"),
     [
         (
             {"op": "remove", "path": "/spec/no"},
@@ -134,65 +143,63 @@ async def test_before_1_34_an_unreadable_patch_is_no_failure_that_may_be_ignored
         ({"op": "replace", "path": "", "value": "x"}, "replace operation value must be object or array: %!w(<nil>)"),
     ],
 )
-async def test_a_patch_that_does_not_fit_is_refused_whatever_the_failure_policy(
-    api: Admitting, operation: Json, told: str
-) -> None:
-    await api.hook(patch(operation), kind="Mutating", failurePolicy="Ignore")
-    answer = await api.create(spec={"heat": 1})
-    assert (answer.code, answer.message) == (500, f"Internal error occurred: {told}")
+async def test_inapplicable_patch_ignores_failure_policy(api: AdmissionApi, operation: Json, expected: str) -> None:
+    await api.install_webhook(patch(operation), kind="Mutating", failurePolicy="Ignore")
+    response = await api.create(spec={"heat": 1})
+    assert (response.code, response.message) == (500, f"Internal error occurred: {expected}")
 
 
-async def test_what_is_deleted_cannot_be_changed(api: Admitting) -> None:
+async def test_delete_cannot_be_patched(api: AdmissionApi) -> None:
     await api.create()
-    await api.hook(patch(add("/spec/heat", 1)), kind="Mutating")
-    told = 'admission webhook "check.example.com" attempted to modify the object, which is not supported for this operation'
-    assert (await api.ask("delete", "a")).message == f"Internal error occurred: {told}"
+    await api.install_webhook(patch(add("/spec/heat", 1)), kind="Mutating")
+    expected = 'admission webhook "check.example.com" attempted to modify the object, which is not supported for this operation'
+    assert (await api.ask("delete", "a")).message == f"Internal error occurred: {expected}"
 
 
-async def test_a_webhook_with_side_effects_is_not_asked_in_dry_runs(api: Admitting) -> None:
-    await api.hook(allow)
+async def test_side_effects_reject_dry_run(api: AdmissionApi) -> None:
+    await api.install_webhook(allow)
     key = "/registry/validatingwebhookconfigurations/c"
     entry = api.registry.cache.get(key)
     assert entry is not None
     await api.registry.cache.put(
         key, entry.value.replace(b'"sideEffects":"None"', b'"sideEffects":"Some"'), expected=entry.revision
     )
-    answer = await api.create(query="dryRun=All")
-    assert (answer.code, answer.message) == (400, 'admission webhook "check.example.com" does not support dry run')
+    response = await api.create(query="dryRun=All")
+    assert (response.code, response.message) == (400, 'admission webhook "check.example.com" does not support dry run')
     assert (await api.create()).code == 201
 
 
-async def test_authorities_that_are_none_keep_a_webhook_from_being_called(api: Admitting) -> None:
+async def test_invalid_ca_bundle(api: AdmissionApi) -> None:
     bundle = base64.b64encode(b"garbage").decode()
-    await api.hook(allow, clientConfig={"url": "https://hooks.example/check", "caBundle": bundle})
-    why = "could not get REST client: unable to load root certificates: unable to parse bytes as PEM block"
-    assert (await api.create()).message == f"Internal error occurred: {FAILED}{why}"
+    await api.install_webhook(allow, clientConfig={"url": "https://hooks.example/check", "caBundle": bundle})
+    reason = "could not get REST client: unable to load root certificates: unable to parse bytes as PEM block"
+    assert (await api.create()).message == f"Internal error occurred: {FAILED}{reason}"
 
 
-async def test_warnings_come_in_the_order_of_the_webhooks_and_with_denials(api: Admitting) -> None:
-    api.hooks.responses |= {
+async def test_warning_order(api: AdmissionApi) -> None:
+    api.hooks.handlers |= {
         "/one": respond(warnings=["first"]),
         "/two": lambda _: {"allowed": False, "warnings": ["second"]},
     }
-    await api.put_up(configuration(webhook("/one", "one.example.com"), webhook("/two", "two.example.com")))
-    answer = await api.create()
-    assert (answer.code, answer.warnings) == (400, ["first", "second"])
+    await api.install(configuration(webhook("/one", "one.example.com"), webhook("/two", "two.example.com")))
+    response = await api.create()
+    assert (response.code, response.warnings) == (400, ["first", "second"])
 
 
-async def test_objects_that_are_not_in_order_are_not_asked_about(api: Admitting) -> None:
-    await api.hook(deny("asked"))
+async def test_schema_validation_runs_first(api: AdmissionApi) -> None:
+    await api.install_webhook(deny("called"))
     assert (await api.create(spec={"heat": "high"})).code == 422
-    assert api.hooks.asked == []
+    assert api.hooks.reviews == []
 
 
-async def test_a_name_that_is_taken_is_asked_about_first(api: Admitting) -> None:
+async def test_admission_runs_before_the_name_conflict_check(api: AdmissionApi) -> None:
     await api.create()
-    await api.hook(deny("asked"))
-    assert (await api.create()).message == f"{DENIED}: asked"
+    await api.install_webhook(deny("called"))
+    assert (await api.create()).message == f"{DENIED}: called"
 
 
-async def test_audits_are_told_what_webhooks_note(api: Admitting) -> None:
-    await api.hook(respond(auditAnnotations={"seen": "yes"}))
+async def test_audit_annotations(api: AdmissionApi) -> None:
+    await api.install_webhook(respond(auditAnnotations={"seen": "yes"}))
     request = Request("create", "example.com", "v1", "kilns", namespace="default", content_type="application/json")
     request.body = json.dumps(kiln()).encode()
     await api.registry.handle(request)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
-from urllib.parse import quote
 
 from crdkit.admission.attributes import Attributes, EquivalentResource, GroupVersionKind
 from crdkit.admission.cel.evaluation import Activation, ExpressionFailed, evaluate_without_blocking
@@ -17,6 +16,7 @@ from crdkit.admission.policies.policy import Binding, denial_error
 from crdkit.admission.reinvocation import Reinvocation
 from crdkit.admission.versioned import VersionedObjects
 from crdkit.conversion.converter import ConversionFailed
+from crdkit.gocompat.fmt import quote
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.meta.time_slice import time_sliced

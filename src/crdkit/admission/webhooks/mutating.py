@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from urllib.parse import quote
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.cel.evaluation import Activation
@@ -16,6 +15,7 @@ from crdkit.admission.webhooks.review import JSON_PATCH, AdmissionResponse
 from crdkit.admission.webhooks.webhook import Webhook, WebhookError
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
+from crdkit.gocompat.fmt import quote
 from crdkit.gocompat.json import JsonError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if

@@ -5,10 +5,10 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping, Sequence
 from typing import Final
-from urllib.parse import quote
 
 from crdkit.admission.versioned import Objects
 from crdkit.gocompat import json
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

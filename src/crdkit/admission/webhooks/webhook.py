@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import cached_property
-from urllib.parse import quote
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.cel.compilation import Compiler
@@ -11,6 +10,7 @@ from crdkit.admission.cel.evaluation import Activation, ExpressionFailed, evalua
 from crdkit.admission.cel.match_conditions import MatchConditions
 from crdkit.admission.versioned import Objects
 from crdkit.admission.webhooks.review import AdmissionResponse, InvalidResponse, decode_response, encode_request
+from crdkit.gocompat.fmt import quote
 from crdkit.meta.offload import run_in_thread, run_in_thread_if
 from crdkit.meta.status import StatusError, bad_request, forbidden
 from crdkit.meta.types import JsonObject

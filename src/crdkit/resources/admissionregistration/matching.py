@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.builtin import label_selectors
 from crdkit.gocompat import fmt
@@ -12,6 +12,9 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+
+if TYPE_CHECKING:
+    from crdkit.admission.cel.compilation import Compiler
 
 OPERATIONS: Final = ("*", "CONNECT", "CREATE", "DELETE", "UPDATE")
 MUTABLE: Final = tuple(operation for operation in OPERATIONS if operation != "DELETE")
@@ -133,7 +136,7 @@ def _check_named_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
 
 
 def check_conditions(
-    conditions: Sequence[JsonObject], at: FieldPath, kube: KubeVersion, fault: Callable[[str], str]
+    conditions: Sequence[JsonObject], at: FieldPath, kube: KubeVersion, compiler: Compiler
 ) -> Iterator[FieldError]:
     """Names and expressions; ``fault`` tells what is wrong with one of these, if anything is."""
     if len(conditions) > _MOST_CONDITIONS:
@@ -143,7 +146,7 @@ def check_conditions(
         place, name, expression = at.index(index), condition["name"], condition["expression"].strip()
         if not expression:
             yield errors.required(place / "expression")
-        elif wrong := fault(expression):
+        elif wrong := compiler.condition(expression).error:
             yield errors.invalid(place / "expression", expression, wrong)
         if not name:
             yield errors.required(place / "name")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from crdkit.builtin import label_selectors
 from crdkit.gocompat import fmt
@@ -12,16 +12,11 @@ from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
-from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
 from crdkit.resources.admissionregistration.strategy import configuring
 from crdkit.resources.builtin.conditions import check_conditions
-
-if TYPE_CHECKING:
-    from crdkit.admission.cel.compilation import Compilation
-    from crdkit.cel.types import Type
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
 _ACTIONS: Final = ("Audit", "Deny", "Warn")
@@ -60,44 +55,42 @@ def keep_status(new: JsonObject, old: JsonObject) -> None:
     new["status"] = old["status"]
 
 
-@record
-class _Checking:
-    """One look at a policy: what its expressions are compiled with, and what of it stays as it was."""
+class _Options:
+    """The compilers and settings for validating one policy; ``old`` is None on create."""
 
-    kube: KubeVersion
-    compilation: Compilation
-    params: bool
-    mutates: bool
-    same_conditions: bool = False
+    def __init__(self, new: JsonObject, old: JsonObject | None, kube: KubeVersion, *, mutates: bool = False) -> None:
+        from crdkit.admission.cel.compilation import Compiler  # noqa: PLC0415 (CEL is slow to import)
 
-    @classmethod
-    def of(cls, new: JsonObject, old: JsonObject | None, kube: KubeVersion, *, mutates: bool = False) -> _Checking:
-        from crdkit.admission.cel.compilation import Compilation, expressions_of  # noqa: PLC0415 (most servers see no policy)
-
-        spec = new["spec"]
-        params = spec.get("paramKind") is not None
-        # what mutates may speak of variables even where there are none
-        composed: dict[str, Type] | None = {} if mutates or spec.get("variables") else None
-        if old is None:
-            return cls(kube, Compilation(kube, variables=composed), params, mutates)
-        before = old["spec"]
-        same = all(
-            (spec.get(field) or None) == (before.get(field) or None) for field in ("paramKind", "matchConditions")
+        spec, old_spec = new["spec"], old["spec"] if old else {}
+        has_params, stored = spec.get("paramKind") is not None, set(_expressions(old_spec))
+        has_variables = mutates or bool(spec.get("variables"))
+        self.kube, self.mutates = kube, mutates
+        self.compiler = Compiler(kube, has_params=has_params, has_variables=has_variables, stored=stored)
+        self.condition_compiler = Compiler(kube, has_params=has_params, stored=stored)
+        self.same_conditions = all(
+            (spec.get(field) or None) == (old_spec.get(field) or None) for field in ("paramKind", "matchConditions")
         )
-        return cls(kube, Compilation(kube, expressions_of(before), composed), params, mutates, same)
+
+
+def _expressions(spec: JsonObject) -> Iterator[str]:
+    """Yield every CEL expression in a policy spec."""
+    for field in ("matchConditions", "variables", "validations", "auditAnnotations", "mutations"):
+        for item in spec.get(field) or ():
+            holder = item.get("applyConfiguration") or item.get("jsonPatch") or item
+            yield from (holder[key] for key in ("expression", "messageExpression", "valueExpression") if key in holder)
 
 
 def check_validating(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """What is wrong with a new ValidatingAdmissionPolicy."""
-    return _check_validating(obj, _Checking.of(obj, None, kube))
+    return _check_validating(obj, _Options(obj, None, kube))
 
 
 def check_validating_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """What is wrong with a changed one."""
-    return _check_validating(new, _Checking.of(new, old, kube))
+    return _check_validating(new, _Options(new, old, kube))
 
 
-def _check_validating(obj: JsonObject, checking: _Checking) -> Iterator[FieldError]:
+def _check_validating(obj: JsonObject, checking: _Options) -> Iterator[FieldError]:
     spec = obj["spec"]
     yield from _check_common(spec, checking)
     yield from _check_variables(spec, checking)
@@ -121,7 +114,7 @@ def _check_validating(obj: JsonObject, checking: _Checking) -> Iterator[FieldErr
         known.add(annotation["key"])
 
 
-def _check_common(spec: JsonObject, checking: _Checking) -> Iterator[FieldError]:
+def _check_common(spec: JsonObject, checking: _Options) -> Iterator[FieldError]:
     kube = checking.kube
     yield from matching.check_choice(spec["failurePolicy"], matching.FAILURE_POLICIES, _SPEC / "failurePolicy")
     if (param := spec.get("paramKind")) is not None:
@@ -137,11 +130,8 @@ def _check_common(spec: JsonObject, checking: _Checking) -> Iterator[FieldError]
         if checking.mutates:
             yield from matching.check_mutable(constraints, at)
     if not checking.same_conditions:
-
-        def fault(expression: str) -> str:
-            return checking.compilation.check_condition(expression, params=checking.params)
-
-        yield from matching.check_conditions(spec.get("matchConditions") or (), _SPEC / "matchConditions", kube, fault)
+        conditions = spec.get("matchConditions") or ()
+        yield from matching.check_conditions(conditions, _SPEC / "matchConditions", kube, checking.condition_compiler)
 
 
 def _check_param_kind(param: JsonObject, at: FieldPath) -> Iterator[FieldError]:
@@ -164,7 +154,7 @@ def _check_param_kind(param: JsonObject, at: FieldPath) -> Iterator[FieldError]:
         yield errors.invalid(at / "kind", kind, f"may have mixed case, but should otherwise match: {','.join(found)}")
 
 
-def _check_variables(spec: JsonObject, checking: _Checking) -> Iterator[FieldError]:
+def _check_variables(spec: JsonObject, checking: _Options) -> Iterator[FieldError]:
     for index, variable in enumerate(spec.get("variables") or ()):
         at = (_SPEC / "variables").index(index)
         name: str = variable["name"]
@@ -180,22 +170,21 @@ def _check_variables(spec: JsonObject, checking: _Checking) -> Iterator[FieldErr
         expression = variable["expression"]
         if not expression.strip():
             yield errors.required(at / "expression", "expression is not specified")
-        elif wrong := checking.compilation.check_variable(name, expression, params=checking.params):
+        elif wrong := checking.compiler.add_variable(name, expression).error:
             yield errors.invalid(at / "expression", expression, wrong)
 
 
-def _check_validation(validation: JsonObject, at: FieldPath, checking: _Checking) -> Iterator[FieldError]:
-    compilation, params = checking.compilation, checking.params
+def _check_validation(validation: JsonObject, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
     expression, message = validation["expression"], validation.get("message", "")
     message_expression = validation.get("messageExpression", "")
     who = "" if checking.kube.has(Feature.SHORT_ERROR_DETAILS) else "message "
     if not expression.strip():
         yield errors.required(at / "expression", "expression is not specified")
-    elif wrong := compilation.check_condition_of_policy(expression, params=params):
+    elif wrong := checking.compiler.condition(expression).error:
         yield errors.invalid(at / "expression", expression, wrong)
     if message_expression and not message_expression.strip():
         yield errors.invalid(at / "messageExpression", message_expression, "must be non-empty if specified")
-    elif message_expression and (wrong := compilation.check_message(message_expression, params=params)):
+    elif message_expression and (wrong := checking.compiler.message(message_expression).error):
         yield errors.invalid(at / "messageExpression", message_expression, wrong)
     if message and not message.strip():
         yield errors.invalid(at / "message", message, f"{who}must be non-empty if specified")
@@ -204,7 +193,7 @@ def _check_validation(validation: JsonObject, at: FieldPath, checking: _Checking
     yield from matching.check_choice(validation.get("reason"), _REASONS, at / "reason")
 
 
-def _check_annotation(annotation: JsonObject, policy: str, at: FieldPath, checking: _Checking) -> Iterator[FieldError]:
+def _check_annotation(annotation: JsonObject, policy: str, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
     key, given = annotation["key"], annotation["valueExpression"]
     expression = given.strip()
     full = f"{policy}/{key}"
@@ -216,7 +205,7 @@ def _check_annotation(annotation: JsonObject, policy: str, at: FieldPath, checki
         yield errors.required(at / "valueExpression", "valueExpression is not specified")
     elif len(expression.encode("utf-8", "surrogatepass")) > _LONGEST_ANNOTATION:
         yield errors.required(at / "valueExpression", f"must not exceed {_LONGEST_ANNOTATION} bytes in length")
-    elif wrong := checking.compilation.check_annotation(expression, params=checking.params):
+    elif wrong := checking.compiler.audit_annotation(expression).error:
         yield errors.invalid(at / "valueExpression", given, wrong)
 
 
@@ -234,15 +223,15 @@ def check_status(status: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
 
 def check_mutating(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """What is wrong with a new MutatingAdmissionPolicy."""
-    return _check_mutating(obj, _Checking.of(obj, None, kube, mutates=True))
+    return _check_mutating(obj, _Options(obj, None, kube, mutates=True))
 
 
 def check_mutating_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """What is wrong with a changed one."""
-    return _check_mutating(new, _Checking.of(new, old, kube, mutates=True))
+    return _check_mutating(new, _Options(new, old, kube, mutates=True))
 
 
-def _check_mutating(obj: JsonObject, checking: _Checking) -> Iterator[FieldError]:
+def _check_mutating(obj: JsonObject, checking: _Options) -> Iterator[FieldError]:
     spec = obj["spec"]
     yield from _check_common(spec, checking)
     yield from _check_variables(spec, checking)
@@ -258,7 +247,7 @@ def _check_mutating(obj: JsonObject, checking: _Checking) -> Iterator[FieldError
         yield from matching.check_choice(policy, matching.REINVOCATION_POLICIES, _SPEC / "reinvocationPolicy")
 
 
-def _check_mutation(mutation: JsonObject, at: FieldPath, checking: _Checking) -> Iterator[FieldError]:
+def _check_mutation(mutation: JsonObject, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
     """A mutation has the field that its type names, and not the other."""
     kind = mutation["patchType"]
     if not kind:
@@ -273,7 +262,7 @@ def _check_mutation(mutation: JsonObject, at: FieldPath, checking: _Checking) ->
         yield errors.required(at / field, f"must be specified when patchType is {kind}")
     elif not (expression := given.get("expression", "").strip()):
         yield errors.required(at / field / "expression")
-    elif wrong := checking.compilation.check_mutation(expression, kind, params=checking.params):
+    elif wrong := checking.compiler.mutation(expression, kind).error:
         yield errors.invalid(at / field / "expression", expression, wrong)
     for other in _PATCH_FIELDS.values():
         if other != field and mutation.get(other) is not None:
@@ -324,10 +313,12 @@ def _check_param_ref(param: JsonObject, at: FieldPath, kube: KubeVersion) -> Ite
 
 
 def _check_actions(actions: list[str], at: FieldPath) -> Iterator[FieldError]:
+    seen: set[str] = set()
     for index, action in enumerate(actions):
         yield from matching.check_choice(action, _ACTIONS, at.index(index))
-        if action in actions[:index]:
+        if action in seen:
             yield errors.duplicate(at.index(index), action)
+        seen.add(action)
     if "Deny" in actions and "Warn" in actions:
         shown = fmt.Typed(
             actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(fmt.quote, actions)) + "}"

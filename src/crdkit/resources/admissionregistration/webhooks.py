@@ -133,14 +133,10 @@ def _check_webhook(webhook: JsonObject, at: FieldPath, kube: KubeVersion, lenien
     yield from _check_client(webhook["clientConfig"], at / "clientConfig", kube)
     conditions = webhook.get("matchConditions") or ()
     if conditions and not lenient.same_conditions:
-        from crdkit.admission.cel.compilation import Compilation  # noqa: PLC0415 (most webhooks have no conditions)
+        from crdkit.admission.cel.compilation import Compiler  # noqa: PLC0415 (most webhooks have no conditions)
 
-        compilation = Compilation(kube, lenient.expressions)
-
-        def fault(expression: str) -> str:
-            return compilation.check_condition(expression, params=False)
-
-        yield from matching.check_conditions(conditions, at / "matchConditions", kube, fault)
+        compiler = Compiler(kube, stored=lenient.expressions)
+        yield from matching.check_conditions(conditions, at / "matchConditions", kube, compiler)
 
 
 def _check_name(name: str, at: FieldPath) -> Iterator[FieldError]:
@@ -167,11 +163,13 @@ def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> I
     if not versions:
         yield errors.required(at, f"must specify one of {known}")
         return
+    seen: set[str] = set()
     for index, version in enumerate(versions):
-        if version in versions[:index]:
+        if version in seen:
             yield errors.invalid(at.index(index), version, "duplicate version")
         else:
             yield from (errors.invalid(at.index(index), version, message) for message in names.dns1035_label(version))
+        seen.add(version)
     if not lenient.unknown_versions and not _knows(versions):
         yield errors.invalid(at, fmt.strings(versions), f"must include at least one of {known}")
 
