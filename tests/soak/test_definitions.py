@@ -12,11 +12,20 @@ from crdkit.resources.custom.resource import CustomResource
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.structural import Structural
 from crdkit.server.observability.metrics import SWEEP_EVERY
-from crdkit.server.openapi.serving import Built, Part
+from crdkit.server.openapi.handler import EncodedDocument, GroupVersionSource
 from crdkit.testing.server import Server
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-WATCHED = (CRD, CRDVersion, CustomResource, CompiledSchema, Structural, SerializationCache, Built, Part)
+WATCHED = (
+    CRD,
+    CRDVersion,
+    CustomResource,
+    CompiledSchema,
+    Structural,
+    SerializationCache,
+    EncodedDocument,
+    GroupVersionSource,
+)
 MERGE = "application/merge-patch+json"
 COUNT = 200
 

@@ -135,9 +135,9 @@ class Server:
         metrics = Metrics(partial(_is_served, registry))
 
         def openapi_handler() -> PathHandler:
-            from crdkit.server.openapi.serving import OpenApi  # noqa: PLC0415 (start-up time)
+            from crdkit.server.openapi.handler import OpenAPIHandler  # noqa: PLC0415 (start-up time)
 
-            return OpenApi(registry.crds, registry.kinds(), registry.kube)
+            return OpenAPIHandler(registry.crds, registry.kinds(), registry.kube)
 
         def metrics_handler() -> PathHandler:
             from crdkit.server.observability.exposition import MetricsHandler  # noqa: PLC0415 (start-up time)

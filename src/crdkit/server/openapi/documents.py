@@ -12,7 +12,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.openapi import schemas
+from crdkit.server.openapi import crd_schemas
 from crdkit.server.openapi.routes import BUILTIN_PATCH_TYPES, Route, Served, routes
 from crdkit.server.openapi.v3 import path_item
 
@@ -81,8 +81,8 @@ def served_by(version: CRDVersion) -> Served:
         kind=names.kind,
         plural=names.plural,
         namespaced=definition.namespaced,
-        type_name=schemas.model_name(definition.group, version.name, names.kind),
-        list_type_name=schemas.model_name(definition.group, version.name, names.list_kind),
+        type_name=crd_schemas.model_name(definition.group, version.name, names.kind),
+        list_type_name=crd_schemas.model_name(definition.group, version.name, names.list_kind),
         parts=tuple((part, ("get", "patch", "put")) for part, there in parts if there),
     )
 
@@ -90,8 +90,8 @@ def served_by(version: CRDVersion) -> Served:
 def defined_types(version: CRDVersion) -> Iterator[tuple[str, JsonObject]]:
     """The types of a definition's version: that of its objects and that of their lists."""
     served = served_by(version)
-    yield served.type_name, schemas.kind_v3(version)
-    yield served.list_type_name, schemas.list_type(version)
+    yield served.type_name, crd_schemas.kind_v3(version)
+    yield served.list_type_name, crd_schemas.list_type(version)
 
 
 def served_builtin(kind: BuiltinKind) -> Served:

@@ -11,7 +11,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.openapi import schemas
+from crdkit.server.openapi import crd_schemas
 from crdkit.server.openapi.documents import builtin_info, closure, names_in, served_builtin, served_by
 from crdkit.server.openapi.parameters import Parameter
 from crdkit.server.openapi.routes import ANSWERS, MEDIA_TYPES, UNAUTHORIZED, Body, Operation, Route, Served, routes
@@ -52,8 +52,8 @@ def document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube:
 def defined_types(version: CRDVersion) -> Iterator[tuple[str, JsonObject]]:
     """The types of a definition's version: that of its objects and that of their lists."""
     served = served_by(version)
-    yield served.type_name, definition(schemas.kind_v2(version))
-    yield served.list_type_name, definition(schemas.list_type(version))
+    yield served.type_name, definition(crd_schemas.kind_v2(version))
+    yield served.list_type_name, definition(crd_schemas.list_type(version))
 
 
 def definition(schema: JsonObject) -> JsonObject:

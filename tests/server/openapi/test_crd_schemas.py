@@ -7,7 +7,7 @@ import pytest
 from crdkit.builtin.schemas.notation import META, PREFIX
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.server.openapi import schemas, v2
+from crdkit.server.openapi import crd_schemas, v2
 from tests.server.kites import kite, version
 
 INTEGER_OR_STRING = [{"type": "integer"}, {"type": "string"}]
@@ -16,12 +16,12 @@ KEEPS = {"x-kubernetes-preserve-unknown-fields": True}
 
 def published(field: JsonObject, kube: KubeVersion = V1_36) -> Json:
     made = kite(version(schema={"type": "object", "properties": {"f": field}}), kube=kube)
-    return schemas.kind_v3(made.versions[0])["properties"]["f"]
+    return crd_schemas.kind_v3(made.versions[0])["properties"]["f"]
 
 
 def published_v2(field: JsonObject, **more: Json) -> JsonObject:
     made = kite(version(schema={"type": "object", "properties": {"f": field}, **more}))
-    return v2.definition(schemas.kind_v2(made.versions[0]))
+    return v2.definition(crd_schemas.kind_v2(made.versions[0]))
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_a_kind_that_calls_itself_embedded_is_described_as_such() -> None:
             }
         )
     )
-    for shown in (schemas.kind_v3(made.versions[0]), schemas.kind_v2(made.versions[0])):
+    for shown in (crd_schemas.kind_v3(made.versions[0]), crd_schemas.kind_v2(made.versions[0])):
         assert shown["properties"]["kind"]["description"].startswith(
             "kind is a string value representing the type of this object."
         )
@@ -112,15 +112,15 @@ def test_what_a_schema_says_of_metadata_is_lost() -> None:
         "type": "object",
         "properties": {"metadata": {"type": "object", "description": "mine"}, "kind": {"type": "string"}},
     }
-    properties = schemas.kind_v3(kite(version(schema=own)).versions[0])["properties"]
+    properties = crd_schemas.kind_v3(kite(version(schema=own)).versions[0])["properties"]
     assert properties["metadata"]["allOf"] == [{"$ref": f"{PREFIX}{META}ObjectMeta"}]
     assert properties["kind"]["description"].startswith("Kind is a string value")
 
 
 def test_selectable_fields_are_told() -> None:
     made = kite(version(selectableFields=[{"jsonPath": ".spec.color"}])).versions[0]
-    assert schemas.kind_v3(made)["x-kubernetes-selectable-fields"] == [{"fieldPath": "spec.color"}]
-    assert schemas.list_type(made)["x-kubernetes-selectable-fields"] == [{"fieldPath": "spec.color"}]
+    assert crd_schemas.kind_v3(made)["x-kubernetes-selectable-fields"] == [{"fieldPath": "spec.color"}]
+    assert crd_schemas.list_type(made)["x-kubernetes-selectable-fields"] == [{"fieldPath": "spec.color"}]
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ VARY_ACCEPT: Final = ("Vary", "Accept")
 
 
 @record
-class Part:
+class GroupVersionSource:
     """A group's version: the built-in kinds or the definitions' versions in it. ``tag`` changes with what they say."""
 
     tag: str
@@ -56,7 +56,7 @@ class Part:
 
 
 @record(frozen=False)
-class Built:
+class EncodedDocument:
     """The bytes of a document, and the same compressed once somebody has wanted that."""
 
     plain: bytes
@@ -76,7 +76,7 @@ class Tags:
     def of_versions(self, versions: Sequence[CRDVersion]) -> str:
         return self._tag([version.name.encode() + self._of(version.crd) for version in versions])
 
-    def of_all(self, parts: Mapping[str, Part]) -> str:
+    def of_all(self, parts: Mapping[str, GroupVersionSource]) -> str:
         return self._tag([part.tag.encode() for part in parts.values()])
 
     def _of(self, definition: CRD) -> bytes:
@@ -93,7 +93,7 @@ class Tags:
         return digest.hexdigest().upper()
 
 
-class OpenApi:
+class OpenAPIHandler:
     """Serves ``/openapi/v2``, ``/openapi/v3`` and the documents that the latter lists."""
 
     def __init__(self, definitions: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
@@ -102,8 +102,8 @@ class OpenApi:
         self._kube = kube
         self._tags = Tags(kube)
         self._generation = -1
-        self._parts: dict[str, Part] = {}
-        self._built: dict[tuple[str, str], Built] = {}
+        self._parts: dict[str, GroupVersionSource] = {}
+        self._built: dict[tuple[str, str], EncodedDocument] = {}
 
     async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
         """The document at a path; None for paths that are no business of OpenAPI."""
@@ -131,7 +131,7 @@ class OpenApi:
         tags = {part.tag for part in parts.values()} | {self._tags.of_all(parts)}
         self._built = {key: built for key, built in self._built.items() if key[1] in tags}
 
-    def _divide(self, definitions: Sequence[CRD]) -> dict[str, Part]:
+    def _divide(self, definitions: Sequence[CRD]) -> dict[str, GroupVersionSource]:
         """What is served, by group and version: for a worker thread."""
         kinds: dict[str, list[BuiltinKind]] = {}
         for kind in self._kinds:
@@ -141,13 +141,18 @@ class OpenApi:
             if definition.established:
                 for version in definition.served_versions:
                     versions.setdefault(f"apis/{version.api_version}", []).append(version)
-        found = {key: Part(self._tags.of_versions(each), versions=tuple(each)) for key, each in versions.items()}
-        found |= {key: Part(self._tags.of_kinds(each), kinds=tuple(each)) for key, each in kinds.items()}
+        found = {
+            key: GroupVersionSource(self._tags.of_versions(each), versions=tuple(each))
+            for key, each in versions.items()
+        }
+        found |= {key: GroupVersionSource(self._tags.of_kinds(each), kinds=tuple(each)) for key, each in kinds.items()}
         return dict(sorted(found.items()))
 
     async def _index(self, incoming: HttpRequest) -> HttpResponse:
         paths = {key: {"serverRelativeURL": _url(key, part.tag)} for key, part in self._parts.items()}
-        return await self._tagged(incoming, Built(json.encode({"paths": paths})), self._tags.of_all(self._parts), TEXT)
+        return await self._tagged(
+            incoming, EncodedDocument(json.encode({"paths": paths})), self._tags.of_all(self._parts), TEXT
+        )
 
     async def _v3(self, incoming: HttpRequest, key: str) -> HttpResponse:
         media_type = _accepted(incoming, V3_TYPES)
@@ -160,7 +165,7 @@ class OpenApi:
         if asked and asked != part.tag:
             return HttpResponse(b"", 301, media_type, headers=(VARY_ACCEPT, ("Location", _url(key, part.tag))))
         if (built := self._built.get((key, part.tag))) is None:
-            built = self._built[key, part.tag] = Built(await run_in_thread(part.build, self._kube))
+            built = self._built[key, part.tag] = EncodedDocument(await run_in_thread(part.build, self._kube))
         answer = await self._tagged(incoming, built, part.tag, media_type)
         if asked:
             answer.cache_control = IMMUTABLE
@@ -173,12 +178,14 @@ class OpenApi:
             return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
         parts, tag = self._parts, self._tags.of_all(self._parts)
         if (built := self._built.get((media_type, tag))) is None:
-            built = self._built[media_type, tag] = Built(await run_in_thread(self._build_v2, parts, media_type))
+            built = self._built[media_type, tag] = EncodedDocument(
+                await run_in_thread(self._build_v2, parts, media_type)
+            )
         answer = await self._tagged(incoming, built, tag, media_type)
         answer.headers = (("Vary", "Accept-Encoding"), *answer.headers)
         return answer
 
-    async def _tagged(self, incoming: HttpRequest, built: Built, tag: str, content_type: str) -> HttpResponse:
+    async def _tagged(self, incoming: HttpRequest, built: EncodedDocument, tag: str, content_type: str) -> HttpResponse:
         """A document with its tag; nothing but that where the client says it has it already."""
         quoted = f'"{tag}"'
         headers = (VARY_ACCEPT, ("ETag", quoted))
@@ -192,7 +199,7 @@ class OpenApi:
             built.compressed, 200, content_type, headers=(*headers, ("Content-Encoding", "gzip")), encoded=True
         )
 
-    def _build_v2(self, parts: Mapping[str, Part], media_type: str) -> bytes:
+    def _build_v2(self, parts: Mapping[str, GroupVersionSource], media_type: str) -> bytes:
         """The document of everything: for a worker thread."""
         versions = [version for part in parts.values() for version in part.versions]
         document = v2.document(self._kinds, versions, self._kube)

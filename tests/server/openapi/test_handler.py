@@ -10,18 +10,18 @@ from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds
 from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
-from crdkit.server.openapi.serving import OpenApi
+from crdkit.server.openapi.handler import OpenAPIHandler
 from tests.server.kites import FakeCRDLister, kite, version
 
 KITES = "/openapi/v3/apis/example.com/v1"
 GNOSTIC = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
-def served(shelf: FakeCRDLister | None = None) -> OpenApi:
-    return OpenApi(shelf or FakeCRDLister(kite()), kinds(V1_36), V1_36)
+def served(shelf: FakeCRDLister | None = None) -> OpenAPIHandler:
+    return OpenAPIHandler(shelf or FakeCRDLister(kite()), kinds(V1_36), V1_36)
 
 
-async def ask(openapi: OpenApi, path: str, accept: str = "", query: str = "", **headers: str) -> HttpResponse:
+async def ask(openapi: OpenAPIHandler, path: str, accept: str = "", query: str = "", **headers: str) -> HttpResponse:
     fields = [(b"accept", accept.encode())] if accept else []
     fields += [(name.replace("_", "-").encode(), value.encode()) for name, value in headers.items()]
     answer = await openapi.handle(HttpRequest("GET", path, Query.parse(query), Headers(fields)))
@@ -29,7 +29,7 @@ async def ask(openapi: OpenApi, path: str, accept: str = "", query: str = "", **
     return answer
 
 
-async def url(openapi: OpenApi) -> str:
+async def url(openapi: OpenAPIHandler) -> str:
     index = json.decode((await ask(openapi, "/openapi/v3")).body)
     found: str = index["paths"]["apis/example.com/v1"]["serverRelativeURL"]
     return found
