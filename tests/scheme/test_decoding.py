@@ -121,3 +121,10 @@ def test_invalid_base64(value, position):
 def test_strict_errors_are_limited_to_one_hundred():
     result = decode("core.v1.PodSpec", {"volumes": [{"x": None}] * 150}, kube=DEFAULT)
     assert result.strict_errors == [f'unknown field "volumes[{index}].x"' for index in range(100)]
+
+
+def test_duplicates_are_reported_only_for_known_fields_and_map_keys():
+    value = {"volumes": [{"name": "a"}, {"name": "b"}], "nodeSelector": {"a": "", 'a."b': ""}, "x": 1}
+    duplicates = [f'duplicate field "{path}"' for path in ("volumes", "volumes[1].name", r"nodeSelector.a.\"b", "x")]
+    result = decode("core.v1.PodSpec", value, kube=DEFAULT, duplicates=duplicates)
+    assert result.strict_errors == [*duplicates[:3], 'unknown field "x"']

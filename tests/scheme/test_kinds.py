@@ -10,17 +10,17 @@ from crdkit.scheme.kinds import (
     CUSTOM_RESOURCE_DEFINITION,
     EVENT,
     EVENTS_V1_EVENT,
-    KINDS,
     LEASE,
     NAMESPACE,
     TOKEN_REVIEW,
     BuiltinKind,
+    all_kinds,
     kinds,
 )
 
 
 @pytest.mark.parametrize(
-    ("kind", "told"),
+    ("kind", "expected"),
     [
         (NAMESPACE, "Q3oi5N2YM8M="),
         (CONFIG_MAP, "qFsyl6wFWjQ="),
@@ -31,8 +31,8 @@ from crdkit.scheme.kinds import (
         (TOKEN_REVIEW, ""),
     ],
 )
-def test_the_hash_tells_the_storage_version(kind: BuiltinKind, told: str) -> None:
-    assert kind.storage_version_hash == told
+def test_storage_version_hash(kind: BuiltinKind, expected: str) -> None:
+    assert kind.storage_version_hash == expected
 
 
 def test_older_versions_serve_fewer_kinds() -> None:
@@ -40,11 +40,15 @@ def test_older_versions_serve_fewer_kinds() -> None:
     assert missing == {"mutatingadmissionpolicies", "mutatingadmissionpolicybindings", "storageversionmigrations"}
 
 
-def test_every_kind_has_a_place_of_its_own() -> None:
-    assert len({(kind.group, kind.version, kind.plural) for kind in KINDS}) == len(KINDS)
-    shared = [kind for kind in KINDS if kind.prefix and kind is not EVENTS_V1_EVENT]
-    assert len({kind.prefix for kind in shared}) == len(shared)
+def test_names_and_storage_prefixes_are_unique() -> None:
+    assert len({(kind.group, kind.version, kind.plural) for kind in all_kinds(V1_36)}) == len(all_kinds(V1_36))
+    stored = [
+        kind
+        for kind in all_kinds(V1_36)
+        if kind.prefix and kind.api_version not in ("events.k8s.io/v1", "autoscaling/v1")
+    ]
+    assert len({kind.prefix for kind in stored}) == len(stored)
 
 
-def test_verbs_stand_in_the_order_of_discovery() -> None:
-    assert all(list(kind.verbs) == sorted(kind.verbs) for kind in KINDS)
+def test_verbs_are_sorted() -> None:
+    assert all(list(kind.verbs) == sorted(kind.verbs) for kind in all_kinds(V1_36))

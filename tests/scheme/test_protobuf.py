@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -10,12 +11,13 @@ from hypothesis import strategies as st
 
 from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import ProtobufError
-from crdkit.meta.version import DEFAULT
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import all_kinds
 from crdkit.scheme.protobuf import envelope
 from crdkit.scheme.protobuf.codec import MAX_DEPTH
 from crdkit.scheme.protobuf.messages import codec_for
+from crdkit.scheme.types import type_name_for_kind
 from tests.scheme.samples import VERSIONS, sample
 
 SCHEMA = "apiextensions.v1.JSONSchemaProps"
@@ -45,6 +47,15 @@ def test_every_field_of_every_kind_survives_a_round_trip(kube, zero):
 def test_schema_unions_survive_a_round_trip(schema):
     decoded = decode_message(SCHEMA, codec_for(SCHEMA, DEFAULT).encode(schema))
     assert normalize(SCHEMA, decoded, kube=DEFAULT) == schema
+
+
+@pytest.mark.parametrize("name", ["pod", "deployment", "controllerrevision"])
+def test_encodings_match_responses_recorded_from_kube_apiserver(name):
+    kube, recorded = KubeVersion(1, 34), Path(__file__).with_name("recorded")
+    as_json, as_protobuf = (recorded / f"{name}.json").read_bytes(), (recorded / f"{name}.pb").read_bytes()
+    assert envelope.encode(json.decode(as_json), kube) == as_protobuf
+    obj = envelope.decode(envelope.unwrap(as_protobuf), kube)
+    assert json.encode(normalize(type_name_for_kind(obj["apiVersion"], obj["kind"]), obj, kube=kube)) == as_json.strip()
 
 
 def test_status_matches_the_bytes_of_kube_apiserver() -> None:

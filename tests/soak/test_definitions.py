@@ -12,7 +12,7 @@ from crdkit.resources.custom.resource import CustomResource
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.schema.structural import Structural
 from crdkit.server.observability.metrics import SWEEP_EVERY
-from crdkit.server.openapi.handler import EncodedDocument, GroupVersionSource
+from crdkit.server.openapi.handler import DocumentSource, EncodedDocument
 from crdkit.testing.server import Server
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -24,7 +24,7 @@ WATCHED = (
     Structural,
     SerializationCache,
     EncodedDocument,
-    GroupVersionSource,
+    DocumentSource,
 )
 MERGE = "application/merge-patch+json"
 COUNT = 200

@@ -13,6 +13,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError, TypeMismatch, converter_mismatch, json_type_name
 
 _MAX_STRICT_ERRORS: Final = 100  # the limit of sigs.k8s.io/json
+_DUPLICATE_PATH_OFFSET: Final = len('duplicate field "')
 
 
 class Decoder(ABC):
@@ -62,6 +63,7 @@ class DecodeState:
         self.error: DecodeError | None = None
         self.strict_errors: dict[str, str] = {}  # message -> field path
         self.converter_errors: list[str] = []
+        self._matched_steps: dict[tuple[int, frozenset[str], PathStep], tuple[int, frozenset[str]]] = {}
 
     def run(self, decoder: Decoder, value: Json) -> Json:
         """Decode a whole value. Raises `DecodeError`."""
@@ -98,11 +100,18 @@ class DecodeState:
 
     def add_duplicate_fields(self, names: Iterable[str]) -> None:
         """Record those keys of the current object that appeared more than once in the document."""
+        # Formatting the path of every key would take quadratic time below a long map key, so match step by step.
+        offset, candidates = _DUPLICATE_PATH_OFFSET, self.duplicates
+        for step in self.path:
+            key = offset, candidates, step
+            offset, candidates = self._matched_steps[key] = self._matched_steps.get(key) or _match_step(*key)
+            if not candidates:
+                return
         for name in names:
-            path = _format_path(self.path, name)
-            message = f"duplicate field {fmt.quote(path)}"
-            if message in self.duplicates and len(self.strict_errors) < _MAX_STRICT_ERRORS:
-                self.strict_errors[message] = path
+            end, messages = _match_step(offset, candidates, name)
+            for message in messages:
+                if len(message) == end + 1 and len(self.strict_errors) < _MAX_STRICT_ERRORS:
+                    self.strict_errors[message] = _format_path(self.path, name)
 
     def _error_context(self) -> tuple[str, tuple[str, ...]]:
         """Return the innermost struct and the field names that lead to the current position."""
@@ -112,6 +121,14 @@ class DecodeState:
         else:
             fields = tuple(step.name for step in steps)
         return steps[-1].struct if steps else "", fields
+
+
+def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[int, frozenset[str]]:
+    """Return the offset after a path step, and the duplicate field messages that have this step at ``offset``."""
+    quoted = fmt.quote(_format_step(step))[1:-1]
+    if offset == _DUPLICATE_PATH_OFFSET:
+        quoted = quoted.removeprefix(".")
+    return offset + len(quoted), frozenset(message for message in messages if message.startswith(quoted, offset))
 
 
 def _format_path(steps: list[PathStep], name: str) -> str:

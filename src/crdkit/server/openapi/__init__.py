@@ -1,1 +1,1 @@
-"""What the server publishes about its own API: OpenAPI v3 by group and version, and all of it as OpenAPI v2."""
+"""The OpenAPI documents of the server: one v3 document per group version, and a single v2 document."""

@@ -1,17 +1,18 @@
-"""What becomes of a definition's schema when it is published: in OpenAPI v3 nearly all of it, in v2 with that language's losses."""
+"""The published schemas of CRDs: almost unchanged in OpenAPI v3, and reduced to what v2 can express in v2."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
-from crdkit.builtin.schemas.notation import API_VERSION, KIND, LIST_METADATA, META, OBJECT_METADATA, one, ref, string
 from crdkit.crd.model import CRDVersion
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.openapi import META, annotate, group_version_kind, reference
+from crdkit.server.openapi.builtin_schemas import descriptions
 
-_KEPT: Final = frozenset(
+_KEYWORDS: Final = frozenset(
     {
         "type",
         "format",
@@ -35,7 +36,7 @@ _KEPT: Final = frozenset(
         "x-kubernetes-validations",
     }
 )
-_SWITCHES: Final = frozenset(
+_FLAGS: Final = frozenset(
     {
         "nullable",
         "exclusiveMaximum",
@@ -46,183 +47,184 @@ _SWITCHES: Final = frozenset(
         "x-kubernetes-int-or-string",
     }
 )
-_JUNCTORS: Final = ("allOf", "anyOf", "oneOf")
-_EXAMPLES: Final = frozenset({"example", "externalDocs"})
+_COMBINATORS: Final = ("allOf", "anyOf", "oneOf")
+_DOCUMENTATION: Final = frozenset({"example", "externalDocs"})
 _INTEGER_OR_STRING: Final = [{"type": "integer"}, {"type": "string"}]
 
-_EMBEDDED_API_VERSION: Final = (
-    "apiVersion defines the versioned schema of this representation of an object. More info:"
-    " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources"
-)
-_EMBEDDED_KIND: Final = (
-    "kind is a string value representing the type of this object. In CamelCase. More info:"
-    " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds"
-)
+
+def schema_name(version: CRDVersion, kind: str) -> str:
+    """Return the name under which a kind's schema is published, such as ``com.example.v1.Kite``."""
+    return ".".join([*reversed(version.crd.group.split(".")), version.name, kind])
 
 
-def model_name(group: str, version: str, kind: str) -> str:
-    """The full name of a kind's type: ``com.example.v1.Kite``."""
-    return ".".join([*reversed(group.split(".")), version, kind])
+def collect(versions: Iterable[CRDVersion], object_schema: Callable[[CRDVersion], JsonObject]) -> dict[str, JsonObject]:
+    """Return the object schema and the list schema of each CRD version, by name."""
+    schemas = {}
+    for version in versions:
+        names = version.crd.spec_names
+        schemas[schema_name(version, names.kind)] = object_schema(version)
+        schemas[schema_name(version, names.list_kind)] = list_schema(version)
+    return schemas
 
 
-def kind_v3(version: CRDVersion) -> JsonObject:
-    """The type of a definition's objects for OpenAPI v3."""
+def object_schema_v3(version: CRDVersion) -> JsonObject:
+    """Return the OpenAPI v3 schema of a custom resource."""
     publish = _Publisher(version.crd.kube, v2=False)
-    return _with_kind(version, _as_kind(publish(version.schema)))
+    return _as_root(publish(version.schema)) | _kind_extensions(version)
 
 
-def kind_v2(version: CRDVersion) -> JsonObject:
-    """The type of a definition's objects for OpenAPI v2, written as v3 still.
+def object_schema_v2(version: CRDVersion) -> JsonObject:
+    """Return the OpenAPI v2 schema of a custom resource, with references still in v3 syntax.
 
-    Clients of that document take a type with properties for a closed one, so a schema that keeps unknown fields names none.
+    Clients of v2 reject fields that are not among the properties, so a schema that preserves unknown fields lists none.
     """
-    schema = version.schema
-    if schema.get("x-kubernetes-preserve-unknown-fields") or version.crd.spec.get("preserveUnknownFields"):
-        return _with_kind(version, {"type": "object"})
+    if version.schema.get("x-kubernetes-preserve-unknown-fields") or version.crd.spec.get("preserveUnknownFields"):
+        return {"type": "object", **_kind_extensions(version)}
     publish = _Publisher(version.crd.kube, v2=True)
-    return _with_kind(version, _as_kind(publish(_with_losses(schema))))
+    return _as_root(publish(_reduce_to_v2(version.schema))) | _kind_extensions(version)
 
 
-def list_type(version: CRDVersion) -> JsonObject:
-    """The type of lists, for OpenAPI v3."""
-    definition = version.crd
-    names = definition.spec_names
-    more = "More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md"
-    properties = {
-        "apiVersion": string(API_VERSION),
-        "items": {
-            "type": "array",
-            "description": f"List of {names.plural}. {more}",
-            "items": ref(model_name(definition.group, version.name, names.kind)),
-        },
-        "kind": string(KIND),
-        "metadata": one(META + "ListMeta", LIST_METADATA, optional=True),
+def list_schema(version: CRDVersion) -> JsonObject:
+    """Return the schema of a list of custom resources."""
+    names = version.crd.spec_names
+    conventions = "https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md"
+    properties = _standard_properties("apiVersion", "kind")
+    properties["metadata"] = _describe(reference(f"{META}ListMeta"), "listMetadata")
+    properties["items"] = {
+        "type": "array",
+        "description": f"List of {names.plural}. More info: {conventions}",
+        "items": reference(schema_name(version, names.kind)),
     }
-    schema: JsonObject = {
+    return {
         "type": "object",
         "description": f"{names.list_kind} is a list of {names.kind}",
         "required": ["items"],
-        "properties": properties,
+        "properties": dict(sorted(properties.items())),
+        **_kind_extensions(version, names.list_kind),
     }
-    return _with_kind(version, schema, names.list_kind)
 
 
-def _with_kind(version: CRDVersion, schema: JsonObject, kind: str = "") -> JsonObject:
-    definition = version.crd
-    told = {"group": definition.group, "version": version.name, "kind": kind or definition.spec_names.kind}
-    schema["x-kubernetes-group-version-kind"] = [told]
-    if version.selectable_fields:
-        schema["x-kubernetes-selectable-fields"] = [
-            {"fieldPath": path.removeprefix(".")} for path in version.selectable_fields
-        ]
-    return schema
+def _kind_extensions(version: CRDVersion, kind: str = "") -> JsonObject:
+    gvk = group_version_kind(version.api_version, kind or version.crd.spec_names.kind)
+    extensions = {"x-kubernetes-group-version-kind": [gvk]}
+    if paths := version.selectable_fields:
+        extensions["x-kubernetes-selectable-fields"] = [{"fieldPath": path.removeprefix(".")} for path in paths]
+    return extensions
 
 
-def _metadata() -> JsonObject:
-    return one(META + "ObjectMeta", OBJECT_METADATA, optional=True)
+def _describe(schema: JsonObject, key: str) -> JsonObject:
+    return annotate(schema, {"description": descriptions()["common"][key]})
 
 
-def _as_kind(schema: JsonObject) -> JsonObject:
-    """A published schema with the fields that every object has; what it says of them itself is lost. One that calls itself embedded has them."""
+def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
+    """Return the schemas of apiVersion, kind and metadata. The arguments select the first two descriptions."""
+    return {
+        "apiVersion": _describe({"type": "string"}, api_version_key),
+        "kind": _describe({"type": "string"}, kind_key),
+        "metadata": _describe(reference(f"{META}ObjectMeta"), "metadata"),
+    }
+
+
+def _as_root(schema: JsonObject) -> JsonObject:
+    """Replace the schemas of apiVersion, kind and metadata with the standard ones, unless `_as_embedded` did."""
     if schema.get("x-kubernetes-embedded-resource"):
         return schema
-    common = {"apiVersion": string(API_VERSION), "kind": string(KIND), "metadata": _metadata()}
-    return {**schema, "properties": {**schema.get("properties", {}), **common}}
+    return {**schema, "properties": schema.get("properties", {}) | _standard_properties("apiVersion", "kind")}
 
 
 def _as_embedded(schema: JsonObject) -> JsonObject:
-    common = {"apiVersion": string(_EMBEDDED_API_VERSION), "kind": string(_EMBEDDED_KIND), "metadata": _metadata()}
+    properties = schema.get("properties", {}) | _standard_properties("embeddedApiVersion", "embeddedKind")
     required = list(schema.get("required", ()))
     required += [name for name in ("kind", "apiVersion") if name not in required]
-    return {**schema, "properties": {**schema.get("properties", {}), **common}, "required": required}
+    return {**schema, "properties": properties, "required": required}
 
 
 class _Publisher:
-    """Rewrites the nodes of a schema as the real server shows them."""
+    """Converts the nodes of a schema to the form that kube-apiserver publishes."""
 
     def __init__(self, kube: KubeVersion, *, v2: bool) -> None:
-        self._plain = _KEPT if not kube.has(Feature.STRUCTURAL_DOCUMENTATION) else _KEPT | _EXAMPLES
+        self._keywords = _KEYWORDS | _DOCUMENTATION if kube.has(Feature.STRUCTURAL_DOCUMENTATION) else _KEYWORDS
         self._v2 = v2
 
     def __call__(self, node: JsonObject) -> JsonObject:
-        found = {key: value for key, value in node.items() if self._is_shown(key, value)}
-        found.update(self._children(node))
+        result = {key: value for key, value in node.items() if self._is_published(key, value)}
+        result.update(self._children(node))
         if node.get("x-kubernetes-int-or-string") and not self._v2:
-            _unfold_int_or_string(found)
+            _unfold_int_or_string(result)
         if node.get("x-kubernetes-embedded-resource") and not (
             self._v2 and node.get("x-kubernetes-preserve-unknown-fields")
         ):
-            return _as_embedded(found)
-        return found
+            return _as_embedded(result)
+        return result
 
-    def _is_shown(self, key: str, value: Json) -> bool:
-        """Whether a keyword that holds no other schema is shown: what is not set, or set to nothing, is not."""
+    def _is_published(self, key: str, value: Json) -> bool:
+        """Report whether to publish a keyword that contains no schema. Unset and empty ones are omitted."""
         if key == "default":
             return value is not None and not self._v2
-        if key in _SWITCHES:
+        if key in _FLAGS:
             return value is True
         return (
-            key in self._plain
+            key in self._keywords
             and value is not None
             and value not in ("", [])
             and not (key == "example" and value == {})
         )
 
     def _children(self, node: JsonObject) -> JsonObject:
-        found: JsonObject = {}
+        result: JsonObject = {}
         if properties := node.get("properties"):
-            found["properties"] = {name: self(child) for name, child in properties.items()}
+            result["properties"] = {name: self(child) for name, child in properties.items()}
         for key in ("items", "additionalProperties", "not"):
             if (child := node.get(key)) is not None:
-                found[key] = self(child) if isinstance(child, dict) else child
-        for key in _JUNCTORS:
+                result[key] = self(child) if isinstance(child, dict) else child
+        for key in _COMBINATORS:
             if branches := node.get(key):
-                found[key] = [self(branch) for branch in branches]
-        return found
+                result[key] = [self(branch) for branch in branches]
+        return result
 
 
-def _unfold_int_or_string(found: JsonObject) -> None:
-    """Say in plain OpenAPI what ``x-kubernetes-int-or-string`` means, unless the schema says so already."""
-    any_of, all_of = found.get("anyOf"), found.get("allOf", [])
+def _unfold_int_or_string(result: JsonObject) -> None:
+    """Express ``x-kubernetes-int-or-string`` with ``anyOf``, unless the schema already does."""
+    any_of, all_of = result.get("anyOf"), result.get("allOf", [])
     if _is_int_or_string(any_of) or (all_of and _is_int_or_string(all_of[0].get("anyOf"))):
         return
     if any_of is None:
-        found["anyOf"] = [dict(each) for each in _INTEGER_OR_STRING]
+        result["anyOf"] = [dict(each) for each in _INTEGER_OR_STRING]
     else:
-        found["allOf"] = [{"anyOf": [dict(each) for each in _INTEGER_OR_STRING]}, *all_of]
+        result["allOf"] = [{"anyOf": [dict(each) for each in _INTEGER_OR_STRING]}, *all_of]
 
 
 def _is_int_or_string(any_of: Json) -> bool:
     return bool(any_of == _INTEGER_OR_STRING)
 
 
-def _with_losses(node: JsonObject) -> JsonObject:
-    """A schema without what OpenAPI v2, or kubectl when it reads v2, cannot cope with."""
-    found = {key: value for key, value in node.items() if key not in (*_JUNCTORS, "not", "nullable")}
-    keeps_unknown = node.get("x-kubernetes-preserve-unknown-fields")
-    if node.get("nullable") or keeps_unknown:
-        found.pop("items", None)
-        found.pop("properties", None)
+def _reduce_to_v2(node: JsonObject) -> JsonObject:
+    """Remove the parts of a schema that OpenAPI v2, or kubectl's use of it, cannot handle."""
+    result = {key: value for key, value in node.items() if key not in (*_COMBINATORS, "not", "nullable")}
+    preserves_unknown = node.get("x-kubernetes-preserve-unknown-fields")
+    if node.get("nullable") or preserves_unknown:
+        result.pop("items", None)
+        result.pop("properties", None)
     if (
         node.get("nullable")
-        or (keeps_unknown and node.get("type") == "object")
-        or (node.get("type") == "array" and "items" not in found)
+        or (preserves_unknown and node.get("type") == "object")
+        or (node.get("type") == "array" and "items" not in result)
     ):
-        found.pop("type", None)
-    _loosen_required(found)
-    if "properties" in found:
-        found["properties"] = {name: _with_losses(child) for name, child in found["properties"].items()}
+        result.pop("type", None)
+    _loosen_required(result)
+    if "properties" in result:
+        result["properties"] = {name: _reduce_to_v2(child) for name, child in result["properties"].items()}
     for key in ("items", "additionalProperties"):
-        if isinstance(found.get(key), dict):
-            found[key] = _with_losses(found[key])
-    return found
+        if isinstance(result.get(key), dict):
+            result[key] = _reduce_to_v2(result[key])
+    return result
 
 
-def _loosen_required(found: JsonObject) -> None:
-    """A nullable field is not required: null would be taken for a missing field."""
-    values = found.get("additionalProperties")
+def _loosen_required(result: JsonObject) -> None:
+    """Make nullable fields optional, because v2 clients treat null as missing."""
+    values = result.get("additionalProperties")
     if isinstance(values, dict) and values.get("nullable"):
-        found.pop("required", None)
-    if required := found.get("required"):
-        properties: Mapping[str, JsonObject] = found.get("properties") or {}
-        found["required"] = [name for name in required if not properties.get(name, {}).get("nullable")]
+        result.pop("required", None)
+    if required := result.get("required"):
+        properties: Mapping[str, JsonObject] = result.get("properties") or {}
+        result["required"] = [name for name in required if not properties.get(name, {}).get("nullable")]

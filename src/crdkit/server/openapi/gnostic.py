@@ -1,204 +1,208 @@
-"""The OpenAPI v2 document in the protobuf form of the library gnostic, which client-go reads. The numbers are those of its ``OpenAPIv2.proto``."""
+"""OpenAPI documents as the protobuf messages of the gnostic library, which client-go reads.
+
+The field numbers are those of gnostic's OpenAPIv2.proto and OpenAPIv3.proto, for the keywords that crdkit publishes.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta.protobuf import (
-    Encoder,
-    Field,
-    Message,
-    boolean,
-    double,
-    entries,
-    integer,
-    json_text,
-    named,
-    text,
-    wrapped,
-)
+from typing_extensions import override
+
+from crdkit.gocompat import json, yaml_writer
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.types import Json, JsonObject
-
-_ANY: Final = json_text(2)
-_NAMED_ANY: Final = named(_ANY)
-
-
-def _extensions(number: int) -> Field:
-    return Field(number, _NAMED_ANY)
-
-
-def _listed(value: Json) -> list[Json]:
-    return value if isinstance(value, list) else [value]
-
-
-def _of_type(value: Json) -> bytes:
-    return text(1, repeated=True).write(_listed(value))
-
-
-_SCHEMA: Final = Message(_extensions(31))
-
-
-def _items(value: Json) -> bytes:
-    return Field(1, _SCHEMA, repeated=True).write(_listed(value))
-
-
-def _additional_properties(value: Json) -> bytes:
-    return boolean(2).write(value) if isinstance(value, bool) else Field(1, _SCHEMA).write(value)
-
-
-def _external_docs() -> Message:
-    found = Message()
-    found.fields = {"description": text(1), "url": text(2)}
-    return found
-
-
-_SCHEMA.fields = {
-    "$ref": text(1),
-    "format": text(2),
-    "title": text(3),
-    "description": text(4),
-    "default": Field(5, _ANY),
-    "multipleOf": double(6),
-    "maximum": double(7),
-    "exclusiveMaximum": boolean(8),
-    "minimum": double(9),
-    "exclusiveMinimum": boolean(10),
-    "maxLength": integer(11),
-    "minLength": integer(12),
-    "pattern": text(13),
-    "maxItems": integer(14),
-    "minItems": integer(15),
-    "uniqueItems": boolean(16),
-    "maxProperties": integer(17),
-    "minProperties": integer(18),
-    "required": text(19, repeated=True),
-    "enum": Field(20, _ANY, repeated=True),
-    "additionalProperties": Field(21, _additional_properties),
-    "type": Field(22, _of_type),
-    "items": Field(23, _items),
-    "allOf": Field(24, _SCHEMA, repeated=True),
-    "properties": Field(25, entries(1, _SCHEMA)),
-    "externalDocs": Field(29, _external_docs()),
-    "example": Field(30, _ANY),
-}
-
-
-def _body_parameter() -> Message:
-    found = Message()
-    found.fields = {
-        "description": text(1),
-        "name": text(2),
-        "in": text(3),
-        "required": boolean(4),
-        "schema": Field(5, _SCHEMA),
-    }
-    return found
-
-
-def _simple_parameter(*, unique_items: int, type_number: int) -> Message:
-    found = Message()
-    found.fields = {
-        "required": boolean(1),
-        "in": text(2),
-        "description": text(3),
-        "name": text(4),
-        "type": text(type_number),
-        "uniqueItems": boolean(unique_items),
-    }
-    return found
-
-
-_BODY: Final = _body_parameter()
-_QUERY: Final = _simple_parameter(type_number=6, unique_items=20)
-_PATH: Final = _simple_parameter(type_number=5, unique_items=19)
-
-
-def _parameter(value: JsonObject) -> bytes:
-    """A ParametersItem: a Parameter, or a reference to one."""
-    if "$ref" in value:
-        return Field(2, wrapped(1, _utf8)).write(value["$ref"])
-    return wrapped(1, _body_or_other)(value)
-
-
-def _utf8(value: str) -> bytes:
-    return value.encode()
-
-
-def _body_or_other(value: JsonObject) -> bytes:
-    """A Parameter: a body, or one in another place."""
-    match value["in"]:
-        case "body":
-            return Field(1, _BODY).write(value)
-        case "path":
-            return Field(2, wrapped(4, _PATH)).write(value)
-        case _:
-            return Field(2, wrapped(3, _QUERY)).write(value)
-
-
-def _response() -> Message:
-    found = Message()
-    found.fields = {"description": text(1), "schema": Field(2, wrapped(1, _SCHEMA))}
-    return found
-
-
-def _operation() -> Message:
-    found = Message(_extensions(13))
-    found.fields = {
-        "tags": text(1, repeated=True),
-        "description": text(3),
-        "operationId": text(5),
-        "produces": text(6, repeated=True),
-        "consumes": text(7, repeated=True),
-        "parameters": Field(8, _parameter, repeated=True),
-        "responses": Field(9, entries(1, wrapped(1, _response()))),
-        "schemes": text(10, repeated=True),
-    }
-    return found
-
-
-def _path_item() -> Message:
-    operation = _operation()
-    found = Message()
-    found.fields = {
-        "get": Field(2, operation),
-        "put": Field(3, operation),
-        "post": Field(4, operation),
-        "delete": Field(5, operation),
-        "patch": Field(8, operation),
-        "parameters": Field(9, _parameter, repeated=True),
-    }
-    return found
-
-
-def _security_definition() -> Encoder:
-    key = Message()
-    key.fields = {"type": text(1), "name": text(2), "in": text(3), "description": text(4)}
-    return wrapped(2, key)
-
-
-def _info() -> Message:
-    found = Message()
-    found.fields = {"title": text(1), "version": text(2)}
-    return found
-
-
-def _document() -> Message:
-    found = Message()
-    found.fields = {
-        "swagger": text(1),
-        "info": Field(2, _info()),
-        "paths": Field(8, entries(2, _path_item())),
-        "definitions": Field(9, entries(1, _SCHEMA)),
-        "parameters": Field(10, entries(1, _body_or_other)),
-        "security": Field(12, entries(1, lambda names: text(1, repeated=True).write(names)), repeated=True),
-        "securityDefinitions": Field(13, entries(1, _security_definition())),
-    }
-    return found
-
-
-_DOCUMENT: Final = _document()
+from crdkit.scheme.decode_errors import json_type_name
+from crdkit.scheme.protobuf.codec import (
+    BOOL,
+    BYTES,
+    DOUBLE,
+    INT64,
+    STRING,
+    Adapter,
+    Codec,
+    Field,
+    InlineField,
+    MapField,
+    Message,
+    RepeatedField,
+    one_of,
+    wrapper,
+)
 
 
 def encode(document: JsonObject) -> bytes:
-    """An OpenAPI v2 document in gnostic's form. Keywords that v2 does not know are left out."""
-    return _DOCUMENT(document)
+    """Encode an OpenAPI v2 or v3 document."""
+    return (_V2_DOCUMENT if "swagger" in document else _V3_DOCUMENT).encode(document)
+
+
+def _message(*fields: Field) -> Codec:
+    return Message("gnostic", lambda: fields)
+
+
+def _wrap(number: int, codec: Codec) -> Codec:
+    return wrapper(Field("value", number, codec))
+
+
+def _named(number: int, codec: Codec) -> Codec:
+    """Return a message of name-value pairs, which have the same encoding as a protobuf map."""
+    return wrapper(MapField("value", number, codec))
+
+
+def _consecutive(first: int, codec: Codec, *names: str) -> Iterator[Field]:
+    return (Field(name, number, codec) for number, name in enumerate(names, first))
+
+
+def _or_reference(codec: Codec) -> Codec:
+    reference = Field("reference", 2, _message(Field("$ref", 1, STRING)))
+    return one_of(lambda value: "reference" if "$ref" in value else "value", Field("value", 1, codec), reference)
+
+
+def _or_bool(schema: Codec) -> Codec:
+    return one_of(json_type_name, Field("object", 1, schema), Field("bool", 2, BOOL))
+
+
+@cache_short_strings
+def _json_to_yaml(serialized: str) -> bytes:
+    return yaml_writer.encode(json.decode(serialized.encode()))
+
+
+# gnostic holds an arbitrary value as a YAML document.
+_ANY: Final = Adapter(
+    _message(Field("yaml", 2, BYTES)), lambda value: {"yaml": _json_to_yaml(json.encode(value).decode())}, dict
+)
+_EXTERNAL_DOCS: Final = _message(*_consecutive(1, STRING, "description", "url"))
+
+
+class _Extensions(InlineField):
+    """The ``x-`` keys of the enclosing object, as name-value pairs."""
+
+    def __init__(self, number: int) -> None:
+        super().__init__("extensions", number, _ANY)
+        self._pairs = MapField("extensions", number, _ANY)
+
+    @override
+    def encode(self, value: Json) -> bytes:
+        extensions = {key: item for key, item in value.items() if key.startswith("x-")}
+        return self._pairs.encode(extensions) if extensions else b""
+
+
+def _validation_fields(first: int) -> Iterator[Field]:
+    """Yield the validation keywords, which v2 and v3 number in the same order."""
+    yield from _consecutive(first, DOUBLE, "multipleOf", "maximum")
+    yield Field("exclusiveMaximum", first + 2, BOOL)
+    yield Field("minimum", first + 3, DOUBLE)
+    yield Field("exclusiveMinimum", first + 4, BOOL)
+    yield from _consecutive(first + 5, INT64, "maxLength", "minLength")
+    yield Field("pattern", first + 7, STRING)
+    yield from _consecutive(first + 8, INT64, "maxItems", "minItems")
+    yield Field("uniqueItems", first + 10, BOOL)
+    yield from _consecutive(first + 11, INT64, "maxProperties", "minProperties")
+    yield RepeatedField("required", first + 13, STRING)
+    yield RepeatedField("enum", first + 14, _ANY)
+
+
+def _items(schema: Codec) -> Codec:
+    """Return the message for ``items``, which is a list only in CRDs that were created as v1beta1."""
+    message = _message(RepeatedField("schemas", 1, schema))
+    return Adapter(message, lambda value: {"schemas": value if isinstance(value, list) else [value]}, dict)
+
+
+def _v2_schema_fields() -> Iterator[Field]:
+    yield from _consecutive(1, STRING, "$ref", "format", "title", "description")
+    yield from _validation_fields(6)
+    yield Field("additionalProperties", 21, _or_bool(_V2_SCHEMA))
+    yield Field("type", 22, _wrap(1, STRING))
+    yield Field("items", 23, _items(_V2_SCHEMA))
+    yield Field("properties", 25, _named(1, _V2_SCHEMA))
+    yield Field("externalDocs", 29, _EXTERNAL_DOCS)
+    yield Field("example", 30, _ANY)
+    yield _Extensions(31)
+
+
+def _v2_parameter() -> Codec:
+    common = Field("required", 1, BOOL), *_consecutive(2, STRING, "in", "description", "name")
+    query = _message(*common, Field("type", 6, STRING), Field("uniqueItems", 20, BOOL))
+    path = _message(*common, Field("type", 5, STRING), Field("uniqueItems", 19, BOOL))
+    other = one_of(lambda value: value["in"], Field("query", 3, query), Field("path", 4, path))
+    body = _message(*_consecutive(2, STRING, "name", "in"), Field("required", 4, BOOL), Field("schema", 5, _V2_SCHEMA))
+    return one_of(
+        lambda value: "body" if "schema" in value else "other", Field("body", 1, body), Field("other", 2, other)
+    )
+
+
+def _operation(*fields: Field) -> Codec:
+    common = RepeatedField("tags", 1, STRING), Field("description", 3, STRING), Field("operationId", 5, STRING)
+    return _message(*common, *fields, _Extensions(13))
+
+
+def _path_item(first: int, operation: Codec, parameters: Field) -> Codec:
+    methods = "get", "put", "post", "delete", "options", "head", "patch"
+    return _message(*_consecutive(first, operation, *methods), parameters)
+
+
+def _v2_document_fields() -> Iterator[Field]:
+    parameter = _v2_parameter()
+    response = _message(Field("description", 1, STRING), Field("schema", 2, _wrap(1, _V2_SCHEMA)))
+    operation = _operation(
+        RepeatedField("produces", 6, STRING),
+        RepeatedField("consumes", 7, STRING),
+        RepeatedField("parameters", 8, _or_reference(parameter)),
+        Field("responses", 9, _named(1, _wrap(1, response))),
+        RepeatedField("schemes", 10, STRING),
+    )
+    path_item = _path_item(2, operation, RepeatedField("parameters", 9, _or_reference(parameter)))
+    api_key = _message(*_consecutive(1, STRING, "type", "name", "in", "description"))
+    yield Field("swagger", 1, STRING)
+    yield Field("info", 2, _message(*_consecutive(1, STRING, "title", "version")))
+    yield Field("paths", 8, _named(2, path_item))
+    yield Field("definitions", 9, _named(1, _V2_SCHEMA))
+    yield Field("parameters", 10, _named(1, parameter))
+    yield RepeatedField("security", 12, _named(1, wrapper(RepeatedField("scopes", 1, STRING))))
+    yield Field("securityDefinitions", 13, _named(1, _wrap(2, api_key)))
+
+
+def _v3_schema_fields() -> Iterator[Field]:
+    schema = _or_reference(_V3_SCHEMA)
+    # The message for a default has no place for objects and arrays, so it stays empty for them.
+    default = one_of(json_type_name, Field("number", 1, DOUBLE), Field("bool", 2, BOOL), Field("string", 3, STRING))
+    yield Field("nullable", 1, BOOL)
+    yield Field("externalDocs", 6, _EXTERNAL_DOCS)
+    yield Field("example", 7, _ANY)
+    yield Field("title", 9, STRING)
+    yield from _validation_fields(10)
+    yield Field("type", 25, STRING)
+    yield RepeatedField("allOf", 26, schema)
+    yield RepeatedField("oneOf", 27, schema)
+    yield RepeatedField("anyOf", 28, schema)
+    yield Field("not", 29, _V3_SCHEMA)
+    yield Field("items", 30, _items(schema))
+    yield Field("properties", 31, _named(1, schema))
+    yield Field("additionalProperties", 32, _or_bool(schema))
+    yield Field("default", 33, default)
+    yield from _consecutive(34, STRING, "description", "format")
+    yield _Extensions(36)
+
+
+def _v3_document_fields() -> Iterator[Field]:
+    schema = _or_reference(_V3_SCHEMA)
+    content = _named(1, _message(Field("schema", 1, schema)))
+    labels = _consecutive(1, STRING, "name", "in", "description")
+    parameter = _wrap(1, _message(*labels, Field("required", 4, BOOL), Field("schema", 10, schema)))
+    response = _message(Field("description", 1, STRING), Field("content", 3, content))
+    operation = _operation(
+        RepeatedField("parameters", 6, parameter),
+        Field("requestBody", 7, _wrap(1, _message(Field("content", 2, content), Field("required", 3, BOOL)))),
+        Field("responses", 8, _named(2, _wrap(1, response))),
+    )
+    yield Field("openapi", 1, STRING)
+    yield Field("info", 2, _message(Field("title", 1, STRING), Field("version", 6, STRING)))
+    yield Field("paths", 4, _named(1, _path_item(4, operation, RepeatedField("parameters", 13, parameter))))
+    yield Field("components", 5, _message(Field("schemas", 1, _named(1, schema))))
+
+
+_V2_SCHEMA: Final = Message("Schema", _v2_schema_fields)
+_V2_DOCUMENT: Final = Message("Document", _v2_document_fields)
+_V3_SCHEMA: Final = Message("Schema", _v3_schema_fields)
+_V3_DOCUMENT: Final = Message("Document", _v3_document_fields)

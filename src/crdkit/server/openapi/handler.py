@@ -1,8 +1,9 @@
-"""Serves the OpenAPI documents. They are built when first asked for, in a worker thread, and kept until what they describe changes."""
+"""The ``/openapi`` endpoints. A document is built in a worker thread on first use and cached until its CRDs change."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import asyncio
+from collections.abc import Iterable, Sequence
 from email.utils import formatdate
 from hashlib import sha512
 from importlib.metadata import version as package_version
@@ -21,199 +22,166 @@ from crdkit.server.discovery.catalog import CRDLister
 from crdkit.server.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
 from crdkit.server.endpoints.negotiation import parse_accept, wants_gzip
 from crdkit.server.endpoints.rendering import compress
-from crdkit.server.openapi import documents, gnostic, v2
+from crdkit.server.openapi import gnostic, v2, v3
 
-V2_PROTOBUF: Final = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
-V2_TYPES: Final = {
-    JSON: JSON,
-    "application/com.github.proto-openapi.spec.v2@v1.0+protobuf": V2_PROTOBUF,
-    V2_PROTOBUF: V2_PROTOBUF,
-}
-V3_TYPES: Final = {JSON: JSON}
-INDEX: Final = "/openapi/v3"
-V2: Final = "/openapi/v2"
-NO_TYPE: Final = ""
-COMPRESS_OVER: Final = 1400
-"""These documents are compressed in one packet's size already, as the real server does."""
-IMMUTABLE: Final = "public, immutable"
-YEAR: Final = 365 * 24 * 3600
-VARY_ACCEPT: Final = ("Vary", "Accept")
-
-
-@record
-class GroupVersionSource:
-    """A group's version: the built-in kinds or the definitions' versions in it. ``tag`` changes with what they say."""
-
-    tag: str
-    kinds: tuple[BuiltinKind, ...] = ()
-    versions: tuple[CRDVersion, ...] = ()
-
-    def build(self, kube: KubeVersion) -> bytes:
-        """The document: for a worker thread."""
-        return json.encode(
-            documents.builtin(self.kinds, kube) if self.kinds else documents.defined(self.versions, kube)
-        )
+_V3_ROOT: Final = "/openapi/v3"
+_MAX_UNCOMPRESSED_BYTES: Final = 1400  # about one packet, as in kube-apiserver
+_YEAR_SECONDS: Final = 365 * 24 * 3600
+_VARY_ACCEPT: Final = ("Vary", "Accept")
 
 
 @record(frozen=False)
 class EncodedDocument:
-    """The bytes of a document, and the same compressed once somebody has wanted that."""
+    """The bytes of a document, and their gzip form once a client has requested it."""
 
-    plain: bytes
+    body: bytes
     compressed: bytes | None = None
 
 
-class Tags:
-    """Texts that differ where documents would: digests of all that a document is made from, which is quicker than making it."""
+class DocumentSource:
+    """The resources that one document describes, with its cached encodings.
 
-    def __init__(self, kube: KubeVersion) -> None:
-        self._maker = f"{package_version('crdkit')} {kube}"
-        self._of_definitions: WeakKeyDictionary[CRD, bytes] = WeakKeyDictionary()
+    The ETag is a digest of these inputs, so it is known without building the document.
+    """
 
-    def of_kinds(self, kinds: Sequence[BuiltinKind]) -> str:
-        return self._tag([f"{kind.api_version} {kind.plural}".encode() for kind in kinds])
-
-    def of_versions(self, versions: Sequence[CRDVersion]) -> str:
-        return self._tag([version.name.encode() + self._of(version.crd) for version in versions])
-
-    def of_all(self, parts: Mapping[str, GroupVersionSource]) -> str:
-        return self._tag([part.tag.encode() for part in parts.values()])
-
-    def _of(self, definition: CRD) -> bytes:
-        found = self._of_definitions.get(definition)
-        if found is None:
-            found = self._of_definitions[definition] = sha512(json.encode(definition.spec)).digest()
-        return found
-
-    def _tag(self, texts: Sequence[bytes]) -> str:
-        digest = sha512(self._maker.encode())
-        for text in texts:
-            digest.update(text)
-            digest.update(b"\n")
-        return digest.hexdigest().upper()
+    def __init__(self, etag: str, kinds: Sequence[BuiltinKind] = (), versions: Sequence[CRDVersion] = ()) -> None:
+        self.etag, self.kinds, self.versions = etag, kinds, versions
+        self.encodings: dict[str, EncodedDocument] = {}
+        self.lock = asyncio.Lock()
 
 
 class OpenAPIHandler:
-    """Serves ``/openapi/v2``, ``/openapi/v3`` and the documents that the latter lists."""
+    """Serves ``/openapi/v2``, the index at ``/openapi/v3`` and the documents that it lists."""
 
-    def __init__(self, definitions: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
-        self._definitions = definitions
+    def __init__(self, crds: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion) -> None:
+        self._crds = crds
         self._kinds = tuple(kinds)
         self._kube = kube
-        self._tags = Tags(kube)
+        self._etag_salt = f"{package_version('crdkit')} {kube}"
+        self._spec_digests: WeakKeyDictionary[CRD, str] = WeakKeyDictionary()
         self._generation = -1
-        self._parts: dict[str, GroupVersionSource] = {}
-        self._built: dict[tuple[str, str], EncodedDocument] = {}
+        self._refresh_lock = asyncio.Lock()
+        self._v2_source = DocumentSource("")
+        self._v3_sources: dict[str, DocumentSource] = {}
 
-    async def handle(self, incoming: HttpRequest) -> HttpResponse | None:
-        """The document at a path; None for paths that are no business of OpenAPI."""
-        path = incoming.path
+    async def handle(self, request: HttpRequest) -> HttpResponse | None:
+        """Return the response for an OpenAPI path, or None for any other path."""
+        path = request.path
         if not path.startswith("/openapi/"):
             return None
-        await self._follow()
-        match path.rstrip("/"):
-            case "/openapi/v2":
-                return await self._v2(incoming)
-            case "/openapi/v3" if path == INDEX:
-                return await self._index(incoming)
-            case _ if path.startswith(f"{INDEX}/"):
-                return await self._v3(incoming, path[len(INDEX) + 1 :])
-            case _:
-                return None
+        async with self._refresh_lock:
+            await self._refresh()
+        if path.rstrip("/") == "/openapi/v2":
+            return await self._serve_v2(request)
+        if path == _V3_ROOT:
+            paths = {key: {"serverRelativeURL": _v3_url(key, source)} for key, source in self._v3_sources.items()}
+            return await _respond(request, EncodedDocument(json.encode({"paths": paths})), self._v2_source.etag, TEXT)
+        if path.startswith(f"{_V3_ROOT}/"):
+            return await self._serve_v3(request, path.removeprefix(f"{_V3_ROOT}/"))
+        return None
 
-    async def _follow(self) -> None:
-        """Take up definitions that have changed, and drop the documents that no longer hold."""
-        generation = self._definitions.generation
-        if self._generation == generation:
+    async def _serve_v2(self, request: HttpRequest) -> HttpResponse:
+        media_type, source = _negotiate(request, "v2"), self._v2_source
+        if media_type is None:
+            return _empty_response(406)
+        response = await _respond(request, await self._encode(source, "v2", media_type), source.etag, media_type)
+        response.headers = (("Vary", "Accept-Encoding"), *response.headers)
+        return response
+
+    async def _serve_v3(self, request: HttpRequest, key: str) -> HttpResponse:
+        media_type, source = _negotiate(request, "v3"), self._v3_sources.get(key)
+        if media_type is None:
+            return _empty_response(406)
+        if source is None:
+            return _empty_response(404)
+        requested_hash = request.query.first("hash")
+        if requested_hash and requested_hash != source.etag:
+            return HttpResponse(b"", 301, media_type, headers=(_VARY_ACCEPT, ("Location", _v3_url(key, source))))
+        response = await _respond(request, await self._encode(source, "v3", media_type), source.etag, media_type)
+        if requested_hash:
+            response.cache_control = "public, immutable"
+            response.headers = (*response.headers, ("Expires", formatdate(time() + _YEAR_SECONDS, usegmt=True)))
+        return response
+
+    async def _encode(self, source: DocumentSource, openapi_version: str, media_type: str) -> EncodedDocument:
+        """Return a document in a media type. Concurrent requests share one build."""
+        build = v2.build_document if openapi_version == "v2" else v3.build_document
+
+        def serialize() -> bytes:
+            document = build(source.kinds, source.versions, self._kube)
+            return json.encode(document) if media_type == JSON else gnostic.encode(document)
+
+        async with source.lock:
+            if media_type not in source.encodings:
+                source.encodings[media_type] = EncodedDocument(await run_in_thread(serialize))
+        return source.encodings[media_type]
+
+    async def _refresh(self) -> None:
+        """Replace the sources if any CRD has changed, keeping the encodings of unchanged documents."""
+        generation = self._crds.generation
+        if generation == self._generation:
             return
-        parts = await run_in_thread(self._divide, self._definitions.all())
-        self._generation, self._parts = generation, parts
-        tags = {part.tag for part in parts.values()} | {self._tags.of_all(parts)}
-        self._built = {key: built for key, built in self._built.items() if key[1] in tags}
+        v3_sources = await run_in_thread(self._group_by_version, self._crds.all())
+        versions = [version for source in v3_sources.values() for version in source.versions]
+        v2_source = DocumentSource(self._etag(source.etag for source in v3_sources.values()), self._kinds, versions)
+        cached = {source.etag: source.encodings for source in (self._v2_source, *self._v3_sources.values())}
+        for source in (v2_source, *v3_sources.values()):
+            source.encodings = cached.get(source.etag, {})
+        self._generation, self._v2_source, self._v3_sources = generation, v2_source, v3_sources
 
-    def _divide(self, definitions: Sequence[CRD]) -> dict[str, GroupVersionSource]:
-        """What is served, by group and version: for a worker thread."""
+    def _group_by_version(self, crds: Sequence[CRD]) -> dict[str, DocumentSource]:
+        """Return the source of each v3 document by path. Built-in kinds hide CRDs in the same group version."""
+        versions: dict[str, list[CRDVersion]] = {}
+        for crd in sorted(crds, key=lambda crd: crd.name):
+            for version in crd.served_versions if crd.established else ():
+                versions.setdefault(f"apis/{version.api_version}", []).append(version)
         kinds: dict[str, list[BuiltinKind]] = {}
         for kind in self._kinds:
             kinds.setdefault(f"apis/{kind.api_version}" if kind.group else f"api/{kind.version}", []).append(kind)
-        versions: dict[str, list[CRDVersion]] = {}
-        for definition in sorted(definitions, key=lambda each: each.name):
-            if definition.established:
-                for version in definition.served_versions:
-                    versions.setdefault(f"apis/{version.api_version}", []).append(version)
-        found = {
-            key: GroupVersionSource(self._tags.of_versions(each), versions=tuple(each))
-            for key, each in versions.items()
+        sources = {
+            key: DocumentSource(self._etag(map(self._digest, members)), versions=members)
+            for key, members in versions.items()
         }
-        found |= {key: GroupVersionSource(self._tags.of_kinds(each), kinds=tuple(each)) for key, each in kinds.items()}
-        return dict(sorted(found.items()))
+        sources |= {key: DocumentSource(self._etag(map(repr, members)), members) for key, members in kinds.items()}
+        return dict(sorted(sources.items()))
 
-    async def _index(self, incoming: HttpRequest) -> HttpResponse:
-        paths = {key: {"serverRelativeURL": _url(key, part.tag)} for key, part in self._parts.items()}
-        return await self._tagged(
-            incoming, EncodedDocument(json.encode({"paths": paths})), self._tags.of_all(self._parts), TEXT
-        )
+    def _digest(self, version: CRDVersion) -> str:
+        if version.crd not in self._spec_digests:
+            self._spec_digests[version.crd] = sha512(json.encode(version.crd.spec)).hexdigest()
+        return version.name + self._spec_digests[version.crd]
 
-    async def _v3(self, incoming: HttpRequest, key: str) -> HttpResponse:
-        media_type = _accepted(incoming, V3_TYPES)
-        if media_type is None:
-            return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
-        part = self._parts.get(key)
-        if part is None:
-            return HttpResponse(b"", 404, NO_TYPE, headers=(VARY_ACCEPT,))
-        asked = incoming.query.first("hash")
-        if asked and asked != part.tag:
-            return HttpResponse(b"", 301, media_type, headers=(VARY_ACCEPT, ("Location", _url(key, part.tag))))
-        if (built := self._built.get((key, part.tag))) is None:
-            built = self._built[key, part.tag] = EncodedDocument(await run_in_thread(part.build, self._kube))
-        answer = await self._tagged(incoming, built, part.tag, media_type)
-        if asked:
-            answer.cache_control = IMMUTABLE
-            answer.headers = (*answer.headers, ("Expires", formatdate(time() + YEAR, usegmt=True)))
-        return answer
-
-    async def _v2(self, incoming: HttpRequest) -> HttpResponse:
-        media_type = _accepted(incoming, V2_TYPES)
-        if media_type is None:
-            return HttpResponse(b"", 406, NO_TYPE, headers=(VARY_ACCEPT,))
-        parts, tag = self._parts, self._tags.of_all(self._parts)
-        if (built := self._built.get((media_type, tag))) is None:
-            built = self._built[media_type, tag] = EncodedDocument(
-                await run_in_thread(self._build_v2, parts, media_type)
-            )
-        answer = await self._tagged(incoming, built, tag, media_type)
-        answer.headers = (("Vary", "Accept-Encoding"), *answer.headers)
-        return answer
-
-    async def _tagged(self, incoming: HttpRequest, built: EncodedDocument, tag: str, content_type: str) -> HttpResponse:
-        """A document with its tag; nothing but that where the client says it has it already."""
-        quoted = f'"{tag}"'
-        headers = (VARY_ACCEPT, ("ETag", quoted))
-        if incoming.headers.get(b"if-none-match") == quoted:
-            return HttpResponse(b"", 304, content_type, headers=headers, encoded=True)
-        if len(built.plain) <= COMPRESS_OVER or not wants_gzip(incoming.headers.get(b"accept-encoding")):
-            return HttpResponse(built.plain, 200, content_type, headers=headers, encoded=True)
-        if built.compressed is None:
-            built.compressed = await compress(built.plain)
-        return HttpResponse(
-            built.compressed, 200, content_type, headers=(*headers, ("Content-Encoding", "gzip")), encoded=True
-        )
-
-    def _build_v2(self, parts: Mapping[str, GroupVersionSource], media_type: str) -> bytes:
-        """The document of everything: for a worker thread."""
-        versions = [version for part in parts.values() for version in part.versions]
-        document = v2.document(self._kinds, versions, self._kube)
-        return gnostic.encode(document) if media_type == V2_PROTOBUF else json.encode(document)
+    def _etag(self, inputs: Iterable[str]) -> str:
+        return sha512("\n".join((self._etag_salt, *inputs)).encode()).hexdigest().upper()
 
 
-def _url(key: str, tag: str) -> str:
-    return f"{INDEX}/{quote(key)}?hash={tag}"
+async def _respond(request: HttpRequest, document: EncodedDocument, etag: str, content_type: str) -> HttpResponse:
+    """Return a document, compressed if possible, or 304 if the client already has it."""
+    headers = (_VARY_ACCEPT, ("ETag", f'"{etag}"'))
+    if request.headers.get(b"if-none-match") == f'"{etag}"':
+        return HttpResponse(b"", 304, content_type, headers=headers, encoded=True)
+    if len(document.body) <= _MAX_UNCOMPRESSED_BYTES or not wants_gzip(request.headers.get(b"accept-encoding")):
+        return HttpResponse(document.body, 200, content_type, headers=headers, encoded=True)
+    if document.compressed is None:
+        document.compressed = await compress(document.body)
+    gzip_headers = (*headers, ("Content-Encoding", "gzip"))
+    return HttpResponse(document.compressed, 200, content_type, headers=gzip_headers, encoded=True)
 
 
-def _accepted(incoming: HttpRequest, offered: Mapping[str, str]) -> str | None:
-    """What the best clause of Accept gets: the type that is answered, by the types that may be asked for."""
-    for clause in parse_accept(incoming.headers.get(b"accept") or "*/*"):
-        for asked, given in offered.items():
-            if clause.matches(asked):
-                return given
+def _empty_response(code: int) -> HttpResponse:
+    return HttpResponse(b"", code, "", headers=(_VARY_ACCEPT,))
+
+
+def _v3_url(key: str, source: DocumentSource) -> str:
+    return f"{_V3_ROOT}/{quote(key)}?hash={source.etag}"
+
+
+def _negotiate(request: HttpRequest, openapi_version: str) -> str | None:
+    """Choose JSON or protobuf from the Accept header, or return None if it allows neither."""
+    protobuf = f"application/com.github.proto-openapi.spec.{openapi_version}.v1.0+protobuf"
+    legacy_protobuf = protobuf.replace(".v1.0", "@v1.0")
+    for clause in parse_accept(request.headers.get(b"accept") or "*/*"):
+        if clause.matches(JSON):
+            return JSON
+        if clause.matches(protobuf) or clause.matches(legacy_protobuf):
+            return protobuf
     return None

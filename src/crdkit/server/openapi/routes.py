@@ -1,262 +1,212 @@
-"""The paths of a resource and what each method does there: the part of the documents that both OpenAPI versions share."""
+"""The paths and operations of a resource, independent of the OpenAPI version."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from dataclasses import field
-from typing import Final
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
 
-from crdkit.builtin.schemas.autoscaling import V1 as AUTOSCALING
-from crdkit.builtin.schemas.notation import META
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.server.openapi.parameters import NAMESPACE, PRETTY, Parameter, name_of, of_action
+from crdkit.scheme.kinds import ALL_VERBS, BuiltinKind, Subresource
+from crdkit.scheme.openapi import META, group_version_kind
+from crdkit.scheme.types import to_openapi_name, type_name_for_kind
+from crdkit.server.openapi.crd_schemas import schema_name
+from crdkit.server.openapi.parameters import Parameter, parameters_for
 
 MEDIA_TYPES: Final = ("application/json", "application/yaml")
-_APPLY: Final = "application/apply-patch+yaml"
-PATCH_TYPES: Final = ("application/json-patch+json", "application/merge-patch+json", _APPLY)
-BUILTIN_PATCH_TYPES: Final = (
-    "application/json-patch+json",
-    "application/merge-patch+json",
-    "application/strategic-merge-patch+json",
-    _APPLY,
-)
 
-SCALE: Final = AUTOSCALING + "Scale"
-STATUS: Final = META + "Status"
-PATCH: Final = META + "Patch"
-DELETE_OPTIONS: Final = META + "DeleteOptions"
-
-ANSWERS: Final = {200: "OK", 201: "Created", 202: "Accepted"}
-UNAUTHORIZED: Final = 401
+_JSON_PATCHES: Final = ("application/json-patch+json", "application/merge-patch+json")
+_CRD_PATCHES: Final = (*_JSON_PATCHES, "application/apply-patch+yaml")
+_BUILTIN_PATCHES: Final = (*_JSON_PATCHES, "application/strategic-merge-patch+json", "application/apply-patch+yaml")
+_SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
+# These stream to or from containers, so they have no request or response schema.
+_STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
 
 
-@record
-class Body:
-    """What a request carries: a value of that type, in one of these media types."""
+class Action(NamedTuple):
+    """How OpenAPI presents an API verb. ``name`` is the value of ``x-kubernetes-action``."""
 
-    type_name: str
+    name: str
+    method: str
+    id_prefix: str
+    description: str
+    codes: tuple[int, ...] = (200,)
+
+
+_ACTIONS: Final = {
+    "list": Action("list", "get", "list", "list objects of kind {kind}"),
+    "create": Action("post", "post", "create", "create {part}{article}{kind}", (200, 201, 202)),
+    "deletecollection": Action("deletecollection", "delete", "delete", "delete collection of {kind}"),
+    "get": Action("get", "get", "read", "read {part}the specified {kind}"),
+    "update": Action("put", "put", "replace", "replace {part}the specified {kind}", (200, 201)),
+    "patch": Action("patch", "patch", "patch", "partially update {part}the specified {kind}"),
+    "delete": Action("delete", "delete", "delete", "delete {article}{kind}", (200, 202)),
+}
+
+
+class RequestBody(NamedTuple):
+    """The schema name and media types of a request body."""
+
+    schema: str
     media_types: tuple[str, ...] = MEDIA_TYPES
     required: bool = True
 
 
 @record(kw_only=True)
 class Operation:
-    """One method of a path."""
+    """One HTTP method of a path. ``parameters`` excludes those that the whole path shares."""
 
-    method: str
-    action: str
+    action: Action
     operation_id: str
     description: str
-    parameters: tuple[Parameter, ...]
-    answer: str
-    codes: tuple[int, ...] = (200,)
-    body: Body | None = None
+    tag: str
+    group_version_kind: JsonObject
+    parameters: list[Parameter]
+    body: RequestBody | None
+    response_schema: str
 
 
-@record
-class Route:
-    """A path and its operations."""
+class Route(NamedTuple):
+    """A path template with its operations and the parameters that all of them share."""
 
     path: str
-    operations: tuple[Operation, ...]
+    operations: list[Operation]
+    parameters: list[Parameter]
 
-    def common_parameters(self) -> list[Parameter]:
-        """The parameters that all operations share: a path item states them once."""
-        first, *others = (set(operation.parameters) for operation in self.operations)
-        return sorted(first.intersection(*others), key=lambda each: each.name)
+
+def build_routes(kinds: Iterable[BuiltinKind], versions: Iterable[CRDVersion], kube: KubeVersion) -> list[Route]:
+    """Return the routes of built-in kinds and CRD versions, sorted by path."""
+    resources = [*map(_builtin_resource, kinds), *map(_custom_resource, versions)]
+    routes = [route for resource in resources for route in resource.routes(kube)]
+    return sorted(routes, key=lambda route: route.path)
+
+
+def referenced_schemas(routes: Iterable[Route]) -> set[str]:
+    """Return the names of the request and response schemas of the routes."""
+    operations = [operation for route in routes for operation in route.operations]
+    return {each.response_schema for each in operations} | {each.body.schema for each in operations if each.body}
+
+
+def camel_case(name: str, *, capitalize: bool = False) -> str:
+    """Turn a name into an identifier by dropping other characters and capitalizing the letter after each."""
+    letters = []
+    for index, letter in enumerate(name):
+        if letter.isalpha() or letter == "_" or (index and letter.isdecimal()):
+            letters.append(letter.upper() if capitalize else letter)
+            capitalize = False
+        else:
+            capitalize = True
+    return "".join(letters)
 
 
 @record(kw_only=True)
-class Served:
-    """A resource in one version, as far as its paths depend on it. ``parts`` are its subresources and their actions."""
+class _Resource:
+    """The properties of a resource that determine its routes."""
 
-    group: str
-    version: str
+    api_version: str
     kind: str
     plural: str
     namespaced: bool
-    type_name: str
-    list_type_name: str
-    parts: tuple[tuple[str, tuple[str, ...]], ...] = ()
-    actions: frozenset[str] = field(
-        default=frozenset({"list", "post", "deletecollection", "get", "put", "delete", "patch"})
+    verbs: tuple[str, ...]
+    subresources: list[Subresource]
+    schema: str
+    list_schema: str
+    builtin: bool
+
+    def routes(self, kube: KubeVersion) -> Iterator[Route]:
+        root = f"/apis/{self.api_version}" if "/" in self.api_version else f"/api/{self.api_version}"
+        main = Subresource("", self.verbs)
+        if self.namespaced:
+            yield from self._route(f"{root}/{self.plural}", ("list",), main, kube)
+            root += "/namespaces/{namespace}"
+        yield from self._route(f"{root}/{self.plural}", ("deletecollection", "list", "create"), main, kube)
+        item = f"{root}/{self.plural}/{{name}}"
+        yield from self._route(item, ("delete", "get", "patch", "update"), main, kube)
+        for subresource in self.subresources:
+            yield from self._route(f"{item}/{subresource.name}", subresource.verbs, subresource, kube)
+
+    def _route(self, path: str, verbs: Iterable[str], target: Subresource, kube: KubeVersion) -> Iterator[Route]:
+        """Yield the route for those of the verbs that the target supports, if there are any."""
+        actions = [_ACTIONS[verb] for verb in verbs if verb in target.verbs]
+        if not actions:
+            return
+        parameters = {action: parameters_for(action.name, path, self.kind, kube) for action in actions}
+        shared = set.intersection(*map(set, parameters.values()))
+        operations = [
+            self._operation(action, path, target, [each for each in parameters[action] if each not in shared])
+            for action in actions
+        ]
+        yield Route(path, operations, sorted(shared))
+
+    def _operation(self, action: Action, path: str, target: Subresource, parameters: list[Parameter]) -> Operation:
+        group, _, version = self.api_version.rpartition("/")
+        group = group.removesuffix(".k8s.io") or "core"
+        noun = self._noun(action, path) + target.name.title()
+        payload = target.api_version or self.api_version, target.kind or self.kind
+        schema = to_openapi_name(type_name_for_kind(*payload)) if target.kind else self.schema
+        responses = {"list": self.list_schema, "delete": f"{META}Status", "deletecollection": f"{META}Status"}
+        return Operation(
+            action=action,
+            operation_id=action.id_prefix + "".join(camel_case(s, capitalize=True) for s in (group, version, noun)),
+            description=action.description.format(
+                kind=self.kind, article=_article(self.kind), part=f"{target.name} of " if target.name else ""
+            ),
+            tag=f"{camel_case(group)}_{camel_case(version)}",
+            # A CRD's /scale is labeled with the CRD's own kind.
+            group_version_kind=group_version_kind(*(payload if self.builtin else (self.api_version, self.kind))),
+            parameters=parameters,
+            body=self._request_body(action, schema),
+            response_schema=responses.get(action.name, schema),
+        )
+
+    def _noun(self, action: Action, path: str) -> str:
+        """Return the part of an operation ID that names the objects, such as ``CollectionNamespacedPod``."""
+        collection = "Collection" if action.name == "deletecollection" else ""
+        if not self.namespaced:
+            return collection + self.kind
+        return f"{collection}Namespaced{self.kind}" if "{namespace}" in path else f"{self.kind}ForAllNamespaces"
+
+    def _request_body(self, action: Action, schema: str) -> RequestBody | None:
+        if action.name == "patch":
+            return RequestBody(f"{META}Patch", _BUILTIN_PATCHES if self.builtin else _CRD_PATCHES)
+        if action.name == "delete":
+            return RequestBody(f"{META}DeleteOptions", required=False)
+        return RequestBody(schema) if action.name in ("post", "put") else None
+
+
+def _builtin_resource(kind: BuiltinKind) -> _Resource:
+    return _Resource(
+        api_version=kind.api_version,
+        kind=kind.kind,
+        plural=kind.plural,
+        namespaced=kind.namespaced,
+        verbs=kind.verbs,
+        subresources=[each for each in kind.subresources if each.name not in _STREAMING_SUBRESOURCES],
+        schema=kind.openapi_name,
+        list_schema=f"{kind.openapi_name}List",
+        builtin=True,
     )
-    patch_types: tuple[str, ...] = PATCH_TYPES
-
-    @property
-    def root(self) -> str:
-        return f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
-
-    @property
-    def tag(self) -> str:
-        return f"{camel_case(self._group_word)}_{camel_case(self.version)}"
-
-    @property
-    def group_version_kind(self) -> JsonObject:
-        return {"group": self.group, "version": self.version, "kind": self.kind}
-
-    @property
-    def _group_word(self) -> str:
-        return self.group.removesuffix(".k8s.io") or "core"
-
-    def operation_id(self, verb: str, rest: str) -> str:
-        return verb + _capitalised(self._group_word) + _capitalised(self.version) + _capitalised(rest)
 
 
-def camel_case(text: str, *, capitalise: bool = False) -> str:
-    """A text as an identifier: other characters than letters, digits and ``_`` go, and the next letter is a capital."""
-    found = []
-    for index, letter in enumerate(text):
-        if letter.isalpha() or letter == "_" or (index and letter.isdecimal()):
-            found.append(letter.upper() if capitalise else letter)
-            capitalise = False
-        else:
-            capitalise = True
-    return "".join(found)
-
-
-def _capitalised(text: str) -> str:
-    return camel_case(text, capitalise=True)
+def _custom_resource(version: CRDVersion) -> _Resource:
+    names = version.crd.spec_names  # kube-apiserver publishes the requested names, not the accepted ones
+    enabled = {_SCALE: version.scale is not None, Subresource("status"): version.has_status}
+    return _Resource(
+        api_version=version.api_version,
+        kind=names.kind,
+        plural=names.plural,
+        namespaced=version.crd.namespaced,
+        verbs=ALL_VERBS,
+        subresources=[subresource for subresource, is_enabled in enabled.items() if is_enabled],
+        schema=schema_name(version, names.kind),
+        list_schema=schema_name(version, names.list_kind),
+        builtin=False,
+    )
 
 
 def _article(noun: str) -> str:
     if noun.endswith("s") and not noun.endswith("ss"):
-        return " "
-    return " an " if noun[0].lower() in "aeiou" else " a "
-
-
-def routes(served: Served, kube: KubeVersion) -> Iterator[Route]:
-    """All paths of a resource."""
-    maker = _Maker(served, kube)
-    scope = "/namespaces/{namespace}" if served.namespaced else ""
-    if served.namespaced and "list" in served.actions:
-        yield Route(f"{served.root}/{served.plural}", (maker.list_everywhere(),))
-    collection = f"{served.root}{scope}/{served.plural}"
-    yield from maker.route(collection, (maker.delete_collection, maker.list, maker.create))
-    one = f"{collection}/{{name}}"
-    yield from maker.route(one, (maker.delete, maker.read, maker.patch, maker.replace))
-    for part, actions in served.parts:
-        operations = (maker.read_part, maker.patch_part, maker.replace_part)
-        found = tuple(each for make in operations if (each := make(part)).action in actions)
-        yield Route(f"{one}/{part}", found)
-
-
-class _Maker:
-    """Makes the operations of one resource."""
-
-    def __init__(self, served: Served, kube: KubeVersion) -> None:
-        self._served = served
-        self._kube = kube
-        self._place = (PRETTY, NAMESPACE) if served.namespaced else (PRETTY,)
-        self._object_place = (*self._place, name_of(served.kind))
-        self._noun = ("Namespaced" if served.namespaced else "") + served.kind
-
-    def route(self, path: str, makers: tuple[Callable[[], Operation], ...]) -> Iterator[Route]:
-        operations = tuple(each for make in makers if (each := make()).action in self._served.actions)
-        if operations:
-            yield Route(path, operations)
-
-    def _parameters(self, action: str, place: tuple[Parameter, ...]) -> tuple[Parameter, ...]:
-        return tuple(sorted((*of_action(action, self._kube), *place), key=lambda each: each.name))
-
-    def list_everywhere(self) -> Operation:
-        return self._list(self._served.kind + "ForAllNamespaces", (PRETTY,))
-
-    def list(self) -> Operation:
-        return self._list(self._noun, self._place)
-
-    def _list(self, noun: str, place: tuple[Parameter, ...]) -> Operation:
-        return Operation(
-            method="get",
-            action="list",
-            operation_id=self._served.operation_id("list", noun),
-            description=f"list objects of kind {self._served.kind}",
-            parameters=self._parameters("list", place),
-            answer=self._served.list_type_name,
-        )
-
-    def create(self) -> Operation:
-        kind = self._served.kind
-        return Operation(
-            method="post",
-            action="post",
-            operation_id=self._served.operation_id("create", self._noun),
-            description=f"create{_article(kind)}{kind}",
-            parameters=self._parameters("post", self._place),
-            answer=self._served.type_name,
-            codes=(200, 201, 202),
-            body=Body(self._served.type_name),
-        )
-
-    def delete_collection(self) -> Operation:
-        return Operation(
-            method="delete",
-            action="deletecollection",
-            operation_id=self._served.operation_id("delete", f"Collection{self._noun}"),
-            description=f"delete collection of {self._served.kind}",
-            parameters=self._parameters("deletecollection", self._place),
-            answer=STATUS,
-        )
-
-    def delete(self) -> Operation:
-        kind = self._served.kind
-        return Operation(
-            method="delete",
-            action="delete",
-            operation_id=self._served.operation_id("delete", self._noun),
-            description=f"delete{_article(kind)}{kind}",
-            parameters=self._parameters("delete", self._object_place),
-            answer=STATUS,
-            codes=(200, 202),
-            body=Body(DELETE_OPTIONS, required=False),
-        )
-
-    def read(self) -> Operation:
-        return self.read_part("")
-
-    def replace(self) -> Operation:
-        return self.replace_part("")
-
-    def patch(self) -> Operation:
-        return self.patch_part("")
-
-    def _type_of(self, part: str) -> str:
-        return SCALE if part == "scale" else self._served.type_name
-
-    def _of_object(self, part: str) -> str:
-        return f"{f' {part} of' if part else ''} the specified {self._served.kind}"
-
-    def read_part(self, part: str) -> Operation:
-        return Operation(
-            method="get",
-            action="get",
-            operation_id=self._served.operation_id("read", self._noun + part.title()),
-            description=f"read{self._of_object(part)}",
-            parameters=self._parameters("get", self._object_place),
-            answer=self._type_of(part),
-        )
-
-    def replace_part(self, part: str) -> Operation:
-        return Operation(
-            method="put",
-            action="put",
-            operation_id=self._served.operation_id("replace", self._noun + part.title()),
-            description=f"replace{self._of_object(part)}",
-            parameters=self._parameters("put", self._object_place),
-            answer=self._type_of(part),
-            codes=(200, 201),
-            body=Body(self._type_of(part)),
-        )
-
-    def patch_part(self, part: str) -> Operation:
-        return Operation(
-            method="patch",
-            action="patch",
-            operation_id=self._served.operation_id("patch", self._noun + part.title()),
-            description=f"partially update{self._of_object(part)}",
-            parameters=self._parameters("patch", self._object_place),
-            answer=self._type_of(part),
-            body=Body(PATCH, self._served.patch_types),
-        )
+        return ""
+    return "an " if noun[0].lower() in "aeiou" else "a "

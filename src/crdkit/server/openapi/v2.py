@@ -1,139 +1,146 @@
-"""The OpenAPI v2 document: all paths and types in one."""
+"""The OpenAPI v2 document, which covers the whole server."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from base64 import urlsafe_b64encode
+from collections.abc import Sequence
+from http import HTTPStatus
 from typing import Final
 
-from crdkit.builtin.schemas.notation import PREFIX
-from crdkit.builtin.schemas.tables import types
 from crdkit.crd.model import CRDVersion
+from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.openapi import crd_schemas
-from crdkit.server.openapi.documents import builtin_info, closure, names_in, served_builtin, served_by
+from crdkit.scheme.openapi import META, REF_PREFIX
+from crdkit.server.openapi import builtin_schemas, crd_schemas
 from crdkit.server.openapi.parameters import Parameter
-from crdkit.server.openapi.routes import ANSWERS, MEDIA_TYPES, UNAUTHORIZED, Body, Operation, Route, Served, routes
-from crdkit.server.openapi.sharing import SharedParameters
+from crdkit.server.openapi.routes import MEDIA_TYPES, Operation, RequestBody, Route, build_routes, referenced_schemas
+from crdkit.server.openapi.v3 import server_info
 
-V2_PREFIX: Final = "#/definitions/"
-
-_TOKEN: Final = {
+_DEFINITIONS: Final = "#/definitions/"
+_BEARER_TOKEN: Final = {
     "type": "apiKey",
     "description": "Bearer Token authentication",
     "name": "authorization",
     "in": "header",
 }
+# The description of "name" differs by kind, and older kubectl versions look for the other two in each operation.
+_INLINE_PARAMETERS: Final = frozenset({"name", "fieldValidation", "dryRun"})
+_FNV_OFFSET_BASIS: Final = 0xCBF29CE484222325
+_FNV_PRIME: Final = 0x100000001B3
 
 
-def document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
-    """The document of everything that is served. Names of built-in types win over those of definitions."""
-    resources = [*(served_builtin(kind) for kind in kinds), *(served_by(version) for version in versions)]
-    found = [(served, route) for served in resources for route in routes(served, kube)]
-    own = {name: schema for version in versions for name, schema in defined_types(version)}
-    needed = {name for _, route in found for name in names_in(route)}.difference(own)
-    common = {name: definition(types(kube)[name]) for name in closure(frozenset(needed), kube)}
-    shared = SharedParameters()
-    paths = {
-        route.path: _path_item(route, served, shared) for served, route in sorted(found, key=lambda each: each[1].path)
-    }
+def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
+    """Build the document for all built-in kinds and CRD versions."""
+    routes = build_routes(kinds, versions, kube)
+    schemas = crd_schemas.collect(versions, crd_schemas.object_schema_v2)
+    schemas |= builtin_schemas.collect(referenced_schemas(routes) - schemas.keys(), kube)
+    shared = _SharedParameters()
+    paths = {route.path: _path_item(route, shared) for route in routes}
     return {
         "swagger": "2.0",
-        "info": builtin_info(kube),
+        "info": server_info(kube),
         "paths": paths,
-        "definitions": dict(sorted({**own, **common}.items())),
-        "parameters": shared.by_name(),
-        "securityDefinitions": {"BearerToken": _TOKEN},
+        "definitions": {name: convert_schema(schemas[name]) for name in sorted(schemas)},
+        "parameters": dict(sorted(shared.by_name.items())),
+        "securityDefinitions": {"BearerToken": _BEARER_TOKEN},
         "security": [{"BearerToken": []}],
     }
 
 
-def defined_types(version: CRDVersion) -> Iterator[tuple[str, JsonObject]]:
-    """The types of a definition's version: that of its objects and that of their lists."""
-    served = served_by(version)
-    yield served.type_name, definition(crd_schemas.kind_v2(version))
-    yield served.list_type_name, definition(crd_schemas.list_type(version))
+def convert_schema(schema: JsonObject) -> JsonObject:
+    """Convert a schema from v3 syntax: drop defaults, and unwrap references from ``allOf``."""
+    converted = {
+        key: _convert_keyword(key, value) for key, value in schema.items() if key not in ("default", "allOf", "oneOf")
+    }
+    if "allOf" in schema:
+        converted |= convert_schema(schema["allOf"][0])
+    if "oneOf" in schema:  # Quantity and IntOrString
+        converted["type"] = "string"
+    return converted
 
 
-def definition(schema: JsonObject) -> JsonObject:
-    """A type of v3 in v2's terms: references stand by themselves, defaults are not told."""
-    found = {key: _part(key, value) for key, value in schema.items() if key not in ("default", "allOf")}
-    for reference in schema.get("allOf", ()):
-        found["$ref"] = _reference(reference["$ref"])
-    return found
-
-
-def _part(key: str, value: Json) -> Json:
+def _convert_keyword(key: str, value: Json) -> Json:
     match key:
         case "$ref":
-            return _reference(value)
+            return _DEFINITIONS + value.removeprefix(REF_PREFIX)
         case "properties":
-            return {name: definition(child) for name, child in value.items()}
+            return {name: convert_schema(child) for name, child in value.items()}
         case "items" | "additionalProperties" if isinstance(value, dict):
-            return definition(value)
+            return convert_schema(value)
         case _:
             return value
 
 
-def _reference(text: str) -> str:
-    return V2_PREFIX + text.removeprefix(PREFIX)
+class _SharedParameters:
+    """Collects common parameters for the top of the document, named by a hash of their JSON as in kube-apiserver."""
+
+    def __init__(self) -> None:
+        self.by_name: dict[str, JsonObject] = {}
+        self._references: dict[Parameter | RequestBody, JsonObject] = {}
+
+    def render(self, source: Parameter | RequestBody) -> JsonObject:
+        """Return a parameter object, or a reference to it if it is shared."""
+        if source not in self._references:
+            if isinstance(source, RequestBody):
+                parameter, is_shared = _body_parameter(source), source.schema.startswith(META)
+            else:
+                parameter, is_shared = _parameter(source), source.name not in _INLINE_PARAMETERS
+            if not is_shared:
+                return parameter
+            name = f"{parameter['name']}-{_short_hash(json.encode(parameter))}"
+            self.by_name[name] = parameter
+            self._references[source] = {"$ref": f"#/parameters/{name}"}
+        return self._references[source]
 
 
-def _path_item(route: Route, served: Served, shared: SharedParameters) -> JsonObject:
-    common = route.common_parameters()
-    item: JsonObject = {
-        operation.method: _operation(operation, served, common, shared) for operation in route.operations
+def _short_hash(data: bytes) -> str:
+    """Return the first 48 bits of the 64-bit FNV-1 hash in base64."""
+    value = _FNV_OFFSET_BASIS
+    for byte in data:
+        value = (value * _FNV_PRIME % 2**64) ^ byte
+    return urlsafe_b64encode(value.to_bytes(8, "big")[:6]).decode()
+
+
+def _path_item(route: Route, shared: _SharedParameters) -> JsonObject:
+    operations = {operation.action.method: _operation(operation, shared) for operation in route.operations}
+    return {**operations, "parameters": list(map(shared.render, route.parameters))}
+
+
+def _operation(operation: Operation, shared: _SharedParameters) -> JsonObject:
+    parameters = [shared.render(operation.body)] if operation.body else []
+    parameters += map(shared.render, operation.parameters)
+    schema = {"$ref": _DEFINITIONS + operation.response_schema}
+    successes = {
+        str(code): {"description": HTTPStatus(code).phrase, "schema": schema} for code in operation.action.codes
     }
-    item["parameters"] = [shared.use(each, _parameter) for each in common]
-    return item
-
-
-def _operation(
-    operation: Operation, served: Served, common: Collection[Parameter], shared: SharedParameters
-) -> JsonObject:
-    answer = {"$ref": V2_PREFIX + operation.answer}
-    own = list(_parameters(operation, common, shared))
     return {
         "description": operation.description,
         "consumes": list(operation.body.media_types if operation.body else MEDIA_TYPES),
         "produces": list(MEDIA_TYPES),
         "schemes": ["https"],
-        "tags": [served.tag],
+        "tags": [operation.tag],
         "operationId": operation.operation_id,
-        **({"parameters": own} if own else {}),
-        "responses": {
-            **{str(code): {"description": ANSWERS[code], "schema": answer} for code in operation.codes},
-            str(UNAUTHORIZED): {"description": "Unauthorized"},
-        },
-        "x-kubernetes-action": operation.action,
-        "x-kubernetes-group-version-kind": served.group_version_kind,
+        **({"parameters": parameters} if parameters else {}),
+        "responses": {**successes, "401": {"description": "Unauthorized"}},
+        "x-kubernetes-action": operation.action.name,
+        "x-kubernetes-group-version-kind": operation.group_version_kind,
     }
 
 
-def _parameters(operation: Operation, common: Collection[Parameter], shared: SharedParameters) -> Iterator[JsonObject]:
-    if operation.body is not None:
-        yield shared.use(operation.body, _body)
-    yield from (shared.use(each, _parameter) for each in operation.parameters if each not in common)
-
-
-def _body(body: Body) -> JsonObject:
-    found: JsonObject = {"name": "body", "in": "body"}
-    if body.required:
-        found["required"] = True
-    found["schema"] = {"$ref": V2_PREFIX + body.type_name}
-    return found
+def _body_parameter(body: RequestBody) -> JsonObject:
+    required = {"required": True} if body.required else {}
+    return {"name": "body", "in": "body", **required, "schema": {"$ref": _DEFINITIONS + body.schema}}
 
 
 def _parameter(parameter: Parameter) -> JsonObject:
-    """The order of keys counts: shared parameters are named after their text."""
-    found: JsonObject = {
+    # The key order affects the hash in a shared parameter's name.
+    return {
         "uniqueItems": True,
         "type": parameter.type,
         "description": parameter.description,
         "name": parameter.name,
+        "in": parameter.location,
+        **({"required": True} if parameter.location == "path" else {}),
     }
-    found["in"] = parameter.where
-    if parameter.where == "path":
-        found["required"] = True
-    return found

@@ -1,59 +1,75 @@
-"""Path items of OpenAPI v3."""
+"""The OpenAPI v3 document of one group version."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Iterable, Sequence
+from http import HTTPStatus
 
-from crdkit.builtin.schemas.notation import PREFIX
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.openapi import reference
+from crdkit.server.openapi import builtin_schemas, crd_schemas
 from crdkit.server.openapi.parameters import Parameter
-from crdkit.server.openapi.routes import ANSWERS, MEDIA_TYPES, UNAUTHORIZED, Body, Operation, Route, Served
+from crdkit.server.openapi.routes import MEDIA_TYPES, Operation, Route, build_routes, referenced_schemas
 
 
-def path_item(route: Route, served: Served) -> JsonObject:
-    """A path's operations; what all of them take as parameters is stated once."""
-    common = route.common_parameters()
-    item: JsonObject = {operation.method: _operation(operation, served, common) for operation in route.operations}
-    item["parameters"] = [_parameter(each) for each in common]
-    return item
+def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
+    """Build the document of a group version, which consists of either built-in kinds or CRD versions."""
+    routes = build_routes(kinds, versions, kube)
+    schemas = crd_schemas.collect(versions, crd_schemas.object_schema_v3)
+    schemas |= builtin_schemas.collect(referenced_schemas(routes) - schemas.keys(), kube)
+    return {
+        "openapi": "3.0.0",
+        "info": server_info(kube) if kinds else {"title": "Kubernetes CRD Swagger", "version": "v0.1.0"},
+        "paths": {route.path: _path_item(route) for route in routes},
+        "components": {"schemas": dict(sorted(schemas.items()))},
+    }
 
 
-def _operation(operation: Operation, served: Served, common: Collection[Parameter]) -> JsonObject:
-    found: JsonObject = {
-        "tags": [served.tag],
+def server_info(kube: KubeVersion) -> JsonObject:
+    """Return the ``info`` section of a document that includes built-in kinds."""
+    return {"title": "Kubernetes", "version": f"v{kube}.0+crdkit"}
+
+
+def _path_item(route: Route) -> JsonObject:
+    operations = {operation.action.method: _operation(operation) for operation in route.operations}
+    return {**operations, "parameters": list(map(_parameter, route.parameters))}
+
+
+def _operation(operation: Operation) -> JsonObject:
+    result: JsonObject = {
+        "tags": [operation.tag],
         "description": operation.description,
         "operationId": operation.operation_id,
     }
-    if own := [_parameter(each) for each in operation.parameters if each not in common]:
-        found["parameters"] = own
-    if operation.body is not None:
-        found["requestBody"] = _body(operation.body)
-    found["responses"] = {
-        **{
-            str(code): {"description": ANSWERS[code], "content": _content(operation.answer, MEDIA_TYPES)}
-            for code in operation.codes
-        },
-        str(UNAUTHORIZED): {"description": "Unauthorized"},
+    if operation.parameters:
+        result["parameters"] = list(map(_parameter, operation.parameters))
+    if body := operation.body:
+        result["requestBody"] = {"content": _content(body.schema, body.media_types)}
+        if body.required:
+            result["requestBody"]["required"] = True
+    content = _content(operation.response_schema, MEDIA_TYPES)
+    successes = {
+        str(code): {"description": HTTPStatus(code).phrase, "content": content} for code in operation.action.codes
     }
-    found["x-kubernetes-action"] = operation.action
-    found["x-kubernetes-group-version-kind"] = served.group_version_kind
-    return found
+    return result | {
+        "responses": {**successes, "401": {"description": "Unauthorized"}},
+        "x-kubernetes-action": operation.action.name,
+        "x-kubernetes-group-version-kind": operation.group_version_kind,
+    }
 
 
-def _body(body: Body) -> JsonObject:
-    found: JsonObject = {"content": _content(body.type_name, body.media_types)}
-    if body.required:
-        found["required"] = True
-    return found
-
-
-def _content(type_name: str, media_types: Collection[str]) -> JsonObject:
-    return {media_type: {"schema": {"$ref": PREFIX + type_name}} for media_type in sorted(media_types)}
+def _content(schema: str, media_types: Iterable[str]) -> JsonObject:
+    return {media_type: {"schema": reference(schema)} for media_type in sorted(media_types)}
 
 
 def _parameter(parameter: Parameter) -> JsonObject:
-    found: JsonObject = {"name": parameter.name, "in": parameter.where, "description": parameter.description}
-    if parameter.where == "path":
-        found["required"] = True
-    found["schema"] = {"type": parameter.type, "uniqueItems": True}
-    return found
+    return {
+        "name": parameter.name,
+        "in": parameter.location,
+        "description": parameter.description,
+        **({"required": True} if parameter.location == "path" else {}),
+        "schema": {"type": parameter.type, "uniqueItems": True},
+    }

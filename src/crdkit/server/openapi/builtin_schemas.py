@@ -1,0 +1,67 @@
+"""The published schemas of built-in types: those of `crdkit.scheme.openapi` with descriptions added."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterable, Iterator, Mapping
+from functools import cache
+from pathlib import Path
+
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.openapi import META, REF_PREFIX, annotate, openapi_schema
+from crdkit.scheme.types import from_openapi_name
+
+
+@cache
+def descriptions() -> Mapping[str, Mapping[str, str]]:
+    """Return the descriptions by type name and field. The sections ``common`` and ``parameters`` are not types."""
+    merged: dict[str, dict[str, str]] = {}
+    for name in ("descriptions.toml", "fixed_descriptions.toml"):
+        for section, entries in tomllib.loads(Path(__file__).with_name(name).read_text(encoding="utf-8")).items():
+            merged.setdefault(section, {}).update(entries)
+    return merged
+
+
+def collect(names: Iterable[str], kube: KubeVersion) -> dict[str, JsonObject]:
+    """Return the named schemas, the metadata schemas that CRDs use, and all schemas that these refer to."""
+    schemas: dict[str, JsonObject] = {}
+    pending = [*names, f"{META}ObjectMeta", f"{META}ListMeta"]
+    while pending:
+        name = pending.pop()
+        if name not in schemas:
+            schemas[name] = _with_descriptions(name, openapi_schema(name, kube))
+            pending += _references(schemas[name])
+    return schemas
+
+
+def _with_descriptions(name: str, schema: JsonObject) -> JsonObject:
+    described = descriptions().get(from_openapi_name(name), {})
+    if "x-kubernetes-group-version-kind" in schema:
+        described = {**_kind_descriptions(name.rpartition(".")[2]), **described}
+
+    def describe(key: str, node: JsonObject) -> JsonObject:
+        return annotate(node, {"description": described[key]}) if key in described else node
+
+    if properties := schema.get("properties"):
+        schema = schema | {"properties": {key: describe(key, node) for key, node in properties.items()}}
+    return describe("_", schema)
+
+
+def _kind_descriptions(kind: str) -> Mapping[str, str]:
+    """Return the descriptions that all objects, or all lists, have in common."""
+    common = descriptions()["common"]
+    if kind == "Status":
+        return {**common, "metadata": common["listMetadata"]}
+    if kind.endswith("List"):
+        summary = f"{kind} is a list of {kind.removesuffix('List')} objects."
+        return {**common, "_": summary, "metadata": common["listMetadata"], "items": "The objects in the list."}
+    return common
+
+
+def _references(schema: JsonObject) -> Iterator[str]:
+    if "$ref" in schema:
+        yield schema["$ref"].removeprefix(REF_PREFIX)
+    elements = [schema[key] for key in ("items", "additionalProperties") if key in schema]
+    for child in (*schema.get("properties", {}).values(), *schema.get("allOf", ()), *elements):
+        yield from _references(child)
