@@ -204,7 +204,7 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
         ),
         (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file and --tls-private-key-file must be used together"),
         (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
-        (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be switched; these can:"),
+        (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be configured; supported APIs:"),
         (
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
             "cannot serve: {tmp}/broken.csv: no PEM certificates found",

@@ -1,4 +1,4 @@
-"""What a real server has stored is read; what is not ours is passed over."""
+"""Reading values that kube-apiserver has stored."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from crdkit.resources.apiextensions.custom_resource_definition import read_defin
 from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.scheme.protobuf import envelope
 
-FORMS = StoredValueDecoder(V1_36)
+DECODER = StoredValueDecoder(V1_36)
 KEY = "/registry/apiextensions.k8s.io/customresourcedefinitions/shirts.example.com"
 
 
-def shown(key: str, value: bytes) -> object:
-    found = FORMS.decode(key, value)
-    return None if found is None else json.loads(found)
+def decoded(key: str, value: bytes) -> object:
+    result = DECODER.decode(key, value)
+    return None if result is None else json.loads(result)
 
 
-def old(**spec: object) -> bytes:
-    """A definition as a real server stores it: v1beta1, what all versions have in common at the top."""
+def legacy_crd(**spec: object) -> bytes:
+    """Return a CRD as kube-apiserver stores it: v1beta1, with the settings common to all versions at the top."""
     value = {
         "kind": "CustomResourceDefinition",
         "apiVersion": "apiextensions.k8s.io/v1beta1",
@@ -65,30 +65,32 @@ def old(**spec: object) -> bytes:
     return json.dumps(value).encode() + b"\n"
 
 
-def test_a_definition_of_v1beta1_is_one_of_v1() -> None:
-    definition = shown(KEY, old())
-    assert definition["apiVersion"] == "apiextensions.k8s.io/v1"
-    assert definition["spec"]["conversion"] == {"strategy": "None"}
-    assert "preserveUnknownFields" not in definition["spec"]
+def test_v1beta1_crd_is_converted_to_v1() -> None:
+    crd = decoded(KEY, legacy_crd())
+    assert crd["apiVersion"] == "apiextensions.k8s.io/v1"
+    assert crd["spec"]["conversion"] == {"strategy": "None"}
+    assert "preserveUnknownFields" not in crd["spec"]
     shared = {
         "schema": {"openAPIV3Schema": {"type": "object"}},
         "subresources": {"status": {}},
         "additionalPrinterColumns": [{"name": "Size", "type": "string", "jsonPath": ".spec.size"}],
     }
-    assert definition["spec"]["versions"] == [
+    assert crd["spec"]["versions"] == [
         {"name": "v1", "served": True, "storage": True, **shared},
         {"name": "v2", "served": True, "storage": False, **shared},
     ]
-    (condition,) = definition["status"]["conditions"]
+    (condition,) = crd["status"]["conditions"]
     assert condition["type"] == "NonStructuralSchema"
     assert condition["message"] == "spec.validation.openAPIV3Schema.type: Required value: must not be empty at the root"
 
 
-@pytest.mark.parametrize("said", [{"preserveUnknownFields": True}, {"preserveUnknownFields": None}])
-def test_unknown_fields_are_kept_where_they_were(said: dict[str, object]) -> None:
-    value = shown(KEY, old(**said, validation={"openAPIV3Schema": {"properties": {"spec": {"$ref": "#/x"}}}}))
+@pytest.mark.parametrize("setting", [{"preserveUnknownFields": True}, {"preserveUnknownFields": None}])
+def test_legacy_crd_preserves_unknown_fields(setting: dict[str, object]) -> None:
+    value = decoded(
+        KEY, legacy_crd(**setting, validation={"openAPIV3Schema": {"properties": {"spec": {"$ref": "#/x"}}}})
+    )
     assert value["spec"]["preserveUnknownFields"] is True
-    definition = CRD(read_definition(value, V1_36), 1, V1_36)
+    crd = CRD(read_definition(value, V1_36), 1, V1_36)
     obj = {
         "apiVersion": "example.com/v1",
         "kind": "Shirt",
@@ -96,29 +98,31 @@ def test_unknown_fields_are_kept_where_they_were(said: dict[str, object]) -> Non
         "spec": {"size": 4},
         "more": [None],
     }
-    compiled = definition.storage_version.compiled
+    compiled = crd.storage_version.compiled
     assert compiled.coerce(obj) == []
     compiled.default(obj)
     assert compiled.validate(obj) == []
     assert obj["more"] == [None]
 
 
-def test_a_webhook_of_v1beta1() -> None:
+def test_v1beta1_webhook_is_converted() -> None:
     client = {"url": "https://example.com/convert"}
-    assert shown(KEY, old(conversion={"strategy": "Webhook", "webhookClientConfig": client}))["spec"]["conversion"] == {
+    assert decoded(KEY, legacy_crd(conversion={"strategy": "Webhook", "webhookClientConfig": client}))["spec"][
+        "conversion"
+    ] == {
         "strategy": "Webhook",
         "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]},
     }
 
 
-def test_a_definition_with_one_version_by_name_alone() -> None:
-    (version,) = shown(KEY, old(versions=None, version="v7", subresources=None, additionalPrinterColumns=None))["spec"][
-        "versions"
-    ]
+def test_single_version_field_becomes_a_list() -> None:
+    (version,) = decoded(
+        KEY, legacy_crd(versions=None, version="v7", subresources=None, additionalPrinterColumns=None)
+    )["spec"]["versions"]
     assert version == {"name": "v7", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
 
 
-def test_built_in_kinds_come_as_protobuf() -> None:
+def test_builtin_kinds_are_read_from_protobuf() -> None:
     namespace = {
         "kind": "Namespace",
         "apiVersion": "v1",
@@ -131,7 +135,7 @@ def test_built_in_kinds_come_as_protobuf() -> None:
         "spec": {"finalizers": ["kubernetes"]},
         "status": {"phase": "Active"},
     }
-    assert shown("/registry/namespaces/a", envelope.encode(namespace)) == namespace
+    assert decoded("/registry/namespaces/a", envelope.encode(namespace)) == namespace
     secret = {
         "kind": "Secret",
         "apiVersion": "v1",
@@ -139,17 +143,17 @@ def test_built_in_kinds_come_as_protobuf() -> None:
         "data": {"x": "eA=="},
         "type": "Opaque",
     }
-    found = shown("/registry/secrets/a/s", envelope.encode(secret))
-    assert {**found, "metadata": {name: value for name, value in found["metadata"].items() if value}} == secret
+    result = decoded("/registry/secrets/a/s", envelope.encode(secret))
+    assert {**result, "metadata": {name: value for name, value in result["metadata"].items() if value}} == secret
 
 
-def test_json_is_read_as_it_is() -> None:
+def test_json_is_returned_unchanged() -> None:
     value = b'{"apiVersion":"example.com/v1","kind":"Shirt","metadata":{"name":"b"}}'
-    assert FORMS.decode("/registry/example.com/shirts/a/b", value + b"\n") == value
+    assert DECODER.decode("/registry/example.com/shirts/a/b", value + b"\n") == value
 
 
 @pytest.mark.parametrize(
-    ("key", "value", "why"),
+    ("key", "value", "message"),
     [
         ("/registry/secrets/a/b", b"k8s:enc:aescbc:v1:key:xxx", "it is encrypted"),
         ("/registry/secrets/a/b", b"{x", "invalid character"),
@@ -159,13 +163,13 @@ def test_json_is_read_as_it_is() -> None:
         ("/registry/example.com/pods/a/b", b"k8s\0\x0a\x0a\x0a\x02v1\x12\x04Kite", "v1 Kite is not known"),
     ],
 )
-def test_unreadable_value_is_an_error(key: str, value: bytes, why: str) -> None:
-    with pytest.raises(ValueError, match=why):
-        FORMS.decode(key, value)
+def test_unreadable_value_is_an_error(key: str, value: bytes, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
+        DECODER.decode(key, value)
 
 
 @pytest.mark.parametrize(
-    ("key", "is_read"),
+    ("key", "handled"),
     [
         ("/registry/example.com/shirts/default/a", True),
         (KEY, True),
@@ -177,5 +181,5 @@ def test_unreadable_value_is_an_error(key: str, value: bytes, why: str) -> None:
         ("/registry/crdkit/controllers", False),
     ],
 )
-def test_which_keys_are_read(key: str, is_read: bool) -> None:
-    assert FORMS.handles(key) is is_read
+def test_handled_keys(key: str, handled: bool) -> None:
+    assert DECODER.handles(key) is handled

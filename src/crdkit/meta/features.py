@@ -62,7 +62,6 @@ class Feature(enum.Enum):
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     CONSTRAINED_IMPERSONATION = "1.35", "The constrained impersonation verbs are tried before the legacy verb."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
-    STORAGE_VERSION_MIGRATION = "1.36", "StorageVersionMigration can be served."
 
     def __init__(self, release: str, description: str) -> None:
         self.since = tuple(map(int, release.split(".")))

@@ -36,7 +36,7 @@ def test_create_list_and_delete(client: Client) -> None:
     code, head = client.read_head()
     listed = read(client.file.read(int(head["content-length"])))
     assert (code, head["content-type"], listed["kind"]) == (200, PROTOBUF, "ConfigMapList")
-    assert listed["items"] == [{name: value for name, value in created.items() if name != "kind"}]
+    assert listed["items"] == [{name: value for name, value in created.items() if name not in ("kind", "apiVersion")}]
     options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": "another"}}
     client.request(f"DELETE {CONFIG_MAPS}/proto", SENT, PREFERRED, body=envelope.encode(options))
     code, body = client.read_response()
