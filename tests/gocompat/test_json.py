@@ -206,3 +206,8 @@ def test_long_numbers_are_found_wherever_they_stand(digits: str, shift: int) -> 
 )
 def test_negative_zeros_lose_their_sign_when_they_are_read_again(text: bytes, read: bytes) -> None:
     assert json.unsigned_zeros(text) == read
+
+
+def test_duplicates_below_a_long_key_are_limited_in_bytes() -> None:
+    duplicates = json.decode_strict(b'{"%b":[%b1]}' % (b"k" * 600_000, b'{"a":1,"a":1},' * 200))[1]
+    assert len(duplicates) == 2

@@ -37,3 +37,12 @@ def test_what_go_refuses(pattern: str, fault: str) -> None:
 )
 def test_what_go_takes(pattern: str) -> None:
     assert compile_error(pattern) == ""
+
+
+def test_unclosed_character_classes_are_rejected() -> None:
+    assert "missing closing ]" in compile_error(r"\Q\C\E" + "[:" * 800)
+
+
+@pytest.mark.parametrize(("unit", "count"), [(r"\pL{1000}", 10), (r"\pL", 10_000), ("[:", 50_000), ("(a|b)", 100_000)])
+def test_pattern_that_would_take_seconds_to_compile_is_rejected(unit: str, count: int) -> None:
+    assert compile_error(unit * count).startswith("error parsing regexp: expression too large")

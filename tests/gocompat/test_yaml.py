@@ -32,6 +32,14 @@ JSON_VALUES = st.recursive(
         ("a: 010", 8),
         ("a: 0o10", 8),
         ("a: 0x1F", 31),
+        ("a: 0X1F", 31),
+        ("a: !!binary aGk=", "hi"),
+        ("a: !!binary |\n aG\n k=", "hi"),
+        ("a: !!binary /w==", "\ufffd"),
+        ('a: !!int "3"', 3),
+        ("a: !custom 3", "3"),
+        ("a: [&x 1, &x 2, *x]", [1, 2, 2]),
+        ("a: {k: 1, <<: [{k: 2}, {k: 3}]}", {"k": 2}),
         ("a: 1_000", 1000),
         ("a: 1:30", "1:30"),
         ("a: 2001-01-01", "2001-01-01"),
@@ -95,6 +103,9 @@ def test_the_first_document_counts() -> None:
         ("a: [1, 2\n", "yaml: line 1: did not find expected ',' or ']'"),
         ("a:\n\t- b\n", "yaml: line 2: found character that cannot start any token"),
         ("? [a]\n: 1", 'yaml: invalid map key: []interface {}{"a"}'),
+        ("a: !!binary a b", "yaml: !!binary value contains invalid base64 data"),
+        ("a: !!int x", "yaml: cannot decode !!str `x` as a !!int"),
+        ("a: *b", "yaml: unknown anchor 'b' referenced"),
         ("a: .inf", "json: unsupported value: +Inf"),
         ("a: .nan", "json: unsupported value: NaN"),
         ("a: &a [*a]", "yaml: anchor 'a' value contains itself"),
@@ -165,3 +176,27 @@ def outcome(read: Callable[[bytes], tuple[Any, ...]], data: bytes) -> str:
         return repr(read(data)[:2])
     except yaml.YamlError as error:
         return str(error)
+
+
+@pytest.mark.parametrize("opening", [b"[", b"{a: ", b"- ", b"? "])
+def test_very_deep_input_does_not_overflow_the_stack(opening: bytes) -> None:
+    with pytest.raises(yaml.YamlError, match="exceeded max depth"):
+        yaml.decode(opening * 200_000)
+
+
+def test_aliases_count_towards_the_depth() -> None:
+    with pytest.raises(yaml.YamlError, match="exceeded max depth"):
+        yaml.decode(f"a: &a {'[' * 600}{']' * 600}\nb: {'[' * 600}*a{']' * 600}".encode())
+
+
+def test_aliases_of_a_long_string_are_limited_in_bytes() -> None:
+    anchor = b"- &a " + b"x" * 100_000
+    assert len(yaml.decode(anchor + b"\n- *a" * 10)[0]) == 11
+    with pytest.raises(yaml.YamlError, match="excessive aliasing"):
+        yaml.decode(anchor + b"\n- *a" * 1500)
+
+
+def test_alias_is_a_copy() -> None:
+    first, second = yaml.decode(b"[&a {k: [1]}, *a]")[0]
+    first["k"].clear()
+    assert second == {"k": [1]}

@@ -46,3 +46,7 @@ def test_long_text_is_folded() -> None:
     assert yaml_writer.encode({"details": {"causes": [{"message": message}]}}).decode() == (
         'details:\n  causes:\n  - message: \'Invalid value: "string": spec.lines in body must be of type integer:\n      "string"\'\n'
     )
+
+
+def test_trailing_ellipsis_is_not_mistaken_for_the_end_marker() -> None:
+    assert yaml_writer.encode({"message": "waiting..."}) == b"message: waiting...\n"

@@ -134,10 +134,7 @@ TEXTS = st.dictionaries(KEYS, st.sampled_from(["", "x", "a b", "-", "x" * 63, "x
 def test_labels_are_known_to_be_in_order_exactly_where_nothing_is_wrong_with_them(labels: dict[str, str]) -> None:
     keys_in_order = not any(names.label_key(key, V1_36) for key in labels)
     values_in_order = not any(names.label_value(value, V1_36) for value in labels.values())
-    for _ in range(2):  # what was looked at once is remembered
-        assert names.are_label_keys(labels) is keys_in_order
-        assert names.are_label_values(labels.values()) is values_in_order
-        assert (created(labels=labels) == []) is (keys_in_order and values_in_order)
+    assert (created(labels=labels) == []) is (keys_in_order and values_in_order)
 
 
 @given(TEXTS)
@@ -151,3 +148,9 @@ def test_keys_of_annotations_are_judged_in_lower_case(annotations: dict[str, str
 def test_names_are_judged_by_the_expression_that_is_told(name: str) -> None:
     pattern = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*"
     assert (names.dns1123_subdomain(name) == []) is (len(name) <= 253 and re.fullmatch(pattern, name) is not None)
+
+
+def test_errors_that_quote_a_whole_value_are_limited_in_number() -> None:
+    owners = [{"apiVersion": "v1", "kind": "Pod", "name": f"p{n}", "uid": "u", "controller": True} for n in range(500)]
+    assert len(created(ownerReferences=owners)) == 7
+    assert len(created(managedFields=[{"operation": "Apply", "manager": "\1" * 5000}])) == 2

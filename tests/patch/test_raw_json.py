@@ -90,3 +90,12 @@ def passes(patch: str, view: Any) -> bool:
     except json_patch.TestFailed:
         return False
     return True
+
+
+@pytest.mark.parametrize("value", ['"node-0"', '"1.2"', "1.5", '"a<b"', "[1.5]", '{"a":1.5}'])
+def test_testing_a_missing_field_fails(value: str) -> None:
+    assert not passes(f'[{{"op":"test","path":"/spec/missing","value":{value}}}]', {"spec": {}})
+
+
+def test_malformed_operation_is_left_to_the_patch_itself() -> None:
+    assert passes('[{"op":[1.5]}]', {})

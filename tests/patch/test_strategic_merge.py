@@ -77,3 +77,21 @@ def test_a_patch_that_makes_no_sense_is_refused(patch: Any, why: str) -> None:
     with pytest.raises(BadPatch) as refused:
         apply_patch({"a": {}, "items": [{"name": "x"}], "plain": ["a"]}, patch, KEYS)
     assert str(refused.value) == why
+
+
+def test_long_lists_are_merged_in_linear_time() -> None:
+    """At this size, a quadratic step would exceed the test timeout."""
+    old, new = ([f"{prefix}{number}" for number in range(20_000)] for prefix in "ab")
+    assert apply_patch({"plain": old}, {"plain": new}, KEYS) == {"plain": new + old}
+    assert apply_patch({"plain": old + new}, {"$deleteFromPrimitiveList/plain": new}, KEYS) == {"plain": old}
+    old_items, new_items = ([{"name": name} for name in names] for names in (old, new))
+    patch = {
+        "$setElementOrder/items": new_items,
+        "items": new_items + [{**item, "$patch": "delete"} for item in old_items],
+    }
+    assert apply_patch({"items": old_items}, patch, KEYS) == {"items": new_items}
+
+
+def test_merge_key_cannot_be_repeated_without_limit() -> None:
+    with pytest.raises(BadPatch, match="more than 16 items of the patch have the same name"):
+        apply_patch({"items": []}, {"items": [{"name": "x"}] * 17}, KEYS)

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import math
 import re
-import unicodedata
+from dataclasses import dataclass
+from decimal import Decimal
 from typing import Any, Final
 
-from crdkit.meta.records import record
-
 _ESCAPES: Final = {
-    "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v", '"': '\\"', "\\": "\\\\",
+    "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v",
+    '"': '\\"', "\\": "\\\\",
 }  # fmt: skip
-SPACE: Final = "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"
+SPACE: Final = (
+    "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004"
+    "\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"
+)
 """What strings.TrimSpace takes away."""
 _PLAIN: Final = re.compile(r"[ !#-\[\]-~]*\Z")
 _JSON_ESCAPES: Final = {
@@ -21,7 +25,7 @@ _JSON_ESCAPES: Final = {
 _JSON_SPECIAL: Final = re.compile('["\\\\\x00-\x1f<>&\u2028\u2029\ud800-\udfff]')
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Typed:
     """A value of a named Go type, whose Go syntax differs from that of plain JSON values.
 
@@ -32,14 +36,14 @@ class Typed:
     go: str
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Ordered:
     """A Go struct: its fields are written in their own order, where a map's keys are sorted."""
 
     fields: dict[str, Any]
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Rendered:
     """A Go struct, whose fields have an order of their own: both its texts, made by who knows the type."""
 
@@ -54,11 +58,6 @@ def strings(values: list[str] | None) -> Typed:
     return Typed(values, "[]string{" + ", ".join(quote(value) for value in values) + "}")
 
 
-def is_print(char: str) -> bool:
-    """Go's unicode.IsPrint: letters, marks, numbers, punctuation, symbols, and the ASCII space."""
-    return char == " " or unicodedata.category(char)[0] in "LMNPS"
-
-
 def quote(text: str) -> str:
     """strconv.Quote: the text in double quotes, with what is not printable escaped."""
     if _PLAIN.match(text):
@@ -67,7 +66,7 @@ def quote(text: str) -> str:
     for char in text:
         if escape := _ESCAPES.get(char):
             parts.append(escape)
-        elif is_print(char):
+        elif char.isprintable():
             parts.append(char)
         elif (code := ord(char)) < 0x80:
             parts.append(f"\\x{code:02x}")
@@ -80,22 +79,10 @@ def quote(text: str) -> str:
 
 
 def _digits(value: float) -> tuple[str, str, int]:
-    """Sign, shortest digits and decimal exponent of a finite float: 12.5 is ``("", "125", 1)``."""
-    mantissa, exponent = f"{value!r}", 0
-    sign = ""
-    if mantissa.startswith("-"):
-        sign, mantissa = "-", mantissa[1:]
-    if "e" in mantissa:
-        mantissa, _, power = mantissa.partition("e")
-        exponent = int(power)
-    whole, _, fraction = mantissa.partition(".")
-    if fraction == "0":
-        fraction = ""
-    digits = (whole + fraction).lstrip("0")
-    leading = len(whole + fraction) - len(digits)
-    exponent += len(whole) - 1 - leading
-    digits = digits.rstrip("0") or "0"
-    return sign, digits, exponent if digits != "0" else 0
+    """Return the sign, shortest digits and decimal exponent of a finite float: ``("", "125", 1)`` for 12.5."""
+    number = Decimal(repr(value))
+    digits = "".join(map(str, number.as_tuple().digits)).rstrip("0")
+    return "-" if number.is_signed() else "", digits or "0", number.adjusted() if digits else 0
 
 
 def _plain_decimal(sign: str, digits: str, exponent: int) -> str:
@@ -108,9 +95,9 @@ def _plain_decimal(sign: str, digits: str, exponent: int) -> str:
 
 def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
     """fmt's ``%v`` of a float64: shortest digits, an exponent below 1e-4 or from 1e6 on (``1.234567e+06``, ``1e-07``)."""
-    if value != value:  # noqa: PLR0124 (NaN)
+    if math.isnan(value):
         return "NaN"
-    if value in (float("inf"), float("-inf")):
+    if math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
     sign, digits, exponent = _digits(value)
     if low <= exponent < high:
@@ -143,14 +130,10 @@ def to_json(value: Any) -> str:
     """encoding/json's text of a value: keys sorted, no blanks, HTML characters escaped."""
     if value is None:
         return "null"
-    if value is True:
-        return "true"
-    if value is False:
-        return "false"
     if isinstance(value, str):
         return json_string(value)
     if isinstance(value, int):
-        return str(value)
+        return format_value(value)
     if isinstance(value, float):
         return json_float(value)
     if isinstance(value, dict):
@@ -163,8 +146,7 @@ def to_json(value: Any) -> str:
         return value.json
     if isinstance(value, Ordered):
         return "{" + ",".join(f"{json_string(key)}:{to_json(item)}" for key, item in value.fields.items()) + "}"
-    msg = f"not a JSON value: {type(value).__name__}"
-    raise TypeError(msg)
+    raise TypeError(f"not a JSON value: {type(value).__name__}")
 
 
 def format_value(value: Any) -> str:
@@ -197,14 +179,10 @@ def go_syntax(value: Any) -> str:
     """fmt's ``%#v`` of a value decoded from JSON into ``interface{}``."""
     if value is None:
         return "interface {}(nil)"
-    if isinstance(value, bool):
-        return "true" if value else "false"
     if isinstance(value, str):
         return quote(value)
-    if isinstance(value, int):
-        return str(value)
-    if isinstance(value, float):
-        return format_float(value)
+    if isinstance(value, int | float):
+        return format_value(value)
     if isinstance(value, dict):
         return (
             "map[string]interface {}{"
@@ -215,5 +193,4 @@ def go_syntax(value: Any) -> str:
         return "[]interface {}{" + ", ".join(go_syntax(item) for item in value) + "}"
     if isinstance(value, Typed | Rendered):
         return value.go
-    msg = f"not a JSON value: {type(value).__name__}"
-    raise TypeError(msg)
+    raise TypeError(f"not a JSON value: {type(value).__name__}")

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Final
 
 from crdkit.gocompat import fmt, netip
-from crdkit.meta.records import record
+from crdkit.gocompat.json import decode_utf8
 
 _MOST_PARAMETERS: Final = 10_000
 """Of a query with more, Go reads nothing."""
@@ -28,14 +29,13 @@ _BAD_IN_HOST: Final = re.compile(r"(%(?:(?![0-9A-Fa-f]{2})|(?=[0-7][0-9A-Fa-f])(
 _BAD_IN_ZONE: Final = re.compile(
     r"(%(?:(?![0-9A-Fa-f]{2})|(?:0.|1.|2[3fF]|3[fF]|40|5[cCeE]|60|7[bBcCdDfF]|[89a-fA-F].)))|[\x00-\x20#/?@\\^`{|}\x7f]"
 )
-_LONE_BYTES: Final = re.compile("[\udc80-\udcff]")
 
 
 class UrlError(ValueError):
     """The text is no URL; ``str()`` is Go's text: ``parse "://x": missing protocol scheme``."""
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Url:
     """The parts as written, but for the scheme, which is in lower case, and the host, which is unescaped.
 
@@ -83,7 +83,7 @@ class Url:
         for part in parts:
             if part and ";" not in part and not _BAD_ESCAPE.search(part):
                 key, _, value = part.replace("+", " ").partition("=")
-                values.setdefault(_text(_unescaped(key)), []).append(_text(_unescaped(value)))
+                values.setdefault(decode_utf8(_unescaped(key)), []).append(decode_utf8(_unescaped(value)))
         return values
 
     def __str__(self) -> str:
@@ -139,11 +139,8 @@ def _parse(text: str, *, request: bool, strict_port: bool) -> Url:
             raise _error(text, "invalid URI for request")
         if ":" in rest.partition("/")[0]:
             raise _error(text, "first path segment in URL cannot contain colon")
-    user, host, has_authority = (
-        None,
-        "",
-        rest.startswith("//") and bool(scheme or (not request and not rest.startswith("///"))),
-    )
+    user, host = None, ""
+    has_authority = rest.startswith("//") and bool(scheme or (not request and not rest.startswith("///")))
     if has_authority:
         authority, slash, path = rest[2:].partition("/")
         user, at, host = authority.rpartition("@")
@@ -210,11 +207,6 @@ def _unescaped_host(text: str, part: str, bad: re.Pattern[str]) -> str:
 def _unescaped(part: str) -> bytes:
     encoded = part.encode("utf-8", "surrogatepass")
     return _ESCAPE.sub(lambda match: bytes((int(match[1], 16),)), encoded)
-
-
-def _text(encoded: bytes) -> str:
-    """As a text, with a replacement character for each byte that is not UTF-8."""
-    return _LONE_BYTES.sub("\ufffd", encoded.decode("utf-8", "surrogateescape"))
 
 
 def _escape(encoded: bytes, plain: frozenset[int]) -> str:

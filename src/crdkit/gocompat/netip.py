@@ -30,25 +30,20 @@ def parse_prefix(text: str) -> tuple[ParsedAddress, int]:
     try:
         return _parse_prefix(text)
     except AddressError as error:
-        msg = f"netip.ParsePrefix({quote(text)}): {error}"
-        raise AddressError(msg) from error
+        raise AddressError(f"netip.ParsePrefix({quote(text)}): {error}") from error
 
 
 def _parse_prefix(text: str) -> tuple[ParsedAddress, int]:
     head, slash, length = text.rpartition("/")
     if not slash:
-        msg = "no '/'"
-        raise AddressError(msg)
+        raise AddressError("no '/'")
     address = parse_address(head)
     if address.zone:
-        msg = "IPv6 zones cannot be present in a prefix"
-        raise AddressError(msg)
+        raise AddressError("IPv6 zones cannot be present in a prefix")
     if not length or not _DIGITS.issuperset(length) or (len(length) > 1 and length[0] == "0") or len(length) > 18:
-        msg = f"bad bits after slash: {quote(length)}"
-        raise AddressError(msg)
+        raise AddressError(f"bad bits after slash: {quote(length)}")
     if int(length) > address.bits:
-        msg = "prefix length out of range"
-        raise AddressError(msg)
+        raise AddressError("prefix length out of range")
     return address, int(length)
 
 

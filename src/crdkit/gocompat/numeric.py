@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from decimal import Decimal
-from typing import Final
+from typing import Any, Final
 
 from crdkit.gocompat.fmt import quote
-from crdkit.meta.types import Json
 
 _MOST_DIGITS: Final = 40
 """No number of 64 bits has as many."""
@@ -27,7 +26,7 @@ def parse_decimal(text: str) -> int:
     return -size if text[0] == "-" else size
 
 
-def round_trip(value: float) -> Json:
+def round_trip(value: float) -> int | float:
     """A number as Go writes and reads it again: one without a fraction, within 64 bits, is an integer.
 
     Go writes no more digits than tell a number from its neighbours: of 9223372036854774784 it leaves 9223372036854775000.
@@ -37,7 +36,7 @@ def round_trip(value: float) -> Json:
     return int(value) if abs(value) < _EXACT else int(Decimal(repr(value)))
 
 
-def canonical(value: Json) -> Json:
+def canonical(value: Any) -> Any:
     """A free JSON value as it is after Go has decoded and written it: floats without a fraction become integers."""
     if type(value) is float:
         return round_trip(value)

@@ -1,30 +1,33 @@
-"""PEM: bytes between lines that name their type, as Go's encoding/pem finds them amid other text."""
+"""PEM blocks (RFC 7468), found among other content as Go's encoding/pem does."""
 
 from __future__ import annotations
 
 import base64
-import binascii
-import re
-from typing import Final, NamedTuple
-
-_BLOCK: Final = re.compile(rb"-----BEGIN ([^\n]*?)-----[ \t\r]*\n(.*?)-----END \1-----", re.DOTALL)
+from typing import NamedTuple
 
 
 class Block(NamedTuple):
-    """One block. ``body`` is None where it is no base64."""
+    """A PEM block. ``body`` is None if it is not valid base64."""
 
     type: str
     has_headers: bool
-    """Whether it has headers of its own."""
     body: bytes | None
 
 
 def blocks(data: bytes) -> list[Block]:
-    return [Block(kind.decode(errors="replace"), b":" in text, _body(text)) for kind, text in _BLOCK.findall(data)]
+    """Return the blocks that have matching BEGIN and END lines."""
+    result = []
+    for section in data.split(b"-----BEGIN ")[1:]:
+        first_line, _, rest = section.partition(b"\n")
+        label = first_line.rstrip(b" \t\r")
+        content, end, trailer = rest.partition(b"-----END ")
+        if end and label.endswith(b"-----") and trailer.startswith(label):
+            result.append(Block(label[:-5].decode(errors="replace"), b":" in content, _decode_body(content)))
+    return result
 
 
-def _body(text: bytes) -> bytes | None:
+def _decode_body(content: bytes) -> bytes | None:
     try:
-        return base64.b64decode(b"".join(text.split()), validate=True)
-    except (ValueError, binascii.Error):
+        return base64.b64decode(b"".join(content.split()), validate=True)
+    except ValueError:
         return None

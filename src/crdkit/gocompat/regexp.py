@@ -1,23 +1,29 @@
-"""Patterns as Go's regexp package takes them: the same language as RE2, told in Go's words where it is broken."""
+"""Regular expressions with the syntax and error messages of Go's regexp package, run by RE2.
+
+RE2 holds the GIL while it compiles, so patterns have lower size limits than in Go.
+"""
 
 from __future__ import annotations
 
-import functools
 import re
 from typing import Any, Final
 
 import re2
 
-PROGRAM_BYTES: Final = 256 << 20
-"""How large RE2 may let a pattern's program grow. Go has no such limit within the repeat counts that both allow."""
-GREATEST_DEPTH: Final = 1000
+from crdkit.gocompat.lru import LRUCache
 
-_REMEMBERED: Final = 1024
+PROGRAM_BYTES: Final = 24 << 20
+r"""RE2's memory limit per pattern. It allows ``\pL{1,1000}``, the largest repetition of a Unicode class."""
+_MAX_LENGTH: Final = 128 << 10
+_MAX_UNICODE_CLASSES: Final = 500
+_MAX_DEPTH: Final = 1000
+_INSTRUCTION_BYTES: Final = 16
+
 _OPTIONS: Final = re2.Options()
 _OPTIONS.log_errors = False
 _OPTIONS.max_mem = PROGRAM_BYTES
 
-_WORDS: Final = {
+_GO_MESSAGES: Final = {
     "missing )": "missing closing )",
     "unexpected )": "unexpected )",
     "missing ]": "missing closing ]",
@@ -30,34 +36,37 @@ _WORDS: Final = {
     "invalid character class range": "invalid character class range",
     "invalid named capture group": "invalid named capture",
 }
-"""RE2's words for a fault, and Go's."""
+_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()]", re.DOTALL)
+"""A quoted literal, an escape, a character class or a parenthesis."""
 
-_TOO_DEEP: Final = "expression nests too deeply"
-_TOO_LARGE: Final = "expression too large"
-_SYMBOL: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:.*?:\]|\\.|[^\]\\])*\]|.", re.DOTALL)
-_LOOKBEHINDS: Final = ("(?<=", "(?<!")
+_cache: Final[LRUCache[str, Any]] = LRUCache(32 << 20)
 
 
 class PatternError(ValueError):
-    """Go does not compile the pattern; ``str()`` is its text."""
+    """A pattern does not compile. The message is Go's."""
+
+    def __init__(self, problem: str, fragment: str) -> None:
+        super().__init__(f"error parsing regexp: {problem}: `{fragment}`")
 
 
-@functools.lru_cache(maxsize=_REMEMBERED)
 def compile_pattern(pattern: str) -> Any:
-    """RE2's compiled pattern. Raises `PatternError` where Go does not compile it."""
-    fault = _foreign_syntax(pattern)
-    if not fault:
+    """Return the compiled RE2 pattern, from a cache if possible. Raises `PatternError`."""
+    if (compiled := _cache.get(pattern)) is None:
+        _check_before_compiling(pattern)
         try:
-            return re2.compile(pattern, _OPTIONS)
+            compiled = re2.compile(pattern, _OPTIONS)
         except re2.error as error:
-            told = error.args[0]
-            fault = _translate(told.decode() if isinstance(told, bytes) else str(told), pattern)
-    msg = f"error parsing regexp: {fault}"
-    raise PatternError(msg)
+            message = error.args[0]
+            raise _go_error(
+                message.decode(errors="replace") if isinstance(message, bytes) else message, pattern
+            ) from error
+        re2.purge()  # its own cache is not bounded in bytes
+        _cache.put(pattern, compiled, (16 << 10) + (len(pattern) + compiled.programsize) * _INSTRUCTION_BYTES)
+    return compiled
 
 
 def compile_error(pattern: str) -> str:
-    """What Go's error says where it does not compile the pattern, or "" where it does."""
+    """Return Go's error message for an invalid pattern, or an empty string for a valid one."""
     try:
         compile_pattern(pattern)
     except PatternError as error:
@@ -65,32 +74,27 @@ def compile_error(pattern: str) -> str:
     return ""
 
 
-def _foreign_syntax(pattern: str) -> str:
-    r"""What RE2 takes and Go does not: single bytes (``\C``) and nesting without end."""
-    if r"\C" not in pattern and pattern.count("(") < GREATEST_DEPTH:
-        return ""
+def _check_before_compiling(pattern: str) -> None:
+    r"""Reject oversized patterns, and the syntax that RE2 accepts but Go does not: ``\C`` and very deep nesting."""
+    # RE2 expands each Unicode class, and scans the rest of the pattern for the end of each unclosed "[:".
+    slow_to_parse = pattern.lower().count(r"\p") + pattern[pattern.rfind(":]") + 1 :].count("[:") // 2
+    if len(pattern) > _MAX_LENGTH or slow_to_parse > _MAX_UNICODE_CLASSES:
+        raise PatternError("expression too large", pattern)
     depth = deepest = 0
-    for match in _SYMBOL.finditer(pattern):
-        symbol = match.group()
-        if symbol == r"\C":
-            return r"invalid escape sequence: `\C`"
-        depth += (symbol == "(") - (symbol == ")")
+    for token in _TOKEN.findall(pattern):
+        if token == r"\C":
+            raise PatternError("invalid escape sequence", token)
+        depth += (token == "(") - (token == ")")
         deepest = max(deepest, depth)
-    return f"{_TOO_DEEP}: `{pattern}`" if deepest >= GREATEST_DEPTH and depth == 0 else ""
+    if deepest >= _MAX_DEPTH and depth == 0:
+        raise PatternError("expression nests too deeply", pattern)
 
 
-def _translate(fault: str, pattern: str) -> str:
-    words, _, part = fault.partition(": ")
-    if part in _LOOKBEHINDS:
-        return f"{_WORDS['invalid named capture group']}: `{_named_capture(pattern, part)}`"
-    if not part and words not in _WORDS:
-        part = pattern
-    told = _WORDS.get(words, _TOO_LARGE)
-    return f"{told}: `{part}`"
-
-
-def _named_capture(pattern: str, opening: str) -> str:
-    """Go reads a look-behind as a group's name: up to the next ``>``, or all the rest."""
-    rest = pattern[pattern.index(opening) :]
-    end = rest.find(">")
-    return rest if end < 0 else rest[: end + 1]
+def _go_error(re2_message: str, pattern: str) -> PatternError:
+    problem, _, fragment = re2_message.partition(": ")
+    if fragment in ("(?<=", "(?<!"):  # Go parses a lookbehind as the name of a group
+        name, bracket, _ = pattern[pattern.index(fragment) :].partition(">")
+        return PatternError("invalid named capture", name + bracket)
+    if problem in _GO_MESSAGES:
+        return PatternError(_GO_MESSAGES[problem], fragment)
+    return PatternError("expression too large", fragment or pattern)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import functools
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
 from crdkit.gocompat import fmt
+from crdkit.gocompat.lru import cache_short_strings
 
 
 class TimeError(ValueError):
@@ -17,30 +17,33 @@ class TimeError(ValueError):
 _RFC3339: Final = re.compile(r"(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)\Z", re.ASCII)
 LAYOUT: Final = "2006-01-02T15:04:05Z07:00"
 MICRO_LAYOUT: Final = "2006-01-02T15:04:05.000000Z07:00"
-_LAYOUT_PARTS: Final = (
-    (re.compile(r"\d{4}", re.ASCII), "2006"), (re.compile("-"), "-"), (re.compile(r"\d\d", re.ASCII), "01"), (re.compile("-"), "-"),
-    (re.compile(r"\d\d", re.ASCII), "02"), (re.compile("T"), "T"), (re.compile(r"\d\d", re.ASCII), "15"), (re.compile(":"), ":"),
-    (re.compile(r"\d\d", re.ASCII), "04"), (re.compile(":"), ":"), (re.compile(r"\d\d(?:[.,]\d+)?", re.ASCII), "05"),
-    (re.compile(r"Z|[+-]\d\d:\d\d", re.ASCII), "Z07:00"),
-)  # fmt: skip
-_MICRO_PARTS: Final = (
+_TWO_DIGITS: Final = re.compile("[0-9]{2}").match
+_PART_MATCHERS: Final = {
+    "2006": re.compile("[0-9]{4}").match,
+    "05": re.compile("[0-9]{2}(?:[.,][0-9]+)?").match,
+    ".000000": re.compile("[.,][0-9]{6}").match,
+    "Z07:00": re.compile("Z|[+-][0-9]{2}:[0-9]{2}").match,
+    **{separator: re.compile(separator).match for separator in "-T:"},
+}
+_LAYOUT_PARTS: Final = [
+    (_PART_MATCHERS.get(part, _TWO_DIGITS), part)
+    for part in ("2006", "-", "01", "-", "02", "T", "15", ":", "04", ":", "05", "Z07:00")
+]
+_MICRO_PARTS: Final = [
     *_LAYOUT_PARTS[:-2],
-    (re.compile(r"\d\d", re.ASCII), "05"),
-    (re.compile(r"[.,]\d{6}", re.ASCII), ".000000"),
+    (_TWO_DIGITS, "05"),
+    (_PART_MATCHERS[".000000"], ".000000"),
     _LAYOUT_PARTS[-1],
-)
+]
 _MICRO_DIGITS: Final = 6
-_SHORT: Final = len(MICRO_LAYOUT)
-_MOST_KEPT: Final = 256
-"""So many times of up to that length are remembered: those in an object are mostly a few, and are read again with each change of it."""
 
 
 def _time_error(text: str, layout: str) -> TimeError:
     """time.Parse's text for a time that does not look like one, or does not exist."""
     rest = text
     begin = f"parsing time {fmt.quote(text)} as {fmt.quote(layout)}: "
-    for pattern, part in _MICRO_PARTS if layout == MICRO_LAYOUT else _LAYOUT_PARTS:
-        match = pattern.match(rest)
+    for matcher, part in _MICRO_PARTS if layout == MICRO_LAYOUT else _LAYOUT_PARTS:
+        match = matcher(rest)
         if match is None:
             return TimeError(f"{begin}cannot parse {fmt.quote(rest)} as {fmt.quote(part)}")
         rest = rest[match.end() :]
@@ -76,13 +79,15 @@ def _parse_time(text: str, layout: str) -> datetime:
 
 def canonical(text: str, layout: str = LAYOUT) -> str:
     """The time in UTC, as a field of that layout is written. Raises `TimeError`."""
-    return _kept(text, layout) if len(text) <= _SHORT else _canonical(text, layout)
+    return _canonical_seconds(text) if layout == LAYOUT else _canonical(text, layout)
+
+
+@cache_short_strings
+def _canonical_seconds(text: str) -> str:
+    return _canonical(text, LAYOUT)
 
 
 def _canonical(text: str, layout: str) -> str:
     moment = _parse_time(text, layout)
     written = f"{moment.year:04d}-{moment:%m-%dT%H:%M:%S}"
     return f"{written}.{moment.microsecond:06d}Z" if layout == MICRO_LAYOUT else f"{written}Z"
-
-
-_kept = functools.lru_cache(maxsize=_MOST_KEPT)(_canonical)

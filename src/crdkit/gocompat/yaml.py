@@ -1,162 +1,98 @@
-"""YAML 1.1 as sigs.k8s.io/yaml reads it: the first document, with what Kubernetes' Go library makes of scalars.
+"""YAML decoding as in sigs.k8s.io/yaml, which converts the first document to JSON.
 
-Unlike YAML 1.1 proper: dates and base-60 numbers stay text, ``0o10`` is octal; keys become the text of their value. What is read is
-written as JSON and read again, so that a whole number is an integer however it was spelled: ``1.0`` and ``1e3`` are, up to int64.
+Keys become strings, and whole numbers such as ``1.0`` and ``1e3`` become integers. Values are built from libyaml's
+events: its own tree builder overflows the C stack on deep input in some PyYAML releases.
 """
 
 from __future__ import annotations
 
+import copy
 import math
 import re
-from collections.abc import Iterable
-from decimal import Decimal
 from typing import Any, Final, NamedTuple
 
 import yaml as pyyaml
 
-from crdkit.gocompat import fmt, json, nesting, numeric
+from crdkit.gocompat import fmt, json, numeric
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.nesting import MAX_DEPTH
-from crdkit.meta.types import Json, JsonObject
+from crdkit.gocompat.yaml_scalars import YamlError, format_non_finite, resolve, resolve_tagged
 
-_Base: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
-_WORDS: Final[dict[str, Json]] = {
-    **dict.fromkeys(("y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"), True),
-    **dict.fromkeys(("n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"), False),
-    **dict.fromkeys(("", "~", "null", "Null", "NULL")),
-    **dict.fromkeys((".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"), math.inf),
-    **dict.fromkeys(("-.inf", "-.Inf", "-.INF"), -math.inf),
-    **dict.fromkeys((".nan", ".NaN", ".NAN"), math.nan),
-}
-"""Plain scalars that are no texts, beside numbers."""
-_float_form: Final = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?").fullmatch
-_integer_form: Final = re.compile(r"[-+]?(0b[01_]+|0o?[0-7_]+|0x[0-9a-fA-F_]+|[0-9][0-9_]*)").fullmatch
-_anchor: Final = re.compile(r"&([-\w]+)").match
-_may_have_anchors: Final = re.compile(r"&[-\w]").search
-_may_differ_in_yaml: Final = re.compile(rb"[^ -~]| :|\\u[dD][89a-fA-F]").search
-"""What ends lines or is not ASCII, blanks before a colon, which count for the length of a key, and halves of characters."""
-_has_float = re.compile(rb"[:,\[\s]-?\d+[.eE]").search
-_DIGITS: Final = bytes.maketrans(b"123456789E", b"000000000e")
-_SMALLER_THAN_LIMITS: Final = 1000
-"""A text of that many bytes has no key that is too long for YAML (1024 bytes, as written), and no 1000 levels."""
-_SHORT_KEY: Final = 160
-_LARGER_THAN_INT64: Final = 1e19
-_LEVELS_OF_YAML: Final = 900
-_TEXT: Final = "tag:yaml.org,2002:str"
-_MERGE: Final = "<<"
+__all__ = ["Document", "YamlError", "decode", "read"]
+
+_Parser: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
 _TOO_DEEP: Final = "yaml: exceeded max depth"
-_TOO_DEEP_FOR_LIBYAML: Final = "exceeded maximum nesting depth"
-
-nesting.raise_recursion_limit()
-
-
-class YamlError(ValueError):
-    """The text is no YAML that can be JSON; the message is that of the Go library."""
-
-
-class _Loader(_Base):  # type: ignore[misc]
-    """Leaves it to `resolve` what a plain scalar stands for: its tag is None, that of other scalars without a tag is that of texts."""
-
-    def resolve(self, kind: type, value: str, implicit: tuple[bool, bool]) -> str | None:
-        del value
-        return _TEXT if kind is pyyaml.ScalarNode and not implicit[0] else None
-
-    def descend_resolver(self, current_node: Any, current_index: Any) -> None:
-        """No tag depends on its place."""
-
-    def ascend_resolver(self) -> None:
-        """No tag depends on its place."""
+_NODE_BYTES: Final = 4
+"""The approximate JSON punctuation per value."""
+_DIFFERS_IN_YAML: Final = re.compile(rb"[^ -~]| :|\\u[dD][89a-fA-F]")
+"""Line breaks, non-ASCII bytes, spaces after a key and surrogates, for which YAML has other rules than JSON."""
+_SAFE_KEY_LENGTH: Final = 160
+_SAFE_DEPTH: Final = 900
+"""Within these bounds, JSON cannot hit libyaml's limits of 1,024 bytes per escaped key and 1,000 levels."""
 
 
 class Document(NamedTuple):
-    """A document as read. ``node`` is what it was composed of, whose marks tell lines (from 0); None for an empty text."""
+    """A decoded document, with messages such as ``line 7: key "a" already set in map`` for its duplicate keys."""
 
-    value: Json
+    value: Any
     duplicates: list[str]
-    node: Any
+    source: str
+
+    @property
+    def node(self) -> Any:
+        """PyYAML's node tree, parsed on demand for its line numbers; None if PyYAML cannot build one."""
+        try:
+            return next(pyyaml.compose_all(self.source, _Parser), None)
+        except pyyaml.YAMLError:  # a redefined anchor, for example
+            return None
 
 
-def decode(data: bytes) -> tuple[Json, list[str]]:
-    """The value of the first document, and which keys were given twice: ``line 7: key "a" already set in map``.
+def decode(data: bytes) -> tuple[Any, list[str]]:
+    """Return the value and the duplicate keys of the first document. Raises `YamlError`.
 
-    Raises `YamlError`. Takes milliseconds for every 10 KB, unless it is JSON: call it in a worker thread where the text is long.
+    This takes milliseconds per 10 kB, except for single-line JSON, which is what most clients send to apply.
     """
-    value = decode_json(data)
-    if value is not None:
-        return value, []
-    value, duplicates, _ = read(data)
-    return value, duplicates
+    line = data.rstrip(b"\n")
+    if line.startswith(b"{") and not _DIFFERS_IN_YAML.search(line):
+        try:
+            value, duplicates = json.decode_strict(line)
+        except JsonError:
+            return read(data)[:2]
+        if not duplicates and _normalize_json(value, 0):
+            return value, []
+    return read(data)[:2]
 
 
-def decode_json(data: bytes) -> JsonObject | None:
-    """The object, if the text is JSON that reads the same as YAML, without fields that are there twice; else None."""
-    data = data.rstrip(b"\n")
-    if not data.startswith(b"{") or _may_differ_in_yaml(data):
-        return None
-    try:
-        value, problems = json.decode_strict(data)
-    except JsonError:
-        return None
-    if problems or (len(data) > _SMALLER_THAN_LIMITS and not _is_within_limits(value, _LEVELS_OF_YAML)):
-        return None
-    found: JsonObject = value if not _may_hold_floats(data) else _with_integers(value)
-    return found
-
-
-def _may_hold_floats(data: bytes) -> bool:
-    digits = data.translate(_DIGITS)
-    return (b"0." in digits or b"0e" in digits) and _has_float(data) is not None
-
-
-def _with_integers(value: Json) -> Json:
-    """A value whose whole numbers are integers."""
-    if value.__class__ is dict:
-        return {key: _with_integers(child) for key, child in value.items()}
-    if value.__class__ is list:
-        return [_with_integers(item) for item in value]
-    return _number_read_again(value) if value.__class__ is float else value
-
-
-def _is_within_limits(value: Json, levels: int) -> bool:
-    """Whether the keys of a value are short enough for YAML, and it nests no deeper than that."""
-    if value.__class__ is dict:
-        if max(map(len, value), default=0) > _SHORT_KEY:
+def _normalize_json(container: Any, depth: int) -> bool:
+    """Convert whole floats to integers in place. Returns False if the value may exceed a limit of libyaml."""
+    is_map = type(container) is dict
+    if depth > _SAFE_DEPTH or (is_map and max(map(len, container), default=0) > _SAFE_KEY_LENGTH):
+        return False
+    for key, child in container.items() if is_map else enumerate(container):
+        if type(child) is float:
+            container[key] = _json_number(child)
+        elif type(child) in (dict, list) and not _normalize_json(child, depth + 1):
             return False
-        below: Iterable[Json] = value.values()
-    elif value.__class__ is list:
-        below = value
-    else:
-        return True
-    return levels > 0 and all(_is_within_limits(child, levels - 1) for child in below)
+    return True
 
 
 def read(data: bytes) -> Document:
-    """The first document with its nodes. Raises `YamlError`."""
+    """Decode the first document with the YAML parser. Raises `YamlError`."""
     try:
-        text = data.decode("utf-8")
+        source = data.decode("utf-8")
     except UnicodeDecodeError as error:
-        msg = "yaml: invalid leading UTF-8 octet" if error.start == 0 else "yaml: control characters are not allowed"
-        raise YamlError(msg) from error
-    loader = _Loader(text)
+        problem = "invalid leading UTF-8 octet" if error.start == 0 else "control characters are not allowed"
+        raise YamlError(f"yaml: {problem}") from error
     try:
-        if not loader.check_node():
-            return Document(None, [], None)
-        node = loader.get_node()
+        return _Decoder(source).document()
     except pyyaml.YAMLError as error:
-        raise YamlError(_scanner_text(error)) from error
-    finally:
-        loader.dispose()
-    reader = _AliasReader(text) if _may_have_anchors(text) else _Reader(text)
-    try:
-        return Document(reader.value(node), reader.duplicates, node)
-    except RecursionError as error:
-        raise YamlError(_TOO_DEEP) from error
+        raise YamlError(_syntax_message(error)) from error
 
 
-def _scanner_text(error: pyyaml.YAMLError) -> str:
-    """The Go port tells a line only past the first, and counts those of its parser one lower than those of its scanner."""
+def _syntax_message(error: pyyaml.YAMLError) -> str:
+    """Return Go's message, which omits line 0 and counts from 1 for scanner errors but from 0 for parser errors."""
     problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
-    if problem == _TOO_DEEP_FOR_LIBYAML:
+    if problem == "exceeded maximum nesting depth":
         return _TOO_DEEP
     marks = (getattr(error, "context_mark", None), getattr(error, "problem_mark", None))
     line = next((mark.line for mark in marks if mark is not None and mark.line), 0)
@@ -165,168 +101,138 @@ def _scanner_text(error: pyyaml.YAMLError) -> str:
     return f"yaml: line {line}: {problem}" if line else f"yaml: {problem}"
 
 
-class _Reader:
-    """Turns the nodes of a text without aliases into JSON values."""
+class _Anchor(NamedTuple):
+    """An anchored value, and the nodes, bytes and levels that each alias of it adds to the document."""
 
-    def __init__(self, text: str) -> None:
-        self._text = text
-        self.duplicates: list[str] = []
+    value: Any
+    nodes: int
+    size: int
+    height: int
 
-    def value(self, node: Any) -> Json:
-        if type(node) is pyyaml.ScalarNode:
-            value = node.value if node.tag == _TEXT else resolve(node.value)
-            return _number_read_again(value) if value.__class__ is float else value
-        return self._mapping(node) if type(node) is pyyaml.MappingNode else [self.value(item) for item in node.value]
 
-    def _mapping(self, node: Any) -> dict[str, Json]:
-        fields: dict[str, Json] = {}
-        merged: set[str] = set()
-        for key_node, value_node in node.value:
-            if key_node.value == _MERGE and _is_merge(key_node):
-                self._merge(fields, merged, value_node)
-                continue
-            key = self._key(key_node, value_node)
-            if key in fields:
-                told = fmt.go_syntax(_scalar(key_node))
-                self.duplicates.append(f"line {key_node.start_mark.line + 1}: key {told} already set in map")
-            fields[key] = self.value(value_node)
+class _Decoder:
+    """Builds a value from parser events, limiting its depth and the expansion of aliases."""
+
+    def __init__(self, source: str) -> None:
+        self._source = source
+        self._next = _Parser(source).get_event
+        self._duplicates: list[str] = []
+        self._anchors: dict[str, _Anchor | None] = {}
+        self._nodes = self._aliased_nodes = self._size = self._deepest = 0
+        self._error = ""
+        # Go counts only nodes, which lets aliases of one long string fill the memory.
+        self._alias_bytes_left = min(max(128 << 10, 16 * len(source)), 3 << 20)
+
+    def document(self) -> Document:
+        self._next()  # the start of the stream
+        value = None
+        if isinstance(self._next(), pyyaml.DocumentStartEvent):
+            value = self._value(self._next(), 0)
+            self._next()  # the end of the document, or a syntax error
+        if self._error:
+            raise YamlError(self._error)
+        return Document(value, self._duplicates, self._source)
+
+    def _defer_error(self, message: str) -> None:
+        """Record an error and continue, since a later syntax error takes precedence."""
+        self._error = self._error or message
+
+    def _value(self, event: Any, depth: int) -> Any:
+        value = self._node(event, depth)
+        if type(value) is not float:
+            return value
+        if not math.isfinite(value):
+            self._defer_error(f"json: unsupported value: {fmt.format_float(value)}")
+        return _json_number(value)
+
+    def _node(self, event: Any, depth: int) -> Any:
+        if event.anchor is None:
+            return self._content(event, depth)
+        if isinstance(event, pyyaml.AliasEvent):
+            return self._alias(event.anchor, depth)
+        nodes, size, deepest = self._nodes, self._size, self._deepest
+        self._anchors[event.anchor], self._deepest = None, depth
+        value = self._content(event, depth)
+        if self._anchors[event.anchor] is None:  # unless the name was redefined inside the value
+            self._anchors[event.anchor] = _Anchor(value, self._nodes - nodes, self._size - size, self._deepest - depth)
+        self._reach(deepest)
+        return value
+
+    def _alias(self, name: str, depth: int) -> Any:
+        if name not in self._anchors:
+            raise YamlError(f"yaml: unknown anchor '{name}' referenced")
+        anchor = self._anchors[name]
+        if anchor is None:
+            raise YamlError(f"yaml: anchor '{name}' value contains itself")
+        self._reach(depth + anchor.height)
+        self._nodes += 1 + anchor.nodes
+        self._aliased_nodes += anchor.nodes
+        self._size += anchor.size
+        self._alias_bytes_left -= anchor.size + anchor.nodes * _NODE_BYTES
+        if self._alias_bytes_left < 0 or (self._nodes > 1000 and self._aliased_nodes > 0.99 * self._nodes):
+            raise YamlError("yaml: document contains excessive aliasing")
+        return copy.deepcopy(anchor.value)
+
+    def _reach(self, depth: int) -> None:
+        if depth > MAX_DEPTH:
+            raise YamlError(_TOO_DEEP)
+        self._deepest = max(self._deepest, depth)
+
+    def _content(self, event: Any, depth: int) -> Any:
+        self._nodes += 1
+        if isinstance(event, pyyaml.ScalarEvent):
+            self._size += len(event.value)
+            if event.tag:
+                return resolve_tagged(event.value, event.tag)
+            return event.value if event.style else resolve(event.value)
+        self._reach(depth + 1)
+        if isinstance(event, pyyaml.MappingStartEvent):
+            return self._mapping(depth + 1)
+        items = []
+        while not isinstance(item := self._next(), pyyaml.SequenceEndEvent):
+            items.append(self._value(item, depth + 1))
+        return items
+
+    def _mapping(self, depth: int) -> dict[str, Any]:
+        fields: dict[str, Any] = {}
+        while not isinstance(key_event := self._next(), pyyaml.MappingEndEvent):
+            key = self._node(key_event, depth)
+            value = self._value(value_event := self._next(), depth)
+            is_merge = key == "<<" and isinstance(key_event, pyyaml.ScalarEvent) and not key_event.style
+            for raw_key, child in self._merged_fields(value) if is_merge else ((key, value),):
+                name = raw_key if type(raw_key) is str else self._key_string(raw_key, child)
+                if name in fields and not self._error:
+                    line = value_event.start_mark.line + 1
+                    self._duplicates.append(f"line {line}: key {fmt.go_syntax(raw_key)} already set in map")
+                fields[name] = child
         return fields
 
-    def _merge(self, fields: dict[str, Json], merged: set[str], node: Any) -> None:
-        sources = node.value if isinstance(node, pyyaml.SequenceNode) else [node]
-        if not all(isinstance(source, pyyaml.MappingNode) for source in sources):
-            msg = "yaml: map merge requires map or sequence of maps as the value"
-            raise YamlError(msg)
-        for source in reversed(sources):
-            for key, value in self.value(source).items():
-                if key not in fields or key in merged:
-                    fields[key] = value
-                    merged.add(key)
+    def _merged_fields(self, value: Any) -> list[tuple[str, Any]]:
+        """Return the fields that a ``<<`` key adds, ordered so that the first map wins."""
+        maps = value if type(value) is list else [value]
+        if all(type(item) is dict for item in maps):
+            return [field for item in reversed(maps) for field in item.items()]
+        self._defer_error("yaml: map merge requires map or sequence of maps as the value")
+        return []
 
-    def _key(self, node: Any, value_node: Any) -> str:
-        if type(node) is not pyyaml.ScalarNode:
-            msg = f"yaml: invalid map key: {self._shown(node)}"
-            raise YamlError(msg)
-        value = _scalar(node)
-        if type(value) is str:
-            return value
-        if isinstance(value, bool):
-            return "true" if value else "false"
-        if value is None:
-            msg = f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {self._shown(value_node)}"
-            raise YamlError(msg)
-        if isinstance(value, float):
-            return fmt.format_float(value)
-        return str(value)
-
-    def _shown(self, node: Any) -> str:
-        """A value in Go's syntax, as it is before keys become texts."""
-        value = self.value(node)
-        return (
-            "<nil>"
-            if value is None
-            else fmt.go_syntax(value).replace("map[string]interface {}", "map[interface {}]interface {}")
-        )
+    def _key_string(self, key: Any, value: Any) -> str:
+        if isinstance(key, int | float):
+            return fmt.format_value(key) if math.isfinite(key) else format_non_finite(key)
+        if not self._error:
+            self._error = (
+                f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {_go_syntax(value)}"
+                if key is None
+                else f"yaml: invalid map key: {_go_syntax(key)}"
+            )
+        return ""
 
 
-class _AliasReader(_Reader):
-    """The same for texts with aliases, counting what these repeat."""
-
-    def __init__(self, text: str) -> None:
-        super().__init__(text)
-        self._read = 0
-        self._repeated = 0
-        self._open: set[int] = set()
-        self._seen: set[int] = set()
-        self._in_alias = 0
-
-    def value(self, node: Any) -> Json:
-        self._count(node)
-        if type(node) is pyyaml.ScalarNode:
-            return super().value(node)
-        key = id(node)
-        if len(self._open) >= MAX_DEPTH:  # what is repeated nests deeper than the text does
-            raise YamlError(_TOO_DEEP)
-        if key in self._open:
-            found = _anchor(self._text, node.start_mark.index)
-            msg = f"yaml: anchor '{found[1] if found else ''}' value contains itself"
-            raise YamlError(msg)
-        alias = key in self._seen
-        self._seen.add(key)
-        self._open.add(key)
-        self._in_alias += alias
-        try:
-            return super().value(node)
-        finally:
-            self._open.remove(key)
-            self._in_alias -= alias
-
-    def _count(self, node: Any) -> None:
-        self._read += 1
-        self._repeated += bool(self._in_alias) or id(node) in self._seen
-        if self._repeated > 100 and self._read > 1000 and self._repeated / self._read > _alias_share(self._read):
-            msg = "yaml: document contains excessive aliasing"
-            raise YamlError(msg)
+def _go_syntax(value: Any) -> str:
+    """Format a value with the Go types that it has before its keys are converted to strings."""
+    return "<nil>" if value is None else fmt.go_syntax(value).replace("map[string]", "map[interface {}]")
 
 
-def _alias_share(read: int) -> float:
-    """How much of what is read may stem from aliases: nearly all of a small text, a tenth of a large one."""
-    low, high = 400_000, 4_000_000
-    if read <= low:
-        return 0.99
-    if read >= high:
-        return 0.10
-    return 0.99 - 0.89 * (read - low) / (high - low)
-
-
-def _is_merge(node: Any) -> bool:
-    return isinstance(node, pyyaml.ScalarNode) and node.value == _MERGE and not node.style
-
-
-def _number_read_again(value: float) -> int | float:
-    """A number as it comes out of JSON: Go writes large ones with as few digits as tell them from others, and zeros."""
-    if not math.isfinite(value):
-        msg = f"json: unsupported value: {fmt.format_float(value)}"
-        raise YamlError(msg)
-    if not value.is_integer() or abs(value) >= _LARGER_THAN_INT64:
-        return value
-    number = int(Decimal(repr(value)))
-    return number if -(2**63) <= number < 2**63 else value
-
-
-def _scalar(node: Any) -> Json:
-    return node.value if node.tag == _TEXT else resolve(node.value)
-
-
-def resolve(text: str) -> Json:
-    """What a plain scalar stands for."""
-    if text in _WORDS:
-        return _WORDS[text]
-    if text[0] in "+-.0123456789":
-        return _number(text)
-    return text
-
-
-def _number(text: str) -> Json:
-    if _integer_form(text):
-        number = _integer(text.replace("_", ""))
-        if number is not None and -(2**63) <= number < 2**64:
-            return number if number < 2**63 else float(number)
-    if _float_form(text.replace("_", "")):
-        number_text = text.replace("_", "")
-        value = float(number_text)
-        return value if math.isfinite(value) else text
-    return text
-
-
-def _integer(text: str) -> int | None:
-    sign, digits = (-1, text[1:]) if text[0] == "-" else (1, text.removeprefix("+"))
-    prefix = digits[:2].lower()
-    try:
-        if prefix in ("0x", "0b", "0o"):
-            return sign * int(digits, 0)
-        if len(digits) > 1 and digits[0] == "0":
-            return sign * int(digits, 8)
-        return sign * numeric.parse_decimal(digits)
-    except ValueError:
-        return None
+def _json_number(value: float) -> int | float:
+    """Return a float as it is decoded from the JSON that Go writes for it."""
+    number = numeric.round_trip(value)
+    return number if number >= -(2**63) else value

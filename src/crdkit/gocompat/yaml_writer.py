@@ -1,91 +1,65 @@
-"""YAML as sigs.k8s.io/yaml writes it: keys sorted, text quoted only where it would be read as something else, folded at 80 columns."""
+"""YAML encoding as in sigs.k8s.io/yaml: sorted keys, quotes only where needed, and lines folded at 80 columns."""
 
 from __future__ import annotations
 
 import math
 import re
+from collections.abc import Iterator
 from typing import Any, Final
 
 import yaml as pyyaml
 
-from crdkit.gocompat import fmt, numeric, yaml
-from crdkit.meta.types import Json
+from crdkit.gocompat import fmt, numeric
+from crdkit.gocompat.yaml_scalars import format_non_finite, is_timestamp, resolve
 
-_Base: Any = getattr(pyyaml, "CSafeDumper", pyyaml.SafeDumper)
-_sexagesimal = re.compile(r"[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?").fullmatch
-_timestamp = re.compile(
-    r"\d{4}-\d{1,2}-\d{1,2}(?:[Tt ]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d*)?(?:Z|[-+]\d\d:\d\d)?)?"
-).fullmatch
-_number_in_key = re.compile(r"\d+|\D").findall
-_LARGEST_FIXED: Final = 6
-_SCALAR: Final = "tag:yaml.org,2002:str"
-_TAGS: Final[dict[type, str]] = {
-    pyyaml.MappingNode: "tag:yaml.org,2002:map",
-    pyyaml.SequenceNode: "tag:yaml.org,2002:seq",
-}
-_CONSTANTS: Final[dict[object, str]] = {None: "null", True: "true", False: "false"}
+_Emitter: Any = getattr(pyyaml, "CSafeDumper", pyyaml.SafeDumper)
+_BASE_60: Final = re.compile(r"[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?")
+_KEY_PARTS: Final = re.compile(r"\d+|\D")
 
 
-def encode(value: Json) -> bytes:
-    """Write a value. Takes milliseconds for every 10 KB: call it in a worker thread where the value is large."""
-    text: bytes = pyyaml.dump(
-        _sorted(value), Dumper=_Writer, default_flow_style=False, sort_keys=False, allow_unicode=True, encoding="utf-8"
-    )
-    return text.removesuffix(b"...\n")
+def encode(value: Any) -> bytes:
+    """Encode a JSON value as YAML. This takes milliseconds per 10 kB, so use a worker thread for large values."""
+    document: str = pyyaml.emit(_document(value), Dumper=_Emitter, allow_unicode=True)
+    return (document.removesuffix("...\n") if document.endswith("\n...\n") else document).encode()
 
 
-class _Writer(_Base):  # type: ignore[misc]  # chosen at run time
-    """Writes scalars as they are given: what needs quotes, so that it is read as text, is decided here and not by tags."""
-
-    def ignore_aliases(self, data: object) -> bool:
-        del data
-        return True
-
-    def resolve(self, kind: type, value: object, implicit: object) -> str:
-        del value, implicit
-        return _TAGS.get(kind, _SCALAR)
-
-
-def _sorted(value: Json) -> Json:
-    if isinstance(value, dict):
-        return {key: _sorted(value[key]) for key in sorted(value, key=_natural)}
-    if isinstance(value, list):
-        return [_sorted(item) for item in value]
-    return value
+def _document(value: Any) -> Iterator[pyyaml.Event]:
+    yield from (pyyaml.StreamStartEvent(), pyyaml.DocumentStartEvent())
+    pending = [value]
+    while pending:
+        item = pending.pop()
+        if isinstance(item, dict):
+            yield pyyaml.MappingStartEvent(None, None, implicit=True, flow_style=False)
+            pending.append(pyyaml.MappingEndEvent())
+            for key in sorted(item, key=_natural_order, reverse=True):
+                pending += item[key], key
+        elif isinstance(item, list):
+            yield pyyaml.SequenceStartEvent(None, None, implicit=True, flow_style=False)
+            pending += pyyaml.SequenceEndEvent(), *reversed(item)
+        else:
+            yield item if isinstance(item, pyyaml.Event) else _scalar(item)
+    yield from (pyyaml.DocumentEndEvent(), pyyaml.StreamEndEvent())
 
 
-def _natural(key: str) -> list[tuple[int, int, str]]:
-    """Go-yaml's order of keys: numbers within them by value, digits and signs before letters."""
+def _natural_order(key: str) -> list[tuple[int, int, str]]:
+    """Return go-yaml's sort key: numbers by value, then punctuation, then letters."""
     return [
         (0, numeric.parse_decimal(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part)
-        for part in _number_in_key(key)
+        for part in _KEY_PARTS.findall(key)
     ]
 
 
-def _write_text(writer: Any, text: str) -> Any:
-    style = "|" if "\n" in text else None if _is_plain(text) else '"'
-    return writer.represent_scalar(_SCALAR, text, style=style)
-
-
-def _is_plain(text: str) -> bool:
-    """Whether the text, unquoted, is read as that text."""
-    return isinstance(yaml.resolve(text), str) and not _sexagesimal(text) and not _timestamp(text)
-
-
-def _write_float(writer: Any, value: float) -> Any:
-    if math.isinf(value) or math.isnan(value):
-        text = ".nan" if math.isnan(value) else ".inf" if value > 0 else "-.inf"
+def _scalar(value: Any) -> pyyaml.ScalarEvent:
+    style = None
+    if isinstance(value, str):
+        style = "|" if "\n" in value else '"' if _needs_quotes(value) else None
+    elif value is None:
+        value = "null"
     else:
-        text = fmt.format_float(value, high=_LARGEST_FIXED)
-    return writer.represent_scalar(_SCALAR, text)
+        value = fmt.format_value(value) if math.isfinite(value) else format_non_finite(value)
+    return pyyaml.ScalarEvent(None, None, (True, True), value, style=style)
 
 
-def _write_constant(writer: Any, value: object) -> Any:
-    return writer.represent_scalar(_SCALAR, _CONSTANTS[value])
-
-
-_Writer.add_representer(str, _write_text)
-_Writer.add_representer(float, _write_float)
-_Writer.add_representer(bool, _write_constant)
-_Writer.add_representer(type(None), _write_constant)
-_Writer.add_representer(int, lambda writer, value: writer.represent_scalar(_SCALAR, str(value)))
+def _needs_quotes(string: str) -> bool:
+    """Return whether a YAML 1.1 parser would resolve the unquoted string to another type."""
+    return not isinstance(resolve(string), str) or bool(_BASE_60.fullmatch(string) or is_timestamp(string))

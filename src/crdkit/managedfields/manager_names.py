@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from crdkit.gocompat import fmt
 from crdkit.gocompat.lru import cache_short_strings
 
 UNKNOWN: Final = "unknown"
@@ -21,5 +20,5 @@ def manager_name(field_manager: str, user_agent: str) -> str:
 @cache_short_strings
 def _program_name(user_agent: str) -> str:
     """Return the printable characters before the first slash, truncated to 128 bytes."""
-    printable = "".join(filter(fmt.is_print, _SURROGATE.sub("\ufffd", user_agent.partition("/")[0])))
+    printable = "".join(filter(str.isprintable, _SURROGATE.sub("\ufffd", user_agent.partition("/")[0])))
     return printable.encode()[:_MAX_BYTES].decode(errors="ignore")

@@ -68,14 +68,8 @@ class FieldError:
 
 def format_value(value: Any, kube: KubeVersion) -> str:
     """How an error tells the value it is about."""
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    if isinstance(value, int):
-        return str(value)
-    if isinstance(value, float):
-        return fmt.format_float(value)
-    if isinstance(value, str):
-        return fmt.quote(value)
+    if isinstance(value, str | int | float):
+        return fmt.go_syntax(value)
     if kube.has(Feature.JSON_ERROR_VALUES):
         return fmt.to_json(value)
     return '"null"' if value is None else fmt.go_syntax(value)

@@ -47,8 +47,7 @@ def parse(text: str) -> FieldSelector:
             continue
         field, operator, value = _split_term(part)
         if not operator:
-            msg = f"invalid selector: '{text}'; can't understand '{part}'"
-            raise SelectorError(msg)
+            raise SelectorError(f"invalid selector: '{text}'; can't understand '{part}'")
         if field or value:
             terms.append(Term(field, _unescape(value), equal=operator != "!="))
     return FieldSelector(tuple(terms))
@@ -84,18 +83,15 @@ def _unescape(value: str) -> str:
     for char in value:
         if escaped:
             if char not in "\\,=":
-                msg = f"invalid field selector: invalid escape sequence: \\{char}"
-                raise SelectorError(msg)
+                raise SelectorError(f"invalid field selector: invalid escape sequence: \\{char}")
             out.append(char)
             escaped = False
         elif char == "\\":
             escaped = True
         elif char in ",=":
-            msg = f"invalid field selector: unescaped character in value: {ord(char)}"
-            raise SelectorError(msg)
+            raise SelectorError(f"invalid field selector: unescaped character in value: {ord(char)}")
         else:
             out.append(char)
     if escaped:
-        msg = "invalid field selector: invalid escape sequence: \\"
-        raise SelectorError(msg)
+        raise SelectorError("invalid field selector: invalid escape sequence: \\")
     return "".join(out)

@@ -11,13 +11,10 @@ from crdkit.meta import names
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 
-_SYMBOLS: Final = "=!(),><"
-_BLANKS: Final = " \t\r\n"
-_pieces: Final = re.compile(r"[=!(),><]+|[^=!(),>< \t\r\n]+").finditer
+_TOKEN: Final = re.compile(r"[=!]=|[=!(),><]|[^=!(),>< \t\r\n]+")
 _TOKENS: Final = frozenset((")", ",", "!", "==", "=", ">", "in", "<", "!=", "notin", "("))
 _OPERATORS: Final = ("in", "notin", "=", "==", "!=", "gt", "lt")
 _BINARY: Final = frozenset(("in", "notin", "=", "==", "!=", ">", "<"))
-_ERROR: Final = "\0error"
 _END: Final = "\0end"
 _NAME: Final = "\0name"
 
@@ -66,11 +63,10 @@ class LabelSelector:
 
 
 def _integer(text: str) -> int | None:
-    digits = text[1:] if text[:1] in ("+", "-") else text
-    if not (digits.isascii() and digits.isdigit()):
+    try:
+        return numeric.atoi(text)
+    except ValueError:
         return None
-    number = numeric.parse_decimal(text)
-    return number if -(2**63) <= number < 2**63 else None
 
 
 def parse(text: str, kube: KubeVersion) -> LabelSelector:
@@ -79,35 +75,9 @@ def parse(text: str, kube: KubeVersion) -> LabelSelector:
 
 
 def _scan(text: str) -> list[tuple[str, str]]:
-    """Tokens as (kind, literal); a symbol or keyword is its own kind. A NUL ends the text as it does in Go's lexer."""
-    tokens: list[tuple[str, str]] = []
-    for found in _pieces(text.partition("\0")[0]):
-        piece = found.group()
-        if piece in _TOKENS:
-            tokens.append((piece, piece))
-        elif piece[0] not in _SYMBOLS:
-            tokens.append((_NAME, piece))
-        else:
-            position = 0
-            while position < len(piece):
-                token, position = _symbol(piece, position)
-                tokens.append(token)
-    tokens.append((_END, ""))
-    return tokens
-
-
-def _symbol(text: str, position: int) -> tuple[tuple[str, str], int]:
-    """The longest run of symbols that is a token."""
-    start, found = position, ""
-    while position < len(text) and text[position] in _SYMBOLS:
-        position += 1
-        if text[start:position] in _TOKENS:
-            found = text[start:position]
-        elif found:
-            return (found, found), position - 1
-    if found:
-        return (found, found), position
-    return (_ERROR, f"error expected: keyword found '{text[start:position]}'"), position
+    """Return (kind, literal) tokens; a symbol or keyword is its own kind. As in Go, a NUL ends the input."""
+    literals = _TOKEN.findall(text.partition("\0")[0])
+    return [*((literal if literal in _TOKENS else _NAME, literal) for literal in literals), (_END, "")]
 
 
 class _Parser:
@@ -132,22 +102,18 @@ class _Parser:
             if kind == _END:
                 break
             if kind not in (_NAME, "!"):
-                msg = f"found '{literal}', expected: !, identifier, or 'end of string'"
-                raise SelectorError(msg)
+                raise SelectorError(f"found '{literal}', expected: !, identifier, or 'end of string'")
             try:
                 requirements.append(self._requirement())
             except SelectorError as error:
-                msg = f"unable to parse requirement: {error}"
-                raise SelectorError(msg) from error
+                raise SelectorError(f"unable to parse requirement: {error}") from error
             kind, literal = self._take()
             if kind == _END:
                 break
             if kind != ",":
-                msg = f"found '{literal}', expected: ',' or 'end of string'"
-                raise SelectorError(msg)
+                raise SelectorError(f"found '{literal}', expected: ',' or 'end of string'")
             if (after := self._peek())[0] not in (_NAME, "!"):
-                msg = f"found '{after[1]}', expected: identifier after ','"
-                raise SelectorError(msg)
+                raise SelectorError(f"found '{after[1]}', expected: identifier after ','")
         return LabelSelector(tuple(sorted(requirements, key=lambda requirement: requirement.key)))
 
     def _requirement(self) -> Requirement:
@@ -156,68 +122,53 @@ class _Parser:
         if absent:
             kind, key = self._take()
         if kind != _NAME:
-            msg = f"found '{key}', expected: identifier"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{key}', expected: identifier")
         if wrong := names.label_key(key, self._kube):
-            msg = f"<nil>: Invalid value: {fmt.quote(key)}: {'; '.join(wrong)}"
-            raise SelectorError(msg)
+            raise SelectorError(f"<nil>: Invalid value: {fmt.quote(key)}: {'; '.join(wrong)}")
         if absent:
             return Requirement(key, "!")
         if self._peek()[0] in (_END, ","):
             return Requirement(key, "exists")
         operator, literal = self._take(as_value=False)
         if operator not in _BINARY:
-            msg = f"found '{literal}', expected: {', '.join(_OPERATORS)}"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{literal}', expected: {', '.join(_OPERATORS)}")
         values = self._values() if operator in ("in", "notin") else {self._exact_value()}
         self._check(key, operator, sorted(values))
         return Requirement(key, operator, frozenset(values))
 
     def _check(self, key: str, operator: str, values: list[str]) -> None:
         if operator in (">", "<") and _integer(values[0]) is None:
-            msg = f"values[0]: Invalid value: {fmt.quote(values[0])}: for 'Gt', 'Lt' operators, the value must be an integer"
-            raise SelectorError(msg)
+            detail = "for 'Gt', 'Lt' operators, the value must be an integer"
+            raise SelectorError(f"values[0]: Invalid value: {fmt.quote(values[0])}: {detail}")
         for position, value in enumerate(values):
             if wrong := names.label_value(value, self._kube):
-                msg = f"values[{position}][{key}]: Invalid value: {fmt.quote(value)}: {'; '.join(wrong)}"
-                raise SelectorError(msg)
+                raise SelectorError(f"values[{position}][{key}]: Invalid value: {fmt.quote(value)}: {'; '.join(wrong)}")
 
     def _exact_value(self) -> str:
         if self._peek()[0] in (_END, ","):
             return ""
         kind, literal = self._take()
         if kind != _NAME:
-            msg = f"found '{literal}', expected: identifier"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{literal}', expected: identifier")
         return literal
 
     def _values(self) -> set[str]:
         kind, literal = self._take()
         if kind != "(":
-            msg = f"found '{literal}' expected: '('"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{literal}' expected: '('")
         kind, literal = self._peek()
         if kind == ")":
             self._take()
             return {""}
         if kind not in (_NAME, ","):
-            msg = f"found '{literal}', expected: ',', ')' or identifier"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{literal}', expected: ',', ')' or identifier")
         values = self._identifiers()
         if self._take()[0] != ")":
-            msg = f"found '{literal}', expected: ')'"
-            raise SelectorError(msg)
+            raise SelectorError(f"found '{literal}', expected: ')'")
         return values
 
     def _identifiers(self) -> set[str]:
         values: set[str] = set()
-        tokens, at = self._tokens, self._position
-        while (
-            tokens[at][0] == _NAME and tokens[at + 1][0] == "," and tokens[at + 2][0] == _NAME
-        ):  # there may be very many
-            values.add(tokens[at][1])
-            at += 2
-        self._position = at
         while True:
             kind, literal = self._take()
             after, after_literal = self._peek()
@@ -226,13 +177,11 @@ class _Parser:
                 if after == ")":
                     return values
                 if after != ",":
-                    msg = f"found '{after_literal}', expected: ',' or ')'"
-                    raise SelectorError(msg)
+                    raise SelectorError(f"found '{after_literal}', expected: ',' or ')'")
             elif kind == ",":
                 if not values or after in (")", ","):
                     values.add("")
                 if after == ")":
                     return values
             else:
-                msg = f"found '{literal}', expected: ',', or identifier"
-                raise SelectorError(msg)
+                raise SelectorError(f"found '{literal}', expected: ',', or identifier")

@@ -1,46 +1,44 @@
-"""What owners of fields may be called, in a request's options and in ``metadata.managedFields``."""
+"""Validation of field manager names and of the entries in ``metadata.managedFields``."""
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
-_LIMIT: Final = 128
-_SUBRESOURCE_LIMIT: Final = 256
+_MAX_NAME_BYTES: Final = 128
+_MAX_SUBRESOURCE_BYTES: Final = 256
 
 
-@functools.lru_cache(maxsize=256)
-def is_short(name: str) -> bool:
-    """Whether there is nothing wrong with the name of a manager, or of a subresource. A no may be wrong of the latter."""
-    return len(name.encode()) <= _LIMIT and all(map(fmt.is_print, name))
-
-
-def check_name(name: str, at: FieldPath | str, kube: KubeVersion) -> Iterator[FieldError]:
-    """A manager's name is short and printable."""
-    if is_short(name):
+def check_name(name: str, path: FieldPath | str, kube: KubeVersion) -> Iterator[FieldError]:
+    """Yield errors unless a field manager's name is printable and at most 128 bytes long."""
+    too_long = len(name.encode(errors="replace")) > _MAX_NAME_BYTES
+    if too_long:
+        yield errors.too_long(path, _MAX_NAME_BYTES, kube)
+    if name.isprintable():
         return
-    if len(name.encode()) > _LIMIT:
-        yield errors.too_long(at, _LIMIT, kube)
     position = 0
     for char in name:
-        if not fmt.is_print(char):
-            yield errors.invalid(at, name, f"invalid character {_unicode(char)} (at position {position})")
-        position += len(char.encode("utf-8", "replace"))
+        if not char.isprintable():
+            yield errors.invalid(path, name, f"invalid character U+{ord(char):04X} (at position {position})")
+            if too_long:  # each further error would quote the whole name again
+                return
+        position += len(char.encode(errors="replace"))
 
 
-def check_subresource(name: str, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """So is that of a subresource; what it is made of, nobody asks."""
-    if len(name.encode()) > _SUBRESOURCE_LIMIT:
-        yield errors.too_long(at, _SUBRESOURCE_LIMIT, kube)
-
-
-def _unicode(char: str) -> str:
-    """fmt's ``%#U`` of a character that cannot be printed."""
-    return f"U+{ord(char):04X}"
+def check_managed_fields(entries: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Yield the errors in managedFields entries. The field sets themselves are not checked."""
+    for index, entry in enumerate(entries):
+        entry_path = path.index(index)
+        if (operation := entry.get("operation") or "") not in ("Apply", "Update"):
+            yield errors.invalid(entry_path / "operation", operation, "must be `Apply` or `Update`")
+        if (fields_type := entry.get("fieldsType") or "") not in ("", "FieldsV1"):
+            yield errors.invalid(entry_path / "fieldsType", fields_type, "must be `FieldsV1`")
+        yield from check_name(entry.get("manager") or "", entry_path / "manager", kube)
+        if len((entry.get("subresource") or "").encode()) > _MAX_SUBRESOURCE_BYTES:
+            yield errors.too_long(entry_path / "subresource", _MAX_SUBRESOURCE_BYTES, kube)

@@ -6,14 +6,11 @@ The wordings are those of apimachinery's util/validation, which tells the regula
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from typing import Final
 
 from crdkit.meta.features import Feature
-from crdkit.meta.version import DEFAULT, KubeVersion
-
-_REMEMBERED: Final = 4096
-"""Labels' keys and values that were judged last."""
+from crdkit.meta.version import KubeVersion
 
 _LABEL_1123: Final = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
 _SUBDOMAIN_1123: Final = _LABEL_1123 + r"(\." + _LABEL_1123 + ")*"
@@ -34,6 +31,10 @@ _is_label_1035: Final = _matcher(_LABEL_1035)
 _is_key_name: Final = _matcher(_KEY_NAME)
 _is_config_key: Final = _matcher(_CONFIG_KEY)
 _is_value: Final = _matcher(_VALUE)
+
+_LABEL_CHARACTERS: Final = (
+    "consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
+)
 
 LABEL_LIMIT: Final = 63
 SUBDOMAIN_LIMIT: Final = 253
@@ -97,47 +98,22 @@ def dns1035_label(text: str) -> list[str]:
     return errors
 
 
-class _Known:
-    """Texts that a check finds nothing wrong with: the same few come with every object. Versions differ in their words alone."""
-
-    __slots__ = ("_check", "_found", "_limit")
-
-    def __init__(self, check: Callable[[str, KubeVersion], list[str]], limit: int) -> None:
-        """So many characters have the longest texts that are remembered."""
-        self._check, self._limit = check, limit
-        self._found: set[str] = set()
-
-    def has_all(self, texts: Collection[str]) -> bool:
-        """Whether there is nothing wrong with any of the texts. Wrong ones are not remembered, and no for those beyond the limit."""
-        return self._found.issuperset(texts) or all(map(self._is_good, texts))
-
-    def _is_good(self, text: str) -> bool:
-        if len(text) > self._limit or self._check(text, DEFAULT):
-            return False
-        if len(self._found) >= _REMEMBERED:
-            self._found.clear()
-        self._found.add(text)
-        return True
-
-
 def label_key(text: str, kube: KubeVersion) -> list[str]:
     """What keeps a text from being a label's key (a qualified name): ``app`` or ``example.com/app``."""
-    if _size(text) <= LABEL_LIMIT and _is_key_name(text):
+    prefix, slash, name = text.rpartition("/")
+    if len(name) <= LABEL_LIMIT and _is_key_name(name) and not (slash and dns1123_subdomain(prefix)):
         return []
-    rule = "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
+    rule = f"must {_LABEL_CHARACTERS}"
     examples = ("MyName", "my.name", "123-abc")
-    parts = text.split("/")
-    if len(parts) > 2:
+    if "/" in prefix:
         noun = "a valid label key" if kube.has(Feature.LABEL_KEY_WORDING) else "a qualified name"
         told = _regex_error(f"{noun} {rule}", _KEY_NAME, *examples)
         return [f"{told} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"]
     errors: list[str] = []
-    if len(parts) == 2:
-        if not parts[0]:
-            errors.append("prefix part must be non-empty")
-        unit = _length_unit(kube)
-        errors += [f"prefix part {message}" for message in dns1123_subdomain(parts[0], unit) if parts[0]]
-    name = parts[-1]
+    if prefix:
+        errors += [f"prefix part {message}" for message in dns1123_subdomain(prefix, _length_unit(kube))]
+    elif slash:
+        errors.append("prefix part must be non-empty")
     if not name:
         errors.append("name part must be non-empty")
     elif _size(name) > LABEL_LIMIT:
@@ -151,18 +127,9 @@ def label_value(text: str, kube: KubeVersion) -> list[str]:
     """What keeps a text from being a label's value."""
     errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _size(text) > LABEL_LIMIT else []
     if not _is_value(text):
-        rule = (
-            "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', "
-            "and must start and end with an alphanumeric character"
-        )
+        rule = f"a valid label must be an empty string or {_LABEL_CHARACTERS}"
         errors.append(_regex_error(rule, _VALUE, "MyValue", "my_value", "12345"))
     return errors
-
-
-are_label_keys: Final = _Known(label_key, SUBDOMAIN_LIMIT + 1 + LABEL_LIMIT).has_all
-"""Whether `label_key` finds nothing wrong with any of some texts."""
-are_label_values: Final = _Known(label_value, LABEL_LIMIT).has_all
-"""Whether `label_value` finds nothing wrong with any of some texts."""
 
 
 def config_key(text: str) -> list[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import itertools
 from collections.abc import Iterator
 from typing import Final
 
@@ -49,7 +50,8 @@ def check_service(service: JsonObject, at: FieldPath, kube: KubeVersion) -> Iter
     port = service.get("port") or 0
     if not 1 <= port <= _MAX_PORT:
         yield errors.invalid(at / "port", port, "port is not valid: must be between 1 and 65535, inclusive")
-    yield from _check_path(service.get("path") or "", at / "path")
+    # Each error quotes the whole path, so their number is limited.
+    yield from itertools.islice(_check_path(service.get("path") or "", at / "path"), 16)
 
 
 def _check_path(path: str, at: FieldPath) -> Iterator[FieldError]:

@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.gocompat import numeric
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.patch import json_patch
 
 _GIVING: Final = frozenset(("add", "replace"))
@@ -33,15 +34,14 @@ def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], dupl
 def _place(document: Json, operation: JsonObject) -> str | None:
     """Where the value of an operation stands in the document, as strict decoding tells places; None if it is there no longer."""
     place, found = "", document
-    for token in operation["path"].split("/")[1:]:
-        name = token.replace("~1", "/").replace("~0", "~")
+    for name in json_patch.split_pointer(operation["path"]):
         if type(found) is dict and name in found:
             place, found = f"{place}.{name}", found[name]
         elif type(found) is list and (index := _index(name, len(found))) is not None:
             place, found = f"{place}[{index}]", found[index]
         else:
             return None
-    return place if json_patch.equal(found, operation.get("value")) else None
+    return place if deep_equal(found, operation.get("value")) else None
 
 
 def _index(name: str, size: int) -> int | None:

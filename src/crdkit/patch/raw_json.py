@@ -15,6 +15,7 @@ from typing import Any, Final, TypeAlias
 
 from crdkit.gocompat import fmt
 from crdkit.gocompat.fmt import Ordered, Rendered
+from crdkit.gocompat.json import decode_utf8
 from crdkit.meta.types import JsonObject
 from crdkit.patch import json_patch, merge_patch
 
@@ -58,7 +59,7 @@ def check_tests(body: bytes, operations: list[JsonObject], view: JsonObject) -> 
     A real server compares texts: of what was there before as Go writes it, of what a client sends as it has spelled it.
     Raises `PatchFailed`.
     """
-    kinds = {operation.get("op") for operation in operations}
+    kinds = {str(operation.get("op")) for operation in operations}
     if "test" not in kinds or not kinds <= _COPIES_NOTHING or not _IN_OTHER_WORDS.search(body):
         return
     if (spelled := _spelled(body)) is not None:
@@ -75,8 +76,8 @@ def _looked_into(operations: list[JsonObject]) -> _Places:
     for operation in operations:
         for path in (operation.get("path"), operation.get("from")):
             at = places
-            for token in path.split("/")[1:-1] if isinstance(path, str) else ():
-                at = at.setdefault(token.replace("~1", "/").replace("~0", "~"), {})
+            for token in json_patch.split_pointer(path)[:-1] if isinstance(path, str) else ():
+                at = at.setdefault(token, {})
     return places
 
 
@@ -115,7 +116,7 @@ def _spelled(body: bytes, *, in_order: bool = False, in_html: bool = False) -> A
     )
     decoder.parse_string = _spelled_in_html if in_html else _spelled_text  # type: ignore[attr-defined]
     decoder.scan_once = json.scanner.py_make_scanner(decoder)  # type: ignore[attr-defined]
-    return decoder.decode(body.decode("utf-8", "crdkit.go"))
+    return decoder.decode(decode_utf8(body))
 
 
 def _as_it_stands(text: str) -> Rendered:

@@ -1,228 +1,199 @@
-"""Strategic merge patch: a merge patch that knows which lists of a kind are merged by a key, and has directives (apimachinery's strategicpatch).
+"""Strategic merge patch: a merge patch that merges certain lists by key and supports ``$`` directives.
 
-``$patch`` in a map or an item of a list replaces or deletes; ``$retainKeys``, ``$setElementOrder/…`` and ``$deleteFromPrimitiveList/…`` stand
-beside the fields they are about. Lists whose type names no merge key are replaced whole, as in a JSON merge patch.
+See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/update-api-object-kubectl-patch/.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, Final
+from collections import Counter, deque
+from collections.abc import Hashable, Mapping
+from typing import Final, TypeAlias
 
 from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
-from crdkit.patch.json_patch import equal
 
-MergeKeys = Mapping[str, str]
-"""By the path of a list, items left out (``spec.ports``): the field that its items are matched by; empty for lists of plain values."""
-
+MergeKeys: TypeAlias = Mapping[str, str]
+"""The merge key of each merged list, by its path without indexes (``spec.ports``); empty for a list of scalars."""
 METADATA_KEYS: Final[MergeKeys] = {"metadata.ownerReferences": "uid", "metadata.finalizers": ""}
-"""The lists that objects of all built-in kinds have."""
 
-_DIRECTIVE: Final = "$patch"
-_RETAIN: Final = "$retainKeys"
-_ORDER: Final = "$setElementOrder/"
-_DELETE: Final = "$deleteFromPrimitiveList/"
-_MISSING: Final[Any] = object()
+_PATCH: Final = "$patch"
+_RETAIN_KEYS: Final = "$retainKeys"
+_SET_ORDER: Final = "$setElementOrder/"
+_DELETE_FROM: Final = "$deleteFromPrimitiveList/"
+_MAX_REPEATS: Final = 16
+"""How often a patch may repeat a merge key. Each repeat merges the whole item again, which takes quadratic time."""
 
 
 class BadPatch(ValueError):
-    """The patch's directives make no sense; ``str()`` is the real server's text."""
+    """A patch cannot be applied. The message is kube-apiserver's."""
 
 
 class MalformedPatch(BadPatch):
-    """A directive has not the form that it must have."""
+    """A patch has an invalid format, which is reported as a bad request."""
 
 
-def apply_patch(target: Json, patch: JsonObject, keys: MergeKeys, at: str = "") -> JsonObject:
-    """The target with the patch applied; it stays as it is, but shares what the patch does not touch. Raises `BadPatch`.
+def apply_patch(target: Json, patch: JsonObject, keys: MergeKeys, path: str = "") -> JsonObject:
+    """Return the patched target, which shares the untouched parts with it. Raises `BadPatch`.
 
-    The patch is used up: directives are taken out of it.
+    The target is not modified, but directives are removed from the patch.
     """
-    if _DIRECTIVE in patch:
-        return _directed(patch)
+    if _PATCH in patch:
+        if patch[_PATCH] not in ("replace", "delete"):
+            raise _unknown_directive(patch)
+        if patch[_PATCH] == "delete":
+            return {}
+        del patch[_PATCH]
+        return patch
     result: JsonObject = dict(target) if type(target) is dict else {}
-    if _RETAIN in patch:
-        result = _retained(result, patch)
-    for name in [name for name in patch if name.startswith(_ORDER)]:
-        _put_in_order(result, patch, name.removeprefix(_ORDER), patch.pop(name), keys=keys, at=at)
+    if _RETAIN_KEYS in patch:
+        result = _retain_keys(result, patch)
+    prefix = f"{path}." if path else ""
+    for name in [name.removeprefix(_SET_ORDER) for name in patch if name.startswith(_SET_ORDER)]:
+        _merge_with_order(result, patch, name, keys, prefix + name)
     for name, value in patch.items():
-        if name.startswith(_DELETE):
-            field = name.removeprefix(_DELETE)
-            if type(result.get(field)) is list and type(value) is list:
-                result[field] = [item for item in result[field] if not _among(item, value)]
-        else:
-            _put(result, name, value, keys, f"{at}.{name}" if at else name)
+        if not name.startswith(_DELETE_FROM):
+            _merge_field(result, name, value, keys, prefix + name)
+        elif type(result.get(field := name.removeprefix(_DELETE_FROM))) is list and type(value) is list:
+            deleted = set(map(_identity, value))
+            result[field] = [item for item in result[field] if _identity(item) not in deleted]
     return result
 
 
-def _directed(patch: JsonObject) -> JsonObject:
-    directive = patch[_DIRECTIVE]
-    if directive == "replace":
-        del patch[_DIRECTIVE]
-        return patch
-    if directive == "delete":
-        return {}
-    raise _unknown_directive(directive, patch)
+def _retain_keys(target: JsonObject, patch: JsonObject) -> JsonObject:
+    """Keep only the fields listed by ``$retainKeys``, which must include every field that the patch sets."""
+    names = patch.pop(_RETAIN_KEYS)
+    if type(names) is list:
+        retained = {name for name in names if type(name) is str}
+        if all(patch[name] is None or name.startswith((_DELETE_FROM, _SET_ORDER)) for name in patch.keys() - retained):
+            return {name: value for name, value in target.items() if name in retained}
+    raise MalformedPatch("invalid patch format of retainKeys")
 
 
-def _retained(target: JsonObject, patch: JsonObject) -> JsonObject:
-    """Of the target, the fields that ``$retainKeys`` names; it names all that the patch sets."""
-    retained = patch.pop(_RETAIN)
-    if type(retained) is not list or any(
-        value is not None and name not in retained and not name.startswith((_DELETE, _ORDER))
-        for name, value in patch.items()
-    ):
-        raise MalformedPatch("invalid patch format of retainKeys")
-    return {name: value for name, value in target.items() if name in retained}
-
-
-def _put(result: JsonObject, name: str, value: Json, keys: MergeKeys, at: str) -> None:
-    if value is None:
-        result.pop(name, None)
-        return
+def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, path: str) -> None:
     old = result.get(name)
     if type(value) is dict and type(old) is dict:
-        result[name] = apply_patch(old, value, keys, at)
+        result[name] = apply_patch(old, value, keys, path)
     elif type(value) is list and type(old) is list:
-        key = keys.get(at)
-        result[name] = value if key is None else _merged_list(old, value, key, keys, at)
-    elif _is_directive(value):
+        result[name] = _merge_list(old, value, keys, path) if path in keys else value
+    elif value is None or _is_directive(value):
         result.pop(name, None)
     else:
-        result[name] = _plain(value)
+        result[name] = _strip_directives(value)
 
 
-def _plain(value: Json) -> Json:
-    """A value without directives and nulls, as it is stored where it meets nothing."""
+def _strip_directives(value: Json) -> Json:
+    """Remove directives and null fields from a value that has no counterpart in the target."""
     if type(value) is dict:
-        return {name: _plain(item) for name, item in value.items() if item is not None and not _is_directive(item)}
+        return {
+            name: _strip_directives(item)
+            for name, item in value.items()
+            if item is not None and not _is_directive(item)
+        }
     if type(value) is list:
-        return [_plain(item) for item in value if not _is_directive(item)]
+        return [_strip_directives(item) for item in value if not _is_directive(item)]
     return value
 
 
 def _is_directive(value: Json) -> bool:
-    return type(value) is dict and _DIRECTIVE in value
+    return type(value) is dict and _PATCH in value
 
 
-def _merged_list(old: list[Json], patch: list[Json], key: str, keys: MergeKeys, at: str) -> list[Json]:
-    """A list with a patch merged into it, by a key or (where that is empty) by value: what the patch names comes in its order."""
+def _merge_list(old: list[Json], patch: list[Json], keys: MergeKeys, path: str) -> list[Json]:
     if len({type(item) for item in (*old, *patch)}) > 1:
-        raise BadPatch(f"list element types are not identical: [{fmt.format_value(old)} {fmt.format_value(patch)}]")
+        raise BadPatch(f"list element types are not identical: {fmt.format_value([old, patch])}")
+    key = keys[path]
     if not key:
-        return _ordered(_distinct([*old, *patch]), patch, old, key)
-    old, patch = _without_deleted(old, patch, key)
-    items = list(old)
-    for item in patch:
-        _merge_item(items, item, key, keys, at)
-    return _ordered(items, patch, old, key)
+        return _reorder(list({_identity(item): item for item in (*old, *patch)}.values()), patch, old, key)
+    old, patch = _apply_list_directives(old, patch, key)
+    identities = [_required_identity(item, key) for item in patch]
+    if max(Counter(identities).values(), default=0) > _MAX_REPEATS:
+        raise MalformedPatch(f"{path}: more than {_MAX_REPEATS} items of the patch have the same {key}")
+    items, positions = list(old), _positions(old, key)
+    for identity, item in zip(identities, patch, strict=True):
+        position = positions.setdefault(identity, len(items))
+        if position == len(items):
+            items.append(item)
+        else:
+            items[position] = apply_patch(items[position], item, keys, path)
+    return _reorder(items, patch, old, key)
 
 
-def _without_deleted(old: list[Json], patch: list[Json], key: str) -> tuple[list[Json], list[Json]]:
-    """What is left of a list when the directives of a patch are carried out, and of the patch without them."""
-    kept, plain, replaces = list(old), [], False
+def _apply_list_directives(old: list[Json], patch: list[Json], key: str) -> tuple[list[Json], list[Json]]:
+    """Apply the ``$patch`` items of a list, and return the resulting list and the items that remain to be merged."""
+    remaining, deleted, replace = [], set(), False
     for item in patch:
         if not _is_directive(item):
-            plain.append(item)
-        elif (directive := item[_DIRECTIVE]) == "replace":
-            replaces = True
-        elif directive == "merge":
+            remaining.append(item)
+        elif item[_PATCH] == "replace":
+            replace = True
+        elif item[_PATCH] == "delete":
+            deleted.add(_required_identity(item, key))
+        elif item[_PATCH] == "merge":
             raise BadPatch("merging lists cannot yet be specified in the patch")
-        elif directive == "delete":
-            kept = [known for known in kept if not _same(known, _key_of(item, key), key)]
         else:
-            raise _unknown_directive(directive, item)
-    return (plain, []) if replaces else (kept, plain)
+            raise _unknown_directive(item)
+    return (remaining, []) if replace else ([item for item in old if _identity(item, key) not in deleted], remaining)
 
 
-def _merge_item(items: list[Json], item: Json, key: str, keys: MergeKeys, at: str) -> None:
-    wanted = _key_of(item, key)
-    place = next((index for index, known in enumerate(items) if _same(known, wanted, key)), None)
-    if place is None:
-        items.append(item)
-    else:
-        items[place] = apply_patch(items[place], item, keys, at)
+def _merge_with_order(result: JsonObject, patch: JsonObject, name: str, keys: MergeKeys, path: str) -> None:
+    """Merge a list that has a ``$setElementOrder`` directive, and remove both from the patch."""
+    key = keys.get(path, "")
+    order, old, items = map(
+        _require_list, (patch.pop(_SET_ORDER + name, []), result.get(name, []), patch.pop(name, []))
+    )
+    upcoming = (_required_identity(entry, key) for entry in order)
+    if order and not all(_is_directive(item) or _required_identity(item, key) in upcoming for item in items):
+        raise BadPatch(
+            f"The order in patch list:\n{fmt.format_value(items)}\n"
+            f" doesn't match $setElementOrder list:\n{fmt.format_value(order)}\n"
+        )
+    if items:
+        _merge_field(result, name, items, keys, path)
+    if name in result:
+        result[name] = _reorder(result[name], order, old, key)
 
 
-def _key_of(item: Json, key: str) -> Json:
-    if type(item) is not dict:
-        raise BadPatch(f"expected a map[string]interface {{}}, but received a {fmt.type_of(item)}")
-    if key not in item:
-        raise BadPatch(f"map: {fmt.format_value(item)} does not contain declared merge key: {key}")
-    return item[key]
-
-
-def _same(item: Json, wanted: Json, key: str) -> bool:
-    return type(item) is dict and equal(item.get(key, _MISSING), wanted)
-
-
-def _put_in_order(result: JsonObject, patch: JsonObject, field: str, order: Json, *, keys: MergeKeys, at: str) -> None:
-    """Merge a list and bring it into the order that the patch gives."""
-    place = f"{at}.{field}" if at else field
-    key = keys.get(place)
-    order, old, given = _list(order), _list(result.get(field, [])), _list(patch.pop(field, []))
-    _check_order(given, order, key or "")
-    if given:
-        _put(result, field, given, keys, place)
-    if field in result:
-        result[field] = _ordered(result[field], order, old, key or "")
-
-
-def _list(value: Json) -> list[Json]:
+def _require_list(value: Json) -> list[Json]:
     if type(value) is not list:
         raise BadPatch(f"expected a []interface {{}}, but received a {fmt.type_of(value)}")
     return value
 
 
-def _check_order(patch: list[Json], order: list[Json], key: str) -> None:
-    """An order names what a patch sets, in the patch's own order. Raises `BadPatch`."""
-    if not patch or not order:
-        return
-    rest = iter(order)
-    for item in patch:
-        if not _is_directive(item) and not any(_is_named(item, entry, key) for entry in rest):
-            texts = fmt.format_value(patch), fmt.format_value(order)
-            raise BadPatch("The order in patch list:\n{}\n doesn't match $setElementOrder list:\n{}\n".format(*texts))
+def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
+    """Sort the items listed in ``order``, and insert each other item before the first one that followed it in ``old``."""
+    new_positions, old_positions = _positions(order, key), _positions(old, key)
 
+    def old_position(item: Json) -> int:
+        return old_positions.get(_identity(item, key), -1)
 
-def _is_named(item: Json, entry: Json, key: str) -> bool:
-    return equal(_key_of(item, key), _key_of(entry, key)) if key else equal(item, entry)
-
-
-def _ordered(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
-    """The items that an order names, in that order, and the others as they stood in the old list.
-
-    Of two that both stood in the old list the one that stood first comes first; else what the order names does.
-    """
-    named = sorted((item for item in items if _rank(item, order, key) >= 0), key=lambda item: _rank(item, order, key))
-    others = sorted((item for item in items if _rank(item, order, key) < 0), key=lambda item: _rank(item, old, key))
+    listed = [item for item in items if _identity(item, key) in new_positions]
+    others = deque(sorted((item for item in items if _identity(item, key) not in new_positions), key=old_position))
     result: list[Json] = []
-    while named and others:
-        one, other = _rank(named[0], old, key), _rank(others[0], old, key)
-        result.append(others.pop(0) if 0 <= other < one else named.pop(0))
-    return result + named + others
+    for item in sorted(listed, key=lambda item: new_positions[_identity(item, key)]):
+        while others and 0 <= old_position(others[0]) < old_position(item):
+            result.append(others.popleft())
+        result.append(item)
+    return [*result, *others]
 
 
-def _rank(item: Json, order: list[Json], key: str) -> int:
-    """Where an order names an item; -1 if it does not."""
-    for index, entry in enumerate(order):
-        if _same(entry, item.get(key, _MISSING), key) if type(item) is dict else equal(entry, item):
-            return index
-    return -1
+def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
+    """Map each identity in a list to the index of its first item."""
+    return {_identity(items[index], key): index for index in reversed(range(len(items)))}
 
 
-def _among(item: Json, items: list[Json]) -> bool:
-    return any(equal(item, known) for known in items)
+def _identity(item: Json, key: str = "") -> Hashable:
+    """Return a hashable form of an object's merge key, or of any other item itself."""
+    value = item.get(key) if type(item) is dict else item
+    return type(value), fmt.to_json(value) if type(value) in (dict, list) else value
 
 
-def _distinct(items: list[Json]) -> list[Json]:
-    found: list[Json] = []
-    for item in items:
-        if not _among(item, found):
-            found.append(item)
-    return found
+def _required_identity(item: Json, key: str) -> Hashable:
+    if key and type(item) is not dict:
+        raise BadPatch(f"expected a map[string]interface {{}}, but received a {fmt.type_of(item)}")
+    if key and key not in item:
+        raise BadPatch(f"map: {fmt.format_value(item)} does not contain declared merge key: {key}")
+    return _identity(item, key)
 
 
-def _unknown_directive(directive: Json, patch: JsonObject) -> BadPatch:
-    return BadPatch(f"unknown patch type: {fmt.format_value(directive)} in map: {fmt.format_value(patch)}")
+def _unknown_directive(patch: JsonObject) -> BadPatch:
+    return BadPatch(f"unknown patch type: {fmt.format_value(patch[_PATCH])} in map: {fmt.format_value(patch)}")

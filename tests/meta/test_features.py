@@ -1,0 +1,58 @@
+"""The feature table is the only place that knows which release does what."""
+
+from __future__ import annotations
+
+import ast
+import re
+from pathlib import Path
+
+import pytest
+
+import crdkit
+from crdkit.meta.features import Feature
+from crdkit.meta.version import KubeVersion
+
+PACKAGE = Path(crdkit.__file__).parent
+SOURCES = {
+    path.relative_to(PACKAGE).as_posix(): path.read_text(encoding="utf-8")
+    for path in PACKAGE.rglob("*.py")
+    if path not in (PACKAGE / "meta" / "features.py", PACKAGE / "meta" / "version.py")
+}
+VERSION = re.compile(r"(.*[._])?kube(_version)?(\.minor)?")
+
+
+def depends_on_a_release(node: ast.AST) -> bool:
+    """Return whether a node names a particular release, or orders a version or compares it with a literal."""
+    match node:
+        case ast.Name(id=name) | ast.Attribute(attr=name):
+            return name.startswith("V1_")
+        case ast.Call(func=ast.Name(id="KubeVersion")):
+            return True
+        case ast.Compare(left=left, ops=[operator, *_], comparators=[right, *_]):
+            ordering = isinstance(operator, ast.Lt | ast.LtE | ast.Gt | ast.GtE)
+            literal = isinstance(operator, ast.Eq | ast.NotEq | ast.In) and isinstance(right, ast.Constant | ast.Tuple)
+            return (ordering or literal) and any(VERSION.fullmatch(ast.unparse(side)) for side in (left, right))
+    return False
+
+
+@pytest.mark.parametrize(
+    "code", ["self._kube >= X", "since <= kube", "kube.minor == 33", "f(V1_33)", "KubeVersion(1, 34)"]
+)
+def test_version_comparisons_are_detected(code: str) -> None:
+    assert any(map(depends_on_a_release, ast.walk(ast.parse(code))))
+
+
+def test_no_other_module_compares_versions() -> None:
+    nodes = ((name, node) for name, source in SOURCES.items() for node in ast.walk(ast.parse(source)))
+    assert [f"{name}:{node.lineno}" for name, node in nodes if depends_on_a_release(node)] == []
+
+
+def test_every_feature_is_used() -> None:
+    assert set(Feature.__members__) - set(re.findall(r"Feature\.(\w+)", "".join(SOURCES.values()))) == set()
+
+
+def test_release_has_the_features_introduced_up_to_it() -> None:
+    kube = KubeVersion(1, 34)
+    assert kube.has(Feature.JSON_ERROR_VALUES)
+    assert not kube.previous.has(Feature.JSON_ERROR_VALUES)
+    assert not kube.has(Feature.RULE_ERRORS_SHOW_VALUE)
