@@ -61,7 +61,8 @@ class DecodeState:
         self.as_stored = as_stored
         self.path: list[PathStep] = []
         self.error: DecodeError | None = None
-        self.strict_errors: dict[str, str] = {}  # message -> field path
+        # Message -> field path. Duplicate YAML keys have no path and come first.
+        self.strict_errors = {message: "" for message in self.duplicates if message.startswith("yaml: ")}
         self.converter_errors: list[str] = []
         self._matched_steps: dict[tuple[int, frozenset[str], PathStep], tuple[int, frozenset[str]]] = {}
 

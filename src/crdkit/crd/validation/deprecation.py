@@ -33,7 +33,7 @@ def _faults(warning: str, *, deprecated: bool) -> Iterator[str]:
         yield "must be <= 256 characters long"
     if not warning:
         yield "must not be an empty string"
-    hidden = next((position for position, char in enumerate(warning) if not fmt.is_print(char)), None)
+    hidden = next((position for position, char in enumerate(warning) if not char.isprintable()), None)
     if hidden is not None:
         index = len(warning[:hidden].encode())
         yield f"must only contain printable UTF-8 characters; non-printable character found at index {index}"
