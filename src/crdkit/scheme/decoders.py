@@ -21,7 +21,9 @@ from crdkit.scheme.types import Field
 def number_literal(value: float) -> str:
     """Reconstruct the likely spelling of a parsed number. Go writes no exponent between 1e-6 and 1e21."""
     literal = repr(value)
-    return format(Decimal(literal), "f") if "e" in literal and 1e-6 <= abs(value) < 1e21 else literal
+    if "e" not in literal or not 1e-6 <= abs(value) < 1e21:
+        return literal
+    return str(int(value)) if abs(value) > 1 else format(Decimal(literal), "f")
 
 
 class ScalarDecoder(Decoder):
