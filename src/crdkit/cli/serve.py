@@ -51,6 +51,13 @@ Examples:
 @click.option("--memory", is_flag=True, help="Store objects in memory only; they are lost on exit.")
 @etcd_options
 @click.option("--etcd-shared", is_flag=True, help="Share etcd with a real cluster, and leave compaction to it.")
+@click.option(
+    "--event-ttl",
+    default="1h",
+    show_default=True,
+    metavar="DURATION",
+    help="How long to keep an Event after its last write, such as 30m; 0 keeps Events forever.",
+)
 @click.option("--token-file", type=_INPUT_FILE, help='CSV file of additional users: token,user,uid,"group1,group2".')
 @click.option(
     "--client-ca-file",
@@ -136,6 +143,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         rbac=flags.authorization_mode == "RBAC",
         in_memory=flags.memory,
         etcd=replace(flags.etcd, compacts=not flags.etcd_shared) if flags.etcd else None,
+        event_ttl=_event_ttl(flags.event_ttl),
         kube=flags.kube_version,
         apis=options.parsed("--runtime-config", RuntimeConfig.parse, flags.runtime_config),
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
@@ -144,6 +152,15 @@ def _settings(flags: SimpleNamespace) -> Settings:
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
     )
+
+
+def _event_ttl(value: str) -> float:
+    from crdkit.gocompat import duration
+
+    with contextlib.suppress(duration.DurationError):
+        if (nanoseconds := duration.parse(value)) >= 0:
+            return nanoseconds / 1e9
+    raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", param_hint="--event-ttl")
 
 
 def _try_lock(directory: Path) -> bool:

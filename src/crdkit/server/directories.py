@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 STORE: Final = "store"
+REVISIONS: Final = "revisions"
 ADMIN_TOKEN: Final = "admin.token"  # noqa: S105 (a file name)
 CERTIFICATES: Final = "certificates"
 

@@ -17,14 +17,14 @@ from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.rule_resolver import RuleResolver
 from crdkit.auth.user import MASTERS, User
-from crdkit.controllers.manager import Controller
+from crdkit.controllers.manager import ControllerManager
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.resources.registry import Registry
 from crdkit.server import kubeconfig
 from crdkit.server.app import Application
-from crdkit.server.directories import ADMIN_TOKEN, STORE
+from crdkit.server.directories import ADMIN_TOKEN
 from crdkit.server.discovery.handler import DiscoveryHandler
 from crdkit.server.endpoints.messages import HttpRequest, HttpResponse, PathHandler
 from crdkit.server.http import sockets, tls
@@ -33,7 +33,7 @@ from crdkit.server.observability.access_log import AccessLog
 from crdkit.server.observability.audit_log import AuditLog
 from crdkit.server.observability.metrics import Metrics
 from crdkit.server.settings import Settings
-from crdkit.server.stores import controllers_of, open_store
+from crdkit.server.stores import ElectedControllers, create_controllers, open_store
 from crdkit.storage.cache import Cache
 from crdkit.webhooks.client import HttpCaller
 
@@ -59,7 +59,7 @@ class Server:
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._logs: dict[str, AccessLog | AuditLog] = {}
-        self._controllers: Controller | None = None
+        self._controllers: ControllerManager | ElectedControllers | None = None
         self._backend = AsyncExitStack()  # closes everything that `reset` replaces
 
     async def start(self) -> Address:
@@ -96,8 +96,7 @@ class Server:
 
     async def _open(self) -> None:
         settings, on_close = self._settings, self._backend.push_async_callback
-        directory = None if settings.in_memory else settings.directory / STORE
-        driver = await open_store(directory, settings.etcd, settings.kube)
+        driver = await open_store(settings)
         self._cache = Cache(driver)
         on_close(self._cache.close)
         await self._cache.start()
@@ -120,7 +119,7 @@ class Server:
         await self.registry.start()
         on_close(self.registry.stop)
         if settings.controllers:
-            self._controllers = controllers_of(self.registry, driver, grace=settings.namespace_grace)
+            self._controllers = create_controllers(self.registry, driver, grace=settings.namespace_grace)
             await self._controllers.start()
             on_close(self._controllers.stop)
         self.application = self._build_application(authenticator, authorizer)

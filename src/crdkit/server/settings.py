@@ -17,6 +17,7 @@ from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.services import ServiceResolver
 
 LOOPBACK: Final = "127.0.0.1"
+DEFAULT_EVENT_TTL: Final = 3600.0
 
 
 @record(kw_only=True)
@@ -37,6 +38,8 @@ class Settings:
     """False allows every request."""
     in_memory: bool = False
     etcd: EtcdSettings | None = None
+    event_ttl: float = DEFAULT_EVENT_TTL
+    """Seconds after its last write at which an Event is deleted; 0 keeps Events forever."""
     kube: KubeVersion = DEFAULT
     apis: RuntimeConfig = field(default_factory=RuntimeConfig)
     """Enables or disables optional built-in APIs."""

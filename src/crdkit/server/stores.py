@@ -1,88 +1,96 @@
-"""Which store a server has, and who does the work there that only one may do."""
+"""Chooses a server's storage driver, and runs the controllers under leader election if the store is shared."""
 
 from __future__ import annotations
 
+# ruff: noqa: PLC0415 (only the driver in use is imported)
 import os
 import socket
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
-from crdkit.controllers.manager import Controller, ControllerManager
+from crdkit.controllers.manager import ControllerManager
+from crdkit.meta.version import KubeVersion
 from crdkit.resources.registry import Registry
-from crdkit.storage.cache import Cache
+from crdkit.scheme.kinds import EVENT
+from crdkit.server.directories import REVISIONS, STORE
+from crdkit.server.settings import DEFAULT_EVENT_TTL, Settings
+from crdkit.storage.etcd.settings import EtcdSettings
+from crdkit.storage.expiry import TimeToLive
 from crdkit.storage.fencing import fence
 from crdkit.storage.types import Driver, LocalDriver, Precondition, SharedDriver
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
-    from crdkit.meta.version import KubeVersion
     from crdkit.storage.etcd.driver import EtcdDriver
-    from crdkit.storage.etcd.settings import EtcdSettings
 
 
-async def open_store(
-    directory: Path | None, etcd: EtcdSettings | None, kube: KubeVersion
-) -> LocalDriver | SharedDriver:
-    """The store in an etcd or in a directory, or else in memory; only what is used is loaded. Raises `StorageError`."""
-    if etcd is not None:
-        from crdkit.resources.stored_values import StoredValueDecoder  # noqa: PLC0415
-        from crdkit.storage.etcd.driver import EtcdDriver  # noqa: PLC0415
+async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
+    """Open the store that the settings select. Raises `StorageError` or `OSError`."""
+    ttl = TimeToLive(EVENT.prefix, settings.event_ttl) if settings.event_ttl else None
+    if settings.etcd is not None:
+        return await _connect(settings.etcd, settings.kube, ttl)
+    if settings.in_memory:
+        from crdkit.storage.memory import MemoryDriver
+        from crdkit.storage.reservation import RevisionReservation
 
-        return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube))
-    if directory is None:
-        from crdkit.storage.memory import MemoryDriver  # noqa: PLC0415
+        return MemoryDriver(ttl=ttl, reservation=RevisionReservation(settings.directory / REVISIONS))
+    from crdkit.storage.sqlite import SqliteDriver
 
-        return MemoryDriver()
-    from crdkit.storage.sqlite import SqliteDriver  # noqa: PLC0415
-
-    return await SqliteDriver.open(directory)
+    return await SqliteDriver.open(settings.directory / STORE, ttl=ttl)
 
 
 @asynccontextmanager
 async def open_etcd(etcd: EtcdSettings, kube: KubeVersion) -> AsyncIterator[Driver]:
-    """The store in an etcd for somebody who does not serve it, and leaves its history alone. Raises `StorageError`."""
-    driver = await open_store(None, replace(etcd, compacts=False), kube)
+    """Connect to etcd for a backup or restore, without compacting it. Raises `StorageError`."""
+    driver = await _connect(replace(etcd, compacts=False), kube, TimeToLive(EVENT.prefix, DEFAULT_EVENT_TTL))
     try:
         yield driver
     finally:
         await driver.close()
 
 
-def controllers_of(registry: Registry, driver: Driver, *, grace: float) -> Controller:
-    """The controllers: of a store that several servers have, one at a time runs them."""
-    make = partial(ControllerManager, registry, grace=grace)
-    return HeldControllers(make, registry.cache, driver) if isinstance(driver, SharedDriver) else make()
+async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None) -> SharedDriver:
+    from crdkit.resources.stored_values import StoredValueDecoder
+    from crdkit.storage.etcd.driver import EtcdDriver
+
+    return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube), ttl=ttl)
 
 
-class HeldControllers:
-    """Controllers that run while this server holds the key for them; each of their writes is refused once it does not."""
+def create_controllers(registry: Registry, driver: Driver, *, grace: float) -> ControllerManager | ElectedControllers:
+    """Return the controller manager, wrapped in leader election if other servers share the store."""
+    if isinstance(driver, SharedDriver):
+        return ElectedControllers(registry, cast("EtcdDriver", driver), grace)
+    return ControllerManager(registry, grace=grace)
 
-    def __init__(self, make: Callable[[], ControllerManager], cache: Cache, driver: SharedDriver) -> None:
-        from crdkit.storage.etcd.leader_election import LeaderElector  # noqa: PLC0415 (loaded with its driver)
 
-        self._make, self._cache = make, cache
-        self._running: ControllerManager | None = None
-        etcd: EtcdDriver = driver  # type: ignore[assignment]  # the one shared driver that there is
-        begin: Callable[[Precondition], Awaitable[None]] = self._begin
-        self._leadership = LeaderElector(etcd, f"{socket.gethostname()}:{os.getpid()}", begin=begin, end=self._end)
+class ElectedControllers:
+    """Runs a controller manager while this server is the leader. A fence rejects its writes after that."""
+
+    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float) -> None:
+        from crdkit.storage.etcd.leader_election import LeaderElector
+
+        self._registry, self._grace = registry, grace
+        self._manager: ControllerManager | None = None
+        self._elector = LeaderElector(
+            driver, f"{socket.gethostname()}:{os.getpid()}", begin=self._lead, end=self._resign
+        )
 
     async def start(self) -> None:
-        self._leadership.start()
+        """Start campaigning for leadership."""
+        self._elector.start()
 
     async def stop(self) -> None:
-        await self._leadership.stop()
+        """Stop the controllers and give up leadership."""
+        await self._elector.stop()
 
-    async def _begin(self, guard: Precondition) -> None:
-        await self._cache.catch_up()
-        with fence(guard):
-            self._running = self._make()
-            await self._running.start()
+    async def _lead(self, leadership: Precondition) -> None:
+        await self._registry.cache.catch_up()
+        with fence(leadership):
+            self._manager = ControllerManager(self._registry, grace=self._grace)
+            await self._manager.start()
 
-    async def _end(self) -> None:
-        if self._running is not None:
-            await self._running.stop()
-            self._running = None
+    async def _resign(self) -> None:
+        if self._manager is not None:
+            await self._manager.stop()
+            self._manager = None
