@@ -13,7 +13,7 @@ from benchmarks.rows import Row, Skipped
 from crdkit.crd import preparing, validation
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
-from crdkit.resources.apiextensions.custom_resource_definition import read_definition
+from crdkit.resources.apiextensions.crd_resource import decode_crd
 
 DEFINITIONS: Final = Path(__file__).resolve().parent.parent.parent / "shared" / "crds" / "gateway-api" / "crds"
 
@@ -48,7 +48,7 @@ def measure(seconds: float) -> Iterator[Row]:
 
 
 def _prepared(raw: JsonObject) -> JsonObject:
-    definition = read_definition(raw, DEFAULT)
+    definition = decode_crd(raw, DEFAULT)
     preparing.prepare_create(definition)
     return definition
 

@@ -17,8 +17,7 @@ from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
-from crdkit.registry.encoding.serialization import Style
-from crdkit.resources.apiextensions.custom_resource_definition import read_definition
+from crdkit.resources.apiextensions.crd_resource import decode_crd
 from crdkit.schema.compiled import CompiledSchema
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.sqlite import SqliteDriver
@@ -34,7 +33,6 @@ class Steps:
     def __init__(self) -> None:
         self._schema = CompiledSchema(parcels.schema(), kube=DEFAULT)
         self._manager = _manager()
-        self._style = Style(typed=False)
         self._text = json.encode(parcels.parcel())
         self._bare = parcels.parcel()
         self._obj = self._completed()
@@ -58,7 +56,7 @@ class Steps:
             "validate, changed": lambda: self._schema.validate(self._obj, self._bare),
             "rules, changed": lambda: rules.validate(self._obj, self._bare),
             "ownership": self._own,
-            "encode": lambda: self._style.parts(self._obj).text(),
+            "encode": lambda: json.encode(self._obj, sort=True),
         }
 
     def _own(self) -> None:
@@ -67,7 +65,7 @@ class Steps:
 
 
 def _manager() -> FieldManager:
-    definition = CRD(read_definition(parcels.definition(), DEFAULT), 1, DEFAULT)
+    definition = CRD(decode_crd(parcels.definition(), DEFAULT), 1, DEFAULT)
     version = definition.version("v1")
     assert version is not None
     return kinds.custom(version)

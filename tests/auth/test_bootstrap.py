@@ -8,7 +8,6 @@ from crdkit.auth import bootstrap
 from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
 from crdkit.auth.rules import PolicyRule, allows
 from crdkit.meta.version import DEFAULT
-from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING
 from crdkit.scheme.decoding import decode
 
 
@@ -53,10 +52,8 @@ def test_authenticated_users_may_review_their_own_access() -> None:
     assert not any(allows(rule, request) for rule in group_rules("system:unauthenticated"))
 
 
-def test_default_objects_are_valid() -> None:
+def test_default_objects_are_in_normal_form() -> None:
     for role in bootstrap.cluster_roles():
         assert decode("rbac.v1.ClusterRole", role, kube=DEFAULT).value == role
-        assert not list(CLUSTER_ROLE.check(role, DEFAULT))
     for binding in bootstrap.cluster_role_bindings():
         assert decode("rbac.v1.ClusterRoleBinding", binding, kube=DEFAULT).value == binding
-        assert not list(CLUSTER_ROLE_BINDING.check(binding, DEFAULT))

@@ -232,6 +232,7 @@ async def test_a_review_asks_one_question(api: Api, spec: dict[str, Any], text: 
 async def test_a_review_is_answered_and_forgotten(api: Api) -> None:
     spec = {"resourceAttributes": {"verb": "get", "resource": "kites"}}
     answer = await api.ask("create", body={"spec": spec}, of=REVIEWS)
+    assert answer.body["metadata"].pop("managedFields")
     assert answer.body == {
         "kind": "SelfSubjectAccessReview",
         "apiVersion": "authorization.k8s.io/v1",

@@ -322,7 +322,7 @@ async def test_owners_tell_the_version_in_which_they_wrote(api):
 
 
 async def test_a_watch_waits_until_its_objects_can_be_converted(api, webhook, monkeypatch):
-    monkeypatch.setattr("crdkit.registry.handlers.watch._PAUSES", (0.001,))
+    monkeypatch.setattr("crdkit.registry.handlers.watch._RETRY_DELAYS", (0.001,))
     await make(api, "bad", "good")
     webhook.change = spoiled
     watching = asyncio.create_task(api.watch(count=2))

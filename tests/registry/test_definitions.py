@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-import sys
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
-from crdkit.resources.apiextensions import custom_resource_definition
-from crdkit.resources.apiextensions.custom_resource_definition import read_definition, read_stored
+from crdkit.resources.apiextensions.crd_resource import decode_crd
 from crdkit.resources.registry import Registry
 from crdkit.schema.equality import same
 from crdkit.scheme.protobuf import envelope
@@ -52,18 +49,18 @@ async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_wri
         },
     }
     await api.define(schema=schema, conversion={"strategy": "None", "webhook": None})
-    resource = registry.find(*DEFINITIONS)
-    entry = registry.cache.get(f"{resource.prefix}{NAME}")
-    remembered, anew = read_stored(entry.value, V1_36), read_definition(json.decode(entry.value), V1_36)
+    resource = registry.crd_resource
+    entry = registry.cache.get(f"{resource.info.prefix}{NAME}")
+    remembered, anew = resource.decode_shared(entry), decode_crd(json.decode(entry.value), V1_36)
     assert remembered["spec"] is registry.crds.get(NAME).spec
     assert json.encode(remembered) == json.encode(anew)
     assert same(remembered, anew)
-    assert resource.stored_head + (await resource.dump(anew)).text() == entry.value
+    assert (await resource.encode(anew)).data == entry.value
     assert [condition["type"] for condition in anew["status"]["conditions"]] == ["NamesAccepted", "Established"]
 
 
 async def test_each_step_of_a_new_definition_is_a_change_of_its_own(api: Api, registry: Registry) -> None:
-    prefix = registry.find(*DEFINITIONS).prefix
+    prefix = registry.crd_resource.info.prefix
     with registry.cache.watch(prefix) as subscription:
         answer = await api.define()
         events = [(event.revision, json.decode(event.value)) for event in await subscription.next()]
@@ -110,7 +107,7 @@ async def test_one_that_never_was_established_goes_by_the_same_steps(api: Api, r
     rival["metadata"]["name"] = f"ovens.{GROUP}"
     rival["spec"]["names"] = {"plural": "ovens", "kind": "Kiln"}
     await api.ask("create", body=rival, of=DEFINITIONS)
-    with registry.cache.watch(registry.find(*DEFINITIONS).prefix) as subscription:
+    with registry.cache.watch(registry.crd_resource.info.prefix) as subscription:
         await api.ask("delete", f"ovens.{GROUP}", of=DEFINITIONS)
         events: list[Event] = []
         while not events or events[-1].kind is not EventKind.DELETE:
@@ -255,9 +252,9 @@ async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None
     await api.define()
     resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
-    original, changed = resource.dump, []
+    original, changed = resource.encode, []
 
-    async def dump(obj: dict[str, object]) -> object:
+    async def encode(obj: dict[str, object]) -> object:
         if not changed:
             changed.append(True)
             tight = definition()["spec"]["versions"]
@@ -265,7 +262,7 @@ async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None
             await api.ask("patch", NAME, {"spec": {"versions": tight}}, type=MERGE, of=DEFINITIONS)
         return await original(obj)
 
-    resource.dump, resource.dumps_at_once = dump, False  # type: ignore[method-assign, assignment]
+    resource.encode = encode  # type: ignore[method-assign, assignment]
     answer = await api.ask("create", body=kiln(spec={"heat": 900}))
     assert (answer.code, changed) == (422, [True])
 
@@ -290,18 +287,6 @@ async def test_what_was_left_undone_is_taken_up_at_the_start() -> None:
 
 async def _nothing() -> None:
     return
-
-
-def test_workers_keep_what_they_read_beside_each_other() -> None:
-    interval = sys.getswitchinterval()
-    kept = custom_resource_definition._StoredDefinitions()
-    sys.setswitchinterval(1e-6)
-    try:
-        with ThreadPoolExecutor(4) as workers:
-            list(workers.map(lambda number: kept.keep(b"%d" % number, V1_36, {}), range(4000)))
-    finally:
-        sys.setswitchinterval(interval)
-    assert len(kept._read) == custom_resource_definition._KEPT
 
 
 async def test_a_message_of_a_newer_client_is_read_without_what_is_unknown() -> None:

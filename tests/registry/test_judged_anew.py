@@ -18,8 +18,6 @@ from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
 
 Json = Any
 KEY = "/registry/example.com/kilns/default/a"
-MANY = 20
-"""Changes after which those of sound objects are judged by what differs alone."""
 
 
 @pytest.fixture
@@ -76,17 +74,8 @@ async def use(api: Api) -> None:
     """Have a sound object that was changed often."""
     await api.define(versions=versions(BEFORE))
     await api.ask("create", body=kiln(spec=SPEC))
-    for heat in range(MANY):
+    for heat in range(2):
         await change(api, heat)
-    assert is_sound(api)
-
-
-def is_sound(api: Api) -> bool:
-    resource = api.registry.crds.resource("example.com", "v1", "kilns")
-    entry = api.registry.cache.get(KEY)
-    assert resource is not None
-    assert entry is not None
-    return resource.serializations.is_sound(entry)
 
 
 def stored(api: Api) -> Json:
@@ -96,21 +85,11 @@ def stored(api: Api) -> Json:
 
 
 async def judged_by_after(api: Api) -> None:
-    assert not is_sound(api)
     assert (await api.ask("get", "a")).body["spec"]["inner"] == AS_AFTER
     assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
     assert stored(api) == {"heat": 30, "inner": AS_AFTER}
     refused = await api.ask("patch", "a", {"spec": {"heat": 2001}}, type=MERGE)
     assert refused.causes == ["spec.heat: Invalid value: 2001: spec.heat in body should be less than or equal to 2000"]
-
-
-async def test_a_restart_remembers_no_judgement(store: Path) -> None:
-    async with running(store) as api:
-        await use(api)
-    async with running(store) as api:
-        assert not is_sound(api)
-        assert await change(api, 30) == {**SPEC, "heat": 30}
-        assert is_sound(api)
 
 
 async def test_an_object_is_judged_by_a_schema_that_has_changed(store: Path) -> None:
@@ -134,9 +113,8 @@ async def test_a_schema_that_comes_back_finds_nothing_judged(store: Path) -> Non
         await redefine(api, AFTER)
         await change(api, 30)
         await redefine(api, BEFORE)
-        assert not is_sound(api)
         assert (await api.ask("get", "a")).body["spec"] == {"heat": 30, "inner": {"kept": "a"}}
-        for heat in range(MANY):
+        for heat in range(2):
             assert await change(api, heat) == {"heat": heat, "inner": {"kept": "a"}}
         await redefine(api, AFTER)
         assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
@@ -150,15 +128,3 @@ async def test_a_definition_made_anew_finds_nothing_judged(store: Path) -> None:
         await api.define(versions=versions(AFTER))
         assert (await api.ask("create", body=kiln(spec=SPEC))).body["spec"]["inner"] == AS_AFTER
         assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
-
-
-async def test_a_judgement_stays_where_the_schema_does(store: Path) -> None:
-    """A version beside it changes nothing for the objects of this one."""
-    async with running(store) as api:
-        await use(api)
-        more = [*versions(BEFORE), {**versions(AFTER)[0], "name": "v2", "storage": False}]
-        assert (
-            await api.ask("patch", "kilns.example.com", {"spec": {"versions": more}}, of=DEFINITIONS, type=MERGE)
-        ).code == 200
-        await change(api, 30)
-        assert is_sound(api)

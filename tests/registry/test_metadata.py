@@ -15,7 +15,7 @@ def test_owners_that_are_there_twice_are_kept_once_and_however_many_there_are() 
     many = [owner(number) for number in range(20_000)]
     meta = {"ownerReferences": [*many, owner(1, controller=True), owner(7), dict(reversed(owner(8).items())), owner(8)]}
     warnings: list[str] = []
-    metadata.drop_repeated_owners(meta, warnings)
+    metadata.dedupe_owner_references(meta, warnings)
     assert meta["ownerReferences"] == [*many, owner(1, controller=True)]
     assert [text.rpartition(": ")[2] for text in warnings] == ["u7, u8, u8"]
 
@@ -24,6 +24,6 @@ def test_an_owner_that_is_the_same_value_is_there_twice() -> None:
     same = owner(1)
     meta = {"ownerReferences": [same, same]}
     warnings: list[str] = []
-    metadata.drop_repeated_owners(meta, warnings)
+    metadata.dedupe_owner_references(meta, warnings)
     assert meta["ownerReferences"] == [same]
     assert len(warnings) == 1

@@ -7,12 +7,14 @@ from typing import Any
 
 import pytest
 
+from crdkit.auth.access_control import AccessControl
 from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import ALLOWED, Decision, Permissions
 from crdkit.auth.user import MASTERS, User
 from crdkit.meta.version import V1_36
-from crdkit.resources.admissionregistration.param_authorization import ParamRights
+from crdkit.resources.admissionregistration.param_authorization import authorize_param_kind, authorize_param_ref
 from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY
 from tests.registry.conftest import Api
 
 ALICE = User("alice", ("dev", "system:authenticated"), "alice-uid", {"b": ("2",), "a": ("1", "x")})
@@ -22,8 +24,8 @@ GROUP = "admissionregistration.k8s.io"
 
 
 @dataclass
-class Asked:
-    """Allows what it is told to, and remembers what it was asked."""
+class RecordingAuthorizer:
+    """Allows what it is told to, and remembers what it was authorizer."""
 
     allowed: bool = False
     actions: list[tuple[str, ...]] = field(default_factory=list)
@@ -38,24 +40,26 @@ class Asked:
 
 
 @pytest.fixture
-def asked() -> Asked:
-    return Asked()
+def authorizer() -> RecordingAuthorizer:
+    return RecordingAuthorizer()
 
 
 @pytest.fixture
-def rights(api: Api, asked: Asked) -> ParamRights:
-    return ParamRights(asked, api.registry.cache, api.registry._find_kind)
+def cluster(api: Api, authorizer: RecordingAuthorizer) -> Registry:
+    return Registry(api.registry.cache, V1_36, access_control=AccessControl(authorizer))
 
 
-def test_a_kind_of_parameters_must_be_readable(rights: ParamRights, asked: Asked) -> None:
-    (found,) = rights.check_policy(ALICE, {"paramKind": CONFIG_MAP}, None)
+def test_a_kind_of_parameters_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
+    (found,) = authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
     why = f'user {PRINTED} must have "get" permission on all objects of the referenced paramKind (kind=ConfigMap, apiVersion=v1)'
     assert found.text(V1_36) == f"spec.paramKind: Forbidden: {why}"
-    assert asked.actions == [("get", "", "configmaps", "*", "*")]
-    rights.check_policy(ALICE, {"paramKind": {"apiVersion": "x.org/v1", "kind": "Unknown"}}, {"paramKind": CONFIG_MAP})
-    assert asked.actions[1:] == [("get", "x.org", "*", "*", "*")]
-    asked.allowed = True
-    assert rights.check_policy(ALICE, {"paramKind": CONFIG_MAP}, None) == []
+    assert authorizer.actions == [("get", "", "configmaps", "*", "*")]
+    authorize_param_kind(
+        cluster, ALICE, {"paramKind": {"apiVersion": "x.org/v1", "kind": "Unknown"}}, {"paramKind": CONFIG_MAP}
+    )
+    assert authorizer.actions[1:] == [("get", "x.org", "*", "*", "*")]
+    authorizer.allowed = True
+    assert authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {}) == []
 
 
 @pytest.mark.parametrize(
@@ -66,9 +70,11 @@ def test_a_kind_of_parameters_must_be_readable(rights: ParamRights, asked: Asked
         (ALICE, {"paramKind": CONFIG_MAP}, {"paramKind": CONFIG_MAP}),
     ],
 )
-def test_mostly_nobody_is_asked(rights: ParamRights, asked: Asked, user: User, spec: Any, before: Any) -> None:
-    assert rights.check_policy(user, spec, before) == []
-    assert asked.actions == []
+def test_mostly_nobody_is_asked(
+    cluster: Registry, authorizer: RecordingAuthorizer, user: User, spec: Any, before: Any
+) -> None:
+    assert authorize_param_kind(cluster, user, spec, before or {}) == []
+    assert authorizer.actions == []
 
 
 async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
@@ -86,38 +92,43 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
     assert answer.code == 201, answer.body
 
 
-async def test_parameters_of_a_binding_must_be_readable(api: Api, rights: ParamRights, asked: Asked) -> None:
+async def test_parameters_of_a_binding_must_be_readable(
+    api: Api, cluster: Registry, authorizer: RecordingAuthorizer
+) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
     named = {"policyName": "p", "paramRef": {"name": "c", "namespace": "n"}}
-    (found,) = rights.check_validating_binding(ALICE, named, named)
+    (found,) = authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)
     assert found.detail == f'user {PRINTED} does not have "get" permission on the object referenced by paramRef'
-    (found,) = rights.check_validating_binding(ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, None)
+    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
     assert found.detail == f'user {PRINTED} does not have "list" permission on the object referenced by paramRef'
-    assert asked.actions == [("get", "", "configmaps", "n", "c"), ("list", "", "configmaps", "", "")]
+    assert authorizer.actions == [("get", "", "configmaps", "n", "c"), ("list", "", "configmaps", "", "")]
 
 
-async def test_what_a_binding_refers_to_may_be_unknown(api: Api, rights: ParamRights, asked: Asked) -> None:
+async def test_what_a_binding_refers_to_may_be_unknown(
+    api: Api, cluster: Registry, authorizer: RecordingAuthorizer
+) -> None:
     await policy(
         api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", {"apiVersion": "x.org/v1", "kind": "Unknown"}
     )
     lacks = f'determine minimum required permissions and user {PRINTED} does not have "list" permission for all groups, versions and resources'
-    (found,) = rights.check_validating_binding(ALICE, {"policyName": "none", "paramRef": {"selector": {}}}, None)
+    (found,) = authorize_param_ref(
+        cluster, ALICE, {"policyName": "none", "paramRef": {"selector": {}}}, VALIDATING_POLICY
+    )
     assert found.detail == f"unable to get policy none to {lacks}"
-    (found,) = rights.check_validating_binding(ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, None)
+    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
     assert found.detail == f"unable to resolve paramKind &{{x.org/v1 Unknown}} to {lacks}"
-    assert asked.actions == [("list", "*", "*", "", ""), ("list", "x.org", "*", "", "")]
+    assert authorizer.actions == [("list", "*", "*", "", ""), ("list", "x.org", "*", "", "")]
 
 
-async def test_of_a_mutating_binding_it_is_told_the_wrong_way_round(api: Api, rights: ParamRights) -> None:
+async def test_of_a_mutating_binding_it_is_told_the_wrong_way_round(api: Api, cluster: Registry) -> None:
     await policy(api, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", CONFIG_MAP)
-    (found,) = rights.check_mutating_binding(ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, None)
+    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY)
     assert found.detail == f'user get does not have "{PRINTED}" permission on the object referenced by paramRef'
 
 
 async def test_a_registry_refuses_what_may_not_be_read(api: Api) -> None:
-    from crdkit.auth.access_control import AccessControl
 
-    registry = Registry(api.registry.cache, api.registry.kube, access_control=AccessControl(Asked()))
+    registry = Registry(api.registry.cache, api.registry.kube, access_control=AccessControl(RecordingAuthorizer()))
     ref = {
         "policyName": "p",
         "validationActions": ["Deny"],

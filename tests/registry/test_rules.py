@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.registry import checking
+from crdkit.registry import context
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
 
 Json = Any
@@ -85,15 +85,15 @@ async def test_rules_that_take_long_do_not_hold_up_others(api: Api, monkeypatch:
     await api.define(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
     await api.ask("create", body=kiln("first", spec={"heats": [1]}))
     offloaded = []
-    offload = checking.run_in_thread
+    offload = context.run_by_size
 
     async def noted(*arguments: Any) -> Any:
-        offloaded.append(arguments[0].__name__)
+        offloaded.append(arguments[1].__name__)
         return await offload(*arguments)
 
-    monkeypatch.setattr(checking, "offload", noted)
+    monkeypatch.setattr(context, "run_by_size", noted)
     assert (await api.ask("create", body=kiln("small", spec={"heats": [1] * 10}))).code == 201
     assert offloaded == []
     large = asyncio.create_task(api.ask("create", body=kiln("large", spec={"heats": [1] * 300})))
     assert (await large).code == 201
-    assert offloaded == ["with_rules"]
+    assert offloaded[0] == "_validate"

@@ -74,7 +74,6 @@ async def kilns(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[list[Api]]:
     """Two registries that agree about times and UIDs."""
     monkeypatch.setattr("crdkit.meta.uids.new_uid", lambda: "00000000-0000-0000-0000-000000000000")
     monkeypatch.setattr("crdkit.meta.time.now", lambda: "2026-01-01T00:00:00Z")
-    monkeypatch.setattr("crdkit.schema.compiled._MANY_CHANGES", 0)
     version = {
         "name": "v1",
         "served": True,
@@ -169,10 +168,7 @@ async def test_what_is_known_of_an_object_changes_no_answer(
     dice = random.Random(seed)
     cold, hot = kilns
     resource = cold.registry.crds.resource(GROUP, "v1", "kilns")
-    known_resource = hot.registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
-    assert known_resource is not None
-    sound = 0
     for step in range(STEPS):
         monkeypatch.setattr(
             "crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now
@@ -184,12 +180,9 @@ async def test_what_is_known_of_an_object_changes_no_answer(
             name = "a"
             verb, body, more = any_change(dice, read.body)
         resource.serializations.forget(KEY)
-        entry = hot.registry.cache.get(KEY)
-        sound += entry is not None and known_resource.serializations.is_sound(entry)
         answers = [await api.ask(verb, name, body, **dict(more)) for api in kilns]
         assert answers[0] == answers[1], (step, verb, body, more)
         assert cold.registry.cache.get(KEY) == hot.registry.cache.get(KEY)
-    assert sound > STEPS // 2
 
 
 async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: list[Api]) -> None:

@@ -1,34 +1,30 @@
-"""Judging objects of built-in kinds as the registry does: decoded, defaulted, checked."""
+"""Decodes and validates objects of built-in kinds with their strategies, without a server."""
 
 from __future__ import annotations
 
-from typing import Any
-
+from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_36, KubeVersion
-from crdkit.resources.builtin.strategy import Behaviour
-from crdkit.resources.core import event
-from crdkit.scheme.decoding import decode
-from crdkit.scheme.kinds import KINDS
+from crdkit.resources.builtin.resource import BuiltinResource
+from crdkit.scheme.kinds import all_kinds
 
 
-def read(behaviour: Behaviour, kind: str, obj: dict[str, Any], kube: KubeVersion = V1_36) -> dict[str, Any]:
-    """The object as it stands after decoding and defaulting."""
-    matching = [each for each in KINDS if each.kind == kind]
-    value: dict[str, Any] = decode(
-        matching[behaviour is event.EVENT].type_name, {"kind": kind, "metadata": {"name": "a"}, **obj}, kube=kube
-    ).value
-    behaviour.default(value)
-    return value
+def resource_of(kind: str, kube: KubeVersion = V1_36) -> BuiltinResource:
+    """Return the resource of ``Kind`` or ``group/version/Kind``."""
+    return BuiltinResource(
+        next(row for row in all_kinds(kube) if kind in (row.kind, f"{row.api_version}/{row.kind}")), kube
+    )
 
 
-def faults(behaviour: Behaviour, kind: str, obj: dict[str, Any], kube: KubeVersion = V1_36) -> list[str]:
-    """What is wrong with a new object."""
-    return [error.text(kube) for error in behaviour.check(read(behaviour, kind, obj, kube), kube)]
+def decoded(kind: str, obj: JsonObject, kube: KubeVersion = V1_36) -> JsonObject:
+    result = {"metadata": {"name": "a"}, **obj}
+    resource_of(kind, kube).main.codec.decode_object(result)
+    return result
 
 
-def change_faults(
-    behaviour: Behaviour, kind: str, old: dict[str, Any], new: dict[str, Any], kube: KubeVersion = V1_36
-) -> list[str]:
-    """What is wrong with a change."""
-    before, after = read(behaviour, kind, old, kube), read(behaviour, kind, new, kube)
-    return [error.text(kube) for error in behaviour.check_change(after, before, kube)]
+def create_errors(kind: str, obj: JsonObject, kube: KubeVersion = V1_36) -> list[str]:
+    return [error.text(kube) for error in resource_of(kind, kube).strategy.validate_object(decoded(kind, obj, kube))]
+
+
+def update_errors(kind: str, old: JsonObject, new: JsonObject, kube: KubeVersion = V1_36) -> list[str]:
+    errors = resource_of(kind, kube).strategy.validate_update(decoded(kind, new, kube), decoded(kind, old, kube))
+    return [error.text(kube) for error in errors]

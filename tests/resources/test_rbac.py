@@ -9,8 +9,7 @@ import pytest
 from crdkit.builtin import label_selectors
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.resources.rbac.role import CLUSTER_ROLE, CLUSTER_ROLE_BINDING, ROLE, ROLE_BINDING
-from tests.resources.helpers import change_faults, faults, read
+from tests.resources.helpers import create_errors, decoded, update_errors
 
 GROUP = "rbac.authorization.k8s.io"
 RULE = {"verbs": ["get"], "apiGroups": [""], "resources": ["a"]}
@@ -18,7 +17,7 @@ ROLE_REF = {"apiGroup": GROUP, "kind": "Role", "name": "r"}
 
 
 @pytest.mark.parametrize(
-    ("rule", "texts"),
+    ("rule", "expected"),
     [
         (RULE, []),
         ({**RULE, "verbs": []}, ["rules[0].verbs: Required value: verbs must contain at least one value"]),
@@ -39,26 +38,25 @@ ROLE_REF = {"apiGroup": GROUP, "kind": "Role", "name": "r"}
         ),
     ],
 )
-def test_rules(rule: dict[str, Any], texts: list[str]) -> None:
-    assert faults(ROLE, "Role", {"rules": [rule]}) == texts
+def test_rules(rule: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors("Role", {"rules": [rule]}) == expected
 
 
 def test_cluster_roles_may_be_about_paths() -> None:
-    assert faults(CLUSTER_ROLE, "ClusterRole", {"rules": [{"verbs": ["get"], "nonResourceURLs": ["/a"]}]}) == []
+    assert create_errors("ClusterRole", {"rules": [{"verbs": ["get"], "nonResourceURLs": ["/a"]}]}) == []
 
 
 def test_empty_lists_are_as_if_not_given() -> None:
-    assert read(ROLE, "Role", {"rules": []})["rules"] is None
+    assert decoded("Role", {"rules": []})["rules"] is None
 
 
 def test_aggregation_needs_selectors() -> None:
     told = "aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil"
-    assert faults(CLUSTER_ROLE, "ClusterRole", {"aggregationRule": {}}) == [told]
+    assert create_errors("ClusterRole", {"aggregationRule": {}}) == [told]
 
 
 def test_bindings_are_of_this_group() -> None:
-    found = read(
-        ROLE_BINDING,
+    found = decoded(
         "RoleBinding",
         {"subjects": [{"kind": "User", "name": "a"}], "roleRef": {"kind": "Role", "name": "r"}},
     )
@@ -67,7 +65,7 @@ def test_bindings_are_of_this_group() -> None:
 
 
 @pytest.mark.parametrize(
-    ("subject", "texts"),
+    ("subject", "expected"),
     [
         ({"kind": "User", "name": "a"}, []),
         ({"kind": "ServiceAccount", "name": "a"}, []),
@@ -82,13 +80,13 @@ def test_bindings_are_of_this_group() -> None:
         ),
     ],
 )
-def test_subjects(subject: dict[str, str], texts: list[str]) -> None:
-    assert faults(ROLE_BINDING, "RoleBinding", {"subjects": [subject], "roleRef": ROLE_REF}) == texts
+def test_subjects(subject: dict[str, str], expected: list[str]) -> None:
+    assert create_errors("RoleBinding", {"subjects": [subject], "roleRef": ROLE_REF}) == expected
 
 
 def test_cluster_role_bindings_need_cluster_roles_and_namespaces() -> None:
     obj = {"subjects": [{"kind": "ServiceAccount", "name": "a"}], "roleRef": ROLE_REF}
-    assert faults(CLUSTER_ROLE_BINDING, "ClusterRoleBinding", obj) == [
+    assert create_errors("ClusterRoleBinding", obj) == [
         'roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"',
         "subjects[0].namespace: Required value",
     ]
@@ -103,12 +101,12 @@ def test_cluster_role_bindings_need_cluster_roles_and_namespaces() -> None:
 )
 def test_a_binding_keeps_its_role(kube: KubeVersion, shown: str) -> None:
     new = {"roleRef": {**ROLE_REF, "name": "other"}}
-    told = change_faults(ROLE_BINDING, "RoleBinding", {"roleRef": ROLE_REF}, new, kube)
+    told = update_errors("RoleBinding", {"roleRef": ROLE_REF}, new, kube)
     assert told == [f"roleRef: Invalid value: {shown}: cannot change roleRef"]
 
 
 @pytest.mark.parametrize(
-    ("requirement", "texts"),
+    ("requirement", "expected"),
     [
         ({"key": "a", "operator": "In", "values": ["x"]}, []),
         (
@@ -127,10 +125,10 @@ def test_a_binding_keeps_its_role(kube: KubeVersion, shown: str) -> None:
         ),
     ],
 )
-def test_label_selectors(requirement: dict[str, Any], texts: list[str]) -> None:
+def test_label_selectors(requirement: dict[str, Any], expected: list[str]) -> None:
     assert [
         error.text() for error in label_selectors.check({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
-    ] == texts
+    ] == expected
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.crd.model import CRD
 from crdkit.meta.version import V1_36
-from crdkit.resources.apiextensions.custom_resource_definition import read_definition
+from crdkit.resources.apiextensions.crd_resource import decode_crd
 from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.scheme.protobuf import envelope
 
@@ -90,7 +90,7 @@ def test_legacy_crd_preserves_unknown_fields(setting: dict[str, object]) -> None
         KEY, legacy_crd(**setting, validation={"openAPIV3Schema": {"properties": {"spec": {"$ref": "#/x"}}}})
     )
     assert value["spec"]["preserveUnknownFields"] is True
-    crd = CRD(read_definition(value, V1_36), 1, V1_36)
+    crd = CRD(decode_crd(value, V1_36), 1, V1_36)
     obj = {
         "apiVersion": "example.com/v1",
         "kind": "Shirt",

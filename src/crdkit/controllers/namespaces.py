@@ -21,11 +21,10 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import BACKGROUND, DeleteOptions
 from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.registry.handlers.delete import delete_entry
-from crdkit.registry.namespaces import NamespaceResource
 from crdkit.registry.resource import Resource, ResourceChanged
-from crdkit.resources.admission_plugins.namespace_lifecycle import PREFIX
 from crdkit.resources.core.namespace import FINALIZER
 from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.errors import StorageError
 from crdkit.storage.types import Conflict, Entry, Event, EventKind
 
@@ -124,17 +123,17 @@ class NamespaceController:
         self._registry = registry
         self._grace = grace
         self._cache = registry.cache
-        self._resource = NamespaceResource(registry.kube)
+        self._resource = registry.resource_of(NAMESPACE)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._changed: dict[str, asyncio.Event] = {}
         self._unsubscribe: list[Callable[[], None]] = []
 
     async def start(self) -> None:
         self._unsubscribe = [
-            self._cache.subscribe(PREFIX, self._namespace_changed),
+            self._cache.subscribe(NAMESPACE.prefix, self._namespace_changed),
             self._cache.subscribe("", self._content_changed),
         ]
-        for entry in self._cache.list(PREFIX).entries:
+        for entry in self._cache.list(NAMESPACE.prefix).entries:
             self._look_at(entry.key, entry.value)
 
     async def stop(self) -> None:
@@ -156,7 +155,7 @@ class NamespaceController:
                 changed.set()
 
     def _look_at(self, key: str, value: bytes) -> None:
-        name = key.removeprefix(PREFIX)
+        name = key.removeprefix(NAMESPACE.prefix)
         if name not in self._tasks and b'"deletionTimestamp"' in value and needs_emptying(json.decode(value)):
             self._changed[name] = asyncio.Event()
             task = self._tasks[name] = asyncio.create_task(self._end(name), name=f"end of namespace {name}")
@@ -195,7 +194,7 @@ class NamespaceController:
         """Ask for the deletion of all that a namespace holds, and see what is left."""
         remains = Remains()
         for resource in self._registry.namespaced():
-            prefix = f"{resource.prefix}{name}/"
+            prefix = f"{resource.info.prefix}{name}/"
             for entry in self._cache.list(prefix).entries:
                 try:
                     await self._delete(resource, entry.key)
@@ -204,7 +203,7 @@ class NamespaceController:
                         remains.failures[str(refusal)] = None
             left = self._cache.list(prefix).entries
             if left:
-                remains.objects[f"{resource.plural}.{resource.group}"] += len(left)
+                remains.objects[f"{resource.info.plural}.{resource.info.group}"] += len(left)
             for entry in left:
                 remains.finalizers.update(set(json.decode(entry.value)["metadata"].get("finalizers") or ()))
         return remains
@@ -215,7 +214,7 @@ class NamespaceController:
 
     async def _write(self, name: str, subresource: str, change: Callable[[JsonObject], JsonObject]) -> bool:
         """Store a namespace changed through a subresource; without finalizers it goes. Tells whether there is anything left to do."""
-        key = PREFIX + name
+        key = NAMESPACE.prefix + name
         while (entry := self._cache.get(key)) is not None:
             before: JsonObject = json.decode(entry.value)
             if not needs_emptying(before):
@@ -233,6 +232,4 @@ class NamespaceController:
     async def _put(self, entry: Entry, subresource: str, after: JsonObject, before: JsonObject) -> None:
         endpoint = self._resource.endpoint(subresource)
         assert endpoint is not None
-        after = await endpoint.owners.changed(after, before, CONTROLLER_MANAGER)
-        value = self._resource.stored_head + (await self._resource.dump(after)).text()
-        await self._cache.put(entry.key, value, expected=entry.revision)
+        await self._registry.store.update_object(endpoint, entry, after, before, CONTROLLER_MANAGER)

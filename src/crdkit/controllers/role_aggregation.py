@@ -10,6 +10,7 @@ from typing import Final
 
 from crdkit.builtin import label_selectors
 from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CLUSTER_ROLE
@@ -85,19 +86,19 @@ class RoleAggregation:
         """Apply rules to a role and store it; one that somebody else has changed meanwhile comes round again."""
         endpoint = self._resource.main
         config: JsonObject = {
-            "apiVersion": endpoint.api_version,
-            "kind": endpoint.kind,
+            "apiVersion": endpoint.codec.api_version,
+            "kind": endpoint.codec.kind,
             "metadata": {"name": role["metadata"]["name"]},
         }
         if rules:
             config["rules"] = rules
-        role = await endpoint.owners.apply(role, config, _OWNER, force=True)
+        role = await endpoint.codec.field_manager.apply(role, config, _OWNER, force=True, now=time.now())
         role["rules"] = rules
         ordered: JsonObject = {
             field: role[field]
             for field in ("kind", "apiVersion", "metadata", "rules", "aggregationRule")
             if field in role
         }
-        value = self._resource.stored_head + (await self._resource.dump(ordered)).text()
+        value = (await self._resource.encode(ordered)).data
         with contextlib.suppress(Conflict):
             await self._cache.put(entry.key, value, expected=entry.revision)

@@ -210,7 +210,7 @@ class StorageMigration:
         await self._change(name, lambda migration: _with_revision(migration, revision))
         if resource is None:
             return
-        for entry in self._cache.list(resource.prefix).entries:
+        for entry in self._cache.list(resource.info.prefix).entries:
             if not entry.value.startswith(resource.stored_head):
                 await self._write_anew(resource, entry)
 
@@ -227,13 +227,13 @@ class StorageMigration:
             if self._cache.get(PREFIX + name) is None:
                 raise _Gone
             await asyncio.sleep(_LOOK)
-        if not set(_NEEDED) <= set(resource.verbs):
-            raise _cannot(resource.group, resource.version, resource.plural)
+        if not set(_NEEDED) <= set(resource.info.verbs):
+            raise _cannot(resource.info.group, resource.info.version, resource.info.plural)
         return resource
 
     def _served(self, target: Target) -> Resource | None:
         for resource in self._registry.builtin():
-            if (resource.group, resource.plural) == target:
+            if (resource.info.group, resource.info.plural) == target:
                 return resource
         definition = self._registry.crds.get(target.definition)
         if definition is None or not definition.served_versions:
@@ -244,12 +244,12 @@ class StorageMigration:
 
     async def _write_anew(self, resource: Resource, entry: Entry) -> None:
         """Change nothing in an object, which stores it in the storage version. Raises `MigrationFailed`."""
-        namespace, name = resource.split_key(entry.key)
+        namespace, name = resource.info.split_key(entry.key)
         request = Request(
             verb="patch",
-            group=resource.group,
-            version=resource.version,
-            resource=resource.plural,
+            group=resource.info.group,
+            version=resource.info.version,
+            resource=resource.info.plural,
             namespace=namespace,
             name=name,
             content_type=MERGE_PATCH,
@@ -283,10 +283,8 @@ class StorageMigration:
                 return True
             endpoint = resource.endpoint("status")
             assert endpoint is not None
-            after = await endpoint.owners.changed(after, before, CONTROLLER_MANAGER)
-            value = resource.stored_head + (await resource.dump(after)).text()
             with contextlib.suppress(Conflict):
-                await self._cache.put(key, value, expected=entry.revision)
+                await self._registry.store.update_object(endpoint, entry, after, before, CONTROLLER_MANAGER)
                 return True
         return False
 

@@ -29,6 +29,7 @@ class Feature(enum.Enum):
     STRUCTURAL_DOCUMENTATION = "1.34", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
     UNKNOWN_FORMAT_WARNINGS = "1.36", "Writing a CRD with an unrecognized format returns a warning."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
+    DELETED_CRD_IS_TERMINATING = "1.36", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
 
     # CEL
     CEL_SEMVER = "1.33", "The semver library is available."
@@ -48,6 +49,7 @@ class Feature(enum.Enum):
         "Replacing the whole document with a scalar fails instead of being ignored.",
     )
     NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
+    NO_SERVICE_ACCOUNT_SECRETS_COLUMN = "1.35", "The table of ServiceAccounts has no Secrets column."
     SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
     OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
 

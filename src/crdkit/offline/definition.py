@@ -20,9 +20,9 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import converting, documents
 from crdkit.offline.judging import FieldValidation, Judging
 from crdkit.offline.verdict import Problem, Verdict
-from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.metadata import metadata_of
-from crdkit.resources.apiextensions.custom_resource_definition import CRDResource
+from crdkit.registry.resource import Endpoint
+from crdkit.resources.apiextensions.crd_resource import CRDResource
 from crdkit.resources.custom.resource import CustomResource
 
 KIND = "CustomResourceDefinition"
@@ -183,15 +183,14 @@ class Definition:
     def _store(self, obj: JsonObject, resource: CustomResource) -> None:
         """Make of an accepted object, in place, what is read again once it is stored, in the version that objects are stored in."""
         storage = self.stored.storage_version
-        if resource.is_stored_version or self.uses_webhook:
-            if not resource.creates_plain:
-                resource.compiled.default(obj)  # a status that was dropped may have a default
+        if resource.served.storage or self.uses_webhook:
+            resource.served.compiled.default(obj)  # a status that was dropped may have a default
             return
         obj["apiVersion"] = storage.api_version
         storage.compiled.coerce(obj)
         storage.compiled.default(obj)
-        obj["apiVersion"] = resource.api_version
-        resource.compiled.coerce(obj)
+        obj["apiVersion"] = resource.info.api_version
+        resource.served.compiled.coerce(obj)
 
     def convert(self, obj: JsonObject, version: str, using: ConversionFunction | None = None) -> JsonObject:
         """The object as a server shows it in another version, which need not be served; ``version`` may have the group before it.
@@ -211,13 +210,13 @@ class Definition:
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """The object without the fields that its schema does not name."""
         result: JsonObject = deep_copy(obj)
-        self._known_resource(result, version).compiled.prune(result)
+        self._known_resource(result, version).served.compiled.prune(result)
         return result
 
     def default(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """The object with its defaults filled in."""
         result: JsonObject = deep_copy(obj)
-        self._known_resource(result, version).compiled.default(result)
+        self._known_resource(result, version).served.compiled.default(result)
         return result
 
     def _version_of(self, obj: JsonObject) -> str:
@@ -245,7 +244,7 @@ class Definition:
     def _endpoint(resource: CustomResource, subresource: str) -> Endpoint:
         endpoint = resource.endpoint(subresource)
         if endpoint is None:
-            msg = f"{resource.api_version} {resource.kind} has no subresource {subresource!r}"
+            msg = f"{resource.info.api_version} {resource.info.kind} has no subresource {subresource!r}"
             raise ValueError(msg)
         return endpoint
 
@@ -268,12 +267,12 @@ class Definition:
         old["metadata"].setdefault("generation", 1)
         if self.namespaced:
             old["metadata"].setdefault("namespace", "default")
-        if name != resource.version:
+        if name != resource.info.version:
             if self.uses_webhook:
-                msg = f"{self.name} converts {name} to {resource.version} by a webhook"
+                msg = f"{self.name} converts {name} to {resource.info.version} by a webhook"
                 raise NeedsWebhook(msg)
-            old["apiVersion"] = resource.api_version
-            resource.compiled.coerce(old)
+            old["apiVersion"] = resource.info.api_version
+            resource.served.compiled.coerce(old)
         return old
 
 

@@ -1,0 +1,1 @@
+"""The generic registry: API verbs for any kind. Start reading at `pipeline`; per-kind code is in `crdkit.resources`."""

@@ -1,211 +1,230 @@
-"""Between the verbs and admission: what a request is, in admission's terms, and what becomes of the object that comes back."""
+"""Runs admission for one write: the built-in plugins, then the policies and webhooks of `crdkit.admission`."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
-from typing import Final, TypeAlias
+from collections.abc import Callable, Sequence
+from typing import Final
 
-from crdkit.admission.attributes import CREATE, DELETE, UPDATE, Attributes, EquivalentResource, GroupVersionKind, Target
+from typing_extensions import override
+
+from crdkit.admission.admission import Admission
+from crdkit.admission.attributes import (
+    CREATE,
+    DELETE,
+    UPDATE,
+    Attributes,
+    EquivalentResource,
+    GroupVersionKind,
+    GroupVersionResource,
+    Target,
+)
 from crdkit.managedfields import entries
 from crdkit.managedfields.entries import InvalidManagedFields
 from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.records import record
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry import metadata
+from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.endpoint import Endpoint, Undecodable
-from crdkit.registry.options import WriteOptions
+from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.request import Request
-from crdkit.registry.resource import Resource
-from crdkit.registry.store import Store
+from crdkit.registry.resource import Endpoint
 
-_META_VERSION: Final = "meta.k8s.io/v1"
-_TOLD_OPTIONS: Final = ("fieldManager", "fieldValidation")
-_SPOILT: Final = (
-    ".metadata.managedFields was in an invalid state after admission; "
-    "this could be caused by an outdated mutating admission controller; please fix your requests: {}"
-)
-_NAMESPACES: Final = ("", "namespaces")
 _ABSENT: Final = object()
 
-Told: TypeAlias = dict[str, tuple[Json, Json]]
-"""Fields of an object's metadata as admission has left them, and as they are taken."""
+
+class AdmissionPlugin:
+    """A built-in admission plugin. Each server has one instance, which runs on the event loop.
+
+    ``old`` is None on create and must not be modified. The methods raise `StatusError` to reject the request.
+    """
+
+    validates_last = False
+    """Whether `validate` runs after the policies and webhooks, as quota does because it has side effects."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        """Modify ``new`` in place. Must be idempotent: it runs again if a webhook or policy changes the object."""
+
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        """Check an object that has passed its kind's validation."""
 
 
-class EndpointTarget(Target):
-    """An endpoint as admission knows it."""
+@record
+class AdmissionChain:
+    """The admission configuration of a server. The default admits everything, for offline validation."""
+
+    dynamic: Admission | None = None
+    """The admission webhooks and policies."""
+    plugins_for: Callable[[Endpoint], Sequence[AdmissionPlugin]] = lambda _: ()
+
+
+class RequestAdmission:
+    """The mutating and validating admission phases of one request."""
+
+    def __init__(self, chain: AdmissionChain, ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> None:
+        self._ctx, self._endpoint, self._old = ctx, endpoint, old
+        self._plugins = chain.plugins_for(endpoint)
+        self._operation = DELETE if ctx.request.verb.startswith("delete") else CREATE if old is None else UPDATE
+        self._target = _EndpointTarget(endpoint)
+        matches = chain.dynamic is not None and chain.dynamic.matches(
+            self._target, self._operation, endpoint.subresource
+        )
+        self._dynamic = chain.dynamic if matches else None
+        self._name = "" if ctx.request.verb == "deletecollection" else ctx.request.name
+        self._mutated = False
+        self._raw_metadata: dict[str, tuple[Json, Json]] = {}
+        """The raw and the decoded value of each metadata field that admission left malformed."""
+
+    async def mutate(self, view: JsonObject) -> JsonObject:
+        """Return the view after mutating admission, which may modify it in place. Raises `StatusError`."""
+        await self._run_mutating_plugins(view)
+        if self._dynamic is None:
+            return view
+        sent = self._endpoint.codec.to_external(view)
+        attributes = self._attributes(sent, self._old and self._endpoint.view_for_update(self._old))
+        await self._dynamic.mutate(attributes)
+        if attributes.obj is sent or attributes.obj is None:
+            return view
+        self._mutated, self._ctx.canonical = True, False
+        view = await self._ctx.run(self._decode_mutated, attributes.obj, view)
+        await self._run_mutating_plugins(view)
+        return view
+
+    async def validate(self, obj: JsonObject) -> None:
+        """Run validating admission on a valid object, then prune what mutations added. Raises `StatusError`."""
+        await self._run_validating_plugins(obj, last=False)
+        if self._dynamic is not None:
+            view = self._with_raw_metadata(self._endpoint.view(obj))
+            await self._dynamic.validate(self._attributes(view, self._old and self._endpoint.view(self._old)))
+        await self._run_validating_plugins(obj, last=True)
+        if self._mutated:
+            await self._ctx.run(self._endpoint.codec.prune_mutated, obj)
+
+    async def admit_delete(self, options: DeleteOptions) -> None:
+        """Run both phases for the deletion of the old object. Raises `StatusError`."""
+        if self._dynamic is not None:
+            attributes = self._attributes(None, self._old and self._endpoint.view(self._old))
+            attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}
+            await self._dynamic.mutate(attributes)
+            await self._dynamic.validate(attributes)
+
+    async def _run_mutating_plugins(self, view: JsonObject) -> None:
+        for plugin in self._plugins:
+            await plugin.mutate(self._ctx, view, self._old)
+
+    async def _run_validating_plugins(self, obj: JsonObject, *, last: bool) -> None:
+        for plugin in self._plugins:
+            if plugin.validates_last == last:
+                await plugin.validate(self._ctx, obj, self._old)
+
+    def _attributes(self, obj: JsonObject | None, old: JsonObject | None) -> Attributes:
+        request, info = self._ctx.request, self._ctx.info
+        namespace = request.namespace if info.namespaced else ""
+        if not self._name and obj is not None:
+            self._name = obj["metadata"].get("name") or ""
+        return Attributes(
+            self._target,
+            operation=self._operation,
+            name=self._name,
+            namespace=self._name if (info.group, info.plural) == ("", "namespaces") else namespace,
+            subresource=self._endpoint.subresource,
+            obj=obj,
+            old=old,
+            options=_write_options(self._operation, request),
+            dry_run=self._ctx.options.dry_run,
+            user=request.user,
+            warnings=request.warnings,
+            annotations=request.annotations,
+        )
+
+    def _decode_mutated(self, mutated: JsonObject, original: JsonObject) -> JsonObject:
+        """Decode the result of mutating admission and repeat the checks that the handler made on its metadata."""
+        request, endpoint = self._ctx.request, self._endpoint
+        raw = mutated.get("metadata", {})
+        if self._old is None and type(raw) is not dict:
+            raise internal_error("system metadata was not initialized")
+        view = endpoint.codec.from_external(mutated)
+        meta = view["metadata"] = dict(metadata.metadata_of(view))
+        if not endpoint.subresource and type(raw) is dict:
+            self._raw_metadata = {
+                name: (value, meta.get(name)) for name, value in raw.items() if meta.get(name, _ABSENT) != value
+            }
+        if not endpoint.has_own_kind:
+            metadata.ensure_namespace(meta, self._ctx.info, request.namespace)
+        _revert_invalid_managed_fields(view, original["metadata"].get("managedFields"), request.warnings)
+        metadata.dedupe_owner_references(meta, request.warnings, after_admission=True)
+        return view
+
+    def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
+        """Put malformed metadata back for validating admission: kube-apiserver drops it only when it stores it."""
+        meta = view["metadata"]
+        raw = {name: value for name, (value, decoded) in self._raw_metadata.items() if meta.get(name) == decoded}
+        return {**view, "metadata": meta | raw}
+
+
+class _EndpointTarget(Target):
+    """Adapts an endpoint to the interface that webhooks and policies use."""
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint
-        self.requested: EquivalentResource = endpoint.variant()
-        self.equivalents: Sequence[EquivalentResource] = endpoint.variants()
-        self.becomes_unstructured = endpoint.is_part
-        self._types: dict[GroupVersionKind, Type | None] = {}
+        self.requested = self._in_version(endpoint.resource.info.version)
+        self.equivalents = [self._in_version(name) for name in endpoint.resource.served_versions(endpoint.subresource)]
+        self.becomes_unstructured = endpoint.has_own_kind and not endpoint.resource.info.typed
 
-    @classmethod
-    def of(cls, endpoint: Endpoint) -> Target:
-        """That of an endpoint, made once."""
-        if endpoint.target is None:
-            endpoint.target = cls(endpoint)
-        return endpoint.target
+    def _in_version(self, version: str) -> EquivalentResource:
+        info, codec = self._endpoint.resource.info, self._endpoint.codec
+        group, _, own_version = codec.api_version.rpartition("/")
+        kind = GroupVersionKind(group, own_version if self._endpoint.has_own_kind else version, codec.kind)
+        return EquivalentResource(GroupVersionResource(info.group, version, info.plural), kind)
 
-    async def convert(self, obj: JsonObject, wanted: GroupVersionKind) -> JsonObject:
-        return await self._endpoint.resource.in_version(obj, wanted.api_version)
+    @override
+    async def convert(self, obj: JsonObject, kind: GroupVersionKind) -> JsonObject:
+        return await self._endpoint.resource.convert(obj, kind.api_version)
 
+    @override
     async def to_request_version(self, obj: JsonObject) -> JsonObject:
-        endpoint = self._endpoint
-        if endpoint.is_part:
-            return endpoint.restored(obj)
-        return (
-            await self.convert(obj, self.requested.kind)
-            if obj.get("apiVersion") != self.requested.kind.api_version
-            else obj
-        )
+        codec = self._endpoint.codec
+        if self._endpoint.has_own_kind:
+            return codec.convert_mutated(obj)
+        return obj if obj.get("apiVersion") == codec.api_version else await self.convert(obj, self.requested.kind)
 
+    @override
     def apply_defaults(self, obj: JsonObject) -> JsonObject:
         try:
-            return self._endpoint.completed(obj)
-        except Undecodable as error:
+            return self._endpoint.codec.default_mutated(obj)
+        except ObjectDecodeError as error:
             raise internal_error(str(error)) from error
 
+    @override
     def merge_type(self, kind: GroupVersionKind) -> Type | None:
-        if kind not in self._types:
-            self._types[kind] = self._endpoint.type_in(kind.api_version)
-        return self._types[kind]
+        return self._endpoint.codec.merge_type(kind.api_version)
 
 
-class Admitted:
-    """One request on one object, as those that have a say in it are asked about it: before it is prepared, and after."""
-
-    def __init__(self, store: Store, endpoint: Endpoint, attributes: Attributes, old: JsonObject | None = None) -> None:
-        self._admission = store.admission
-        self._endpoint = endpoint
-        self._attributes = attributes
-        self._old = old
-        self._mutated = False
-        self._told: Told = {}
-
-    @classmethod
-    def creation(
-        cls, store: Store, resource: Resource, request: Request, options: WriteOptions, obj: JsonObject
-    ) -> Admitted:
-        """The creation of an object, which may have no name yet."""
-        name = obj["metadata"].get("name") or ""
-        about = _attributes(resource.main, request, CREATE, name, dry_run=options.dry_run)
-        about.options = _write_options("CreateOptions", request)
-        return cls(store, resource.main, about)
-
-    @classmethod
-    def change(
-        cls, store: Store, endpoint: Endpoint, request: Request, options: WriteOptions, old: JsonObject
-    ) -> Admitted:
-        about = _attributes(endpoint, request, UPDATE, request.name, dry_run=options.dry_run)
-        about.options = _write_options("UpdateOptions", request)
-        about.old = endpoint.starting(old)
-        return cls(store, endpoint, about, old)
-
-    async def mutate(self, obj: JsonObject) -> JsonObject:
-        """The object, or the view that stands for it, as webhooks and policies change it; it may be changed in place. Raises a `Refusal`."""
-        about, endpoint = self._attributes, self._endpoint
-        view = endpoint.told(obj)
-        about.obj = view
-        await self._admission.mutate(about)
-        if about.obj is view or about.obj is None:
-            return obj
-        self._mutated = True
-        told = about.obj.get("metadata", {})
-        if about.operation == CREATE and type(told) is not dict:
-            raise internal_error("system metadata was not initialized")
-        new = endpoint.taken(about.obj)
-        meta = new["metadata"] = dict(metadata.metadata_of(new))
-        if not endpoint.subresource and type(told) is dict:
-            self._told = {
-                name: (value, meta.get(name)) for name, value in told.items() if meta.get(name, _ABSENT) != value
-            }
-        namespace = about.namespace if endpoint.resource.namespaced else ""
-        if not endpoint.is_part:
-            metadata.ensure_namespace(meta, namespace)
-        _restore_managers(meta, obj["metadata"].get("managedFields"), about.warnings)
-        metadata.drop_repeated_owners(meta, about.warnings, admitted=True)
-        return new
-
-    async def validate(self, obj: JsonObject) -> None:
-        """Let webhooks and policies judge the prepared object; what they set that it cannot have is dropped then. Raises a `Refusal`."""
-        view = self._endpoint.view(obj)
-        about = replace(self._attributes, obj=_with(view, self._told) if self._told else view)
-        if self._endpoint.is_part and self._old is not None:
-            about.old = self._endpoint.view(self._old)  # those who judge are shown the views as they are answered
-        about.name = about.name or obj["metadata"].get("name") or ""
-        await self._admission.validate(about)
-        if self._mutated:
-            self._endpoint.prune(obj)
-
-
-def _with(view: JsonObject, told: Told) -> JsonObject:
-    """The view with the metadata as admission has told it, where nobody has set it since: what cannot be read is dropped only to be stored."""
-    meta = view["metadata"]
-    return {
-        **view,
-        "metadata": meta | {name: value for name, (value, taken) in told.items() if meta.get(name) == taken},
-    }
-
-
-def _restore_managers(meta: JsonObject, before: Json, warnings: list[str]) -> None:
-    """A list of field managers that admission has spoilt becomes again what it was."""
-    after = meta.get("managedFields")
-    if after is None or after == before:
+def _revert_invalid_managed_fields(obj: JsonObject, original: Json, warnings: list[str]) -> None:
+    mutated = obj["metadata"].get("managedFields")
+    if mutated is None or mutated == original:
         return
     try:
-        entries.decode(after)
+        entries.decode(mutated)
     except InvalidManagedFields as error:
-        warnings.append(_SPOILT.format(error))
-        meta.pop("managedFields")
-        if before:
-            meta["managedFields"] = before
+        warnings.append(
+            ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated "
+            f"mutating admission controller; please fix your requests: {error}"
+        )
+        metadata.set_managed_fields(obj, original)
 
 
-async def admit_deletion(
-    store: Store, resource: Resource, request: Request, options: DeleteOptions, obj: JsonObject
-) -> None:
-    """Ask those that have a say in a deletion; one of a collection names no object. Raises a `Refusal`."""
-    if store.admission.configurations.idle:
-        return
-    name = request.name if request.verb == "delete" else ""
-    about = _attributes(resource.main, request, DELETE, name, dry_run=options.dry_run)
-    about.options = {"kind": "DeleteOptions", "apiVersion": _META_VERSION, **options.told}
-    about.old = resource.main.view(obj)
-    await store.admission.mutate(about)
-    await store.admission.validate(about)
-
-
-def _attributes(endpoint: Endpoint, request: Request, operation: str, name: str, *, dry_run: bool) -> Attributes:
-    resource = endpoint.resource
-    namespace = (
-        name if (resource.group, resource.plural) == _NAMESPACES else request.namespace if resource.namespaced else ""
-    )
-    return Attributes(
-        EndpointTarget.of(endpoint),
-        operation=operation,
-        name=name,
-        namespace=namespace,
-        subresource=endpoint.subresource,
-        obj=None,
-        old=None,
-        options={},
-        dry_run=dry_run,
-        user=request.user,
-        warnings=request.warnings,
-        annotations=request.annotations,
-    )
-
-
-def _write_options(kind: str, request: Request) -> JsonObject:
-    """The options of a write as they were given; a patch is told as the create or update that it amounts to."""
-    told: JsonObject = {"kind": kind, "apiVersion": _META_VERSION}
-    if dry_run := request.query.all("dryRun"):
-        told["dryRun"] = list(dry_run)
-    for name in _TOLD_OPTIONS:
-        if value := request.query.first(name):
-            told[name] = value
-    return told
+def _write_options(operation: str, request: Request) -> JsonObject:
+    """Return the options that admission sees. A patch appears as the create or update that it amounts to."""
+    options = {
+        "kind": f"{operation.capitalize()}Options",
+        "apiVersion": "meta.k8s.io/v1",
+        "dryRun": list(request.query.all("dryRun")),
+        "fieldManager": request.query.first("fieldManager"),
+        "fieldValidation": request.query.first("fieldValidation"),
+    }
+    return {name: value for name, value in options.items() if value}

@@ -1,122 +1,122 @@
-"""The options of a deletion, from the body or, if there is none, the query."""
+"""Parses and validates meta/v1 DeleteOptions."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import field
 from typing import Final
 
 from crdkit.meta import errors, objectmeta
+from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.records import record
-from crdkit.meta.status import GroupResource, StatusError, bad_request, invalid, unknown
+from crdkit.meta.status import GroupResource, bad_request, invalid, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
-from crdkit.registry.options import check_dry_run, flag, integer
+from crdkit.registry.limits import needs_thread
+from crdkit.registry.options import flag, integer, validate_dry_run
 from crdkit.registry.request import Query, Request
 from crdkit.scheme.decode_errors import DecodeError
-from crdkit.scheme.decoding import decode
+from crdkit.scheme.decoding import normalize
 
 FOREGROUND: Final = "Foreground"
 BACKGROUND: Final = "Background"
 ORPHAN: Final = "Orphan"
 
-
-_POLICY_FINALIZERS: Final = (objectmeta.ORPHAN, objectmeta.FOREGROUND_DELETION)
+_POLICY_FINALIZERS: Final = {ORPHAN: objectmeta.ORPHAN, FOREGROUND: objectmeta.FOREGROUND_DELETION}
 _KIND: Final = "DeleteOptions"
-_VERSION: Final = "meta.k8s.io/v1"
-"""That of a body that tells none."""
-_TYPE: Final = ("kind", "apiVersion")
 _SCHEME: Final = "k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"
 
 
 @record(frozen=False)
 class DeleteOptions:
-    """None is what was not said."""
+    """The options of a deletion. None means unspecified."""
 
     uid: str | None = None
     resource_version: str | None = None
     orphan_dependents: bool | None = None
     propagation: str | None = None
     dry_run: bool = False
-    told: JsonObject = field(default_factory=dict)
-    """What was said, as it is told on."""
+    fields: JsonObject = field(default_factory=dict)
+    """All options that the client specified, by JSON name."""
+
+    def failed_precondition(self, metadata: JsonObject) -> tuple[str, str, str] | None:
+        """Return the name, expected value and actual value of the first precondition that an object does not meet."""
+        for name, expected, actual in (
+            ("UID", self.uid, metadata.get("uid", "")),
+            ("ResourceVersion", self.resource_version, metadata["resourceVersion"]),
+        ):
+            if expected is not None and expected != actual:
+                return name, expected, actual
+        return None
 
 
-def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
-    """Read and check the options; a body, be it empty of options, makes the query of no account. Raises a `StatusError`."""
-    raw = _from_body(request, kube) if request.body else _from_query(request.query)
-    preconditions = raw.get("preconditions") or {}
+async def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
+    """Read the options from the body, or from the query if there is no body. Raises `StatusError`."""
+    if request.body:
+        fields = await run_in_thread_if(needs_thread(request), _from_body, request, kube)
+    else:
+        fields = _from_query(request.query)
+    return validated_delete_options(fields, kube)
+
+
+def validated_delete_options(fields: JsonObject, kube: KubeVersion) -> DeleteOptions:
+    """Validate a decoded DeleteOptions object. Raises `StatusError` (422)."""
+    preconditions = fields.get("preconditions") or {}
     options = DeleteOptions(
-        preconditions.get("uid"),
-        preconditions.get("resourceVersion"),
-        raw.get("orphanDependents"),
-        raw.get("propagationPolicy"),
-        bool(raw.get("dryRun")),
-        {name: value for name, value in raw.items() if name not in _TYPE and value not in (None, [], {})},
+        uid=preconditions.get("uid"),
+        resource_version=preconditions.get("resourceVersion"),
+        orphan_dependents=fields.get("orphanDependents"),
+        propagation=fields.get("propagationPolicy"),
+        dry_run=bool(fields.get("dryRun")),
+        fields={
+            name: value
+            for name, value in fields.items()
+            if name not in ("kind", "apiVersion") and value not in (None, [], {})
+        },
     )
-    found = [*_check_policy(options), *check_dry_run(raw.get("dryRun") or [])]
-    if found:
-        raise invalid(GroupResource("meta.k8s.io", _KIND), "", found, kube)
+    if field_errors := [*_validate_policy(options), *validate_dry_run(fields.get("dryRun") or [])]:
+        raise invalid(GroupResource("meta.k8s.io", _KIND), "", field_errors, kube)
     return options
 
 
-def _check_policy(options: DeleteOptions) -> list[errors.FieldError]:
-    if options.propagation is None:
-        return []
-    found = []
+def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions) -> list[str]:
+    """Return ``finalizers`` with the one for the requested propagation policy, or else with the existing one."""
+    others = [name for name in finalizers if name not in _POLICY_FINALIZERS.values()]
+    policy = options.propagation
     if options.orphan_dependents is not None:
-        found.append(
-            errors.invalid(
-                "propagationPolicy", options.propagation, "orphanDependents and deletionPropagation cannot be both set"
-            )
-        )
-    if options.propagation not in (FOREGROUND, BACKGROUND, ORPHAN):
-        found.append(
-            errors.not_supported("propagationPolicy", options.propagation, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
-        )
-    return found
+        policy = ORPHAN if options.orphan_dependents else BACKGROUND
+    if policy is None:
+        return others + [name for name in finalizers if name in _POLICY_FINALIZERS.values()][:1]
+    return [*others, _POLICY_FINALIZERS[policy]] if policy in _POLICY_FINALIZERS else others
+
+
+def _validate_policy(options: DeleteOptions) -> Iterator[FieldError]:
+    policy = options.propagation
+    if policy is not None and options.orphan_dependents is not None:
+        yield errors.invalid("propagationPolicy", policy, "orphanDependents and deletionPropagation cannot be both set")
+    if policy not in (None, FOREGROUND, BACKGROUND, ORPHAN):
+        yield errors.not_supported("propagationPolicy", policy, [FOREGROUND, BACKGROUND, ORPHAN, "nil"])
 
 
 def _from_query(query: Query) -> JsonObject:
-    raw: JsonObject = {}
-    if not query:
-        return raw
-    if (seconds := integer(query, "gracePeriodSeconds")) is not None:
-        raw["gracePeriodSeconds"] = seconds
-    if "orphanDependents" in query:
-        raw["orphanDependents"] = flag(query, "orphanDependents")
-    if "propagationPolicy" in query:
-        raw["propagationPolicy"] = query.first("propagationPolicy")
-    raw["dryRun"] = list(query.all("dryRun"))
-    raw["preconditions"] = {name: query.first(name) for name in ("uid", "resourceVersion") if query.first(name)}
-    return raw
+    return {
+        "gracePeriodSeconds": integer(query, "gracePeriodSeconds"),
+        "orphanDependents": flag(query, "orphanDependents") if "orphanDependents" in query else None,
+        "propagationPolicy": query.first("propagationPolicy"),
+        "dryRun": list(query.all("dryRun")),
+        "preconditions": {name: query.first(name) for name in ("uid", "resourceVersion") if query.first(name)},
+    }
 
 
 def _from_body(request: Request, kube: KubeVersion) -> JsonObject:
+    make_error = bad_request if kube.has(Feature.BAD_DELETE_OPTIONS_ARE_400) else unknown
     try:
-        body = bodies.parse(request, strict=False)
-        if body.kind not in ("", _KIND):
-            msg = f'no kind "{body.kind}" is registered for version "{body.api_version or _VERSION}" in scheme "{_SCHEME}"'
-            raise _unreadable(msg, kube)
-        raw: JsonObject = decode("meta.v1.DeleteOptions", bodies.as_object(body), kube=kube).value
-    except bodies.Unreadable as error:
-        raise _unreadable(str(error), kube) from error
-    except DecodeError as error:
-        raise _unreadable(str(error), kube) from error
-    return raw
-
-
-def _unreadable(message: str, kube: KubeVersion) -> StatusError:
-    return bad_request(message) if kube.has(Feature.BAD_DELETE_OPTIONS_ARE_400) else unknown(message)
-
-
-def with_policy(finalizers: list[str], options: DeleteOptions) -> list[str]:
-    """The finalizers with those that stand for the fate of the object's dependents: as asked, else as they are."""
-    kept = [name for name in finalizers if name not in _POLICY_FINALIZERS]
-    if options.orphan_dependents is not None:
-        return [*kept, objectmeta.ORPHAN] if options.orphan_dependents else kept
-    if options.propagation is not None:
-        added = {ORPHAN: [objectmeta.ORPHAN], FOREGROUND: [objectmeta.FOREGROUND_DELETION]}
-        return kept + added.get(options.propagation, [])
-    return kept + next(([name] for name in finalizers if name in _POLICY_FINALIZERS), [])
+        body = bodies.parse_object(request, kube, strict=False, default_type=(_KIND, "meta.k8s.io/v1"))
+        if body.kind != _KIND:
+            raise make_error(bodies.not_registered(body.kind, body.api_version, _SCHEME))
+        return normalize("meta.v1.DeleteOptions", body.value, kube=kube)
+    except (bodies.BodyError, DecodeError) as error:
+        raise make_error(str(error)) from error

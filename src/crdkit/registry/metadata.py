@@ -1,4 +1,4 @@
-"""What the server itself does to an object's metadata when the object is written."""
+"""The ObjectMeta fields that the server sets or checks when an object is written."""
 
 from __future__ import annotations
 
@@ -6,191 +6,180 @@ import random
 from typing import Final
 
 from crdkit.gocompat import fmt, json, numeric
-from crdkit.meta import errors, time, uids
-from crdkit.meta.status import GroupResource, bad_request, conflict, invalid, unknown
+from crdkit.meta import errors, names, objectmeta, time, uids
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import ROOT
+from crdkit.meta.status import bad_request, conflict, invalid, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.request import Request
+from crdkit.registry.strategy import copy_field
+from crdkit.scheme.types import json_fields
 
 RESERVED_NAMES: Final = frozenset((".", ".."))
-"""Names that can be part of no path."""
+"""Names that cannot be a URL path segment."""
+METADATA_PATH: Final = ROOT / "metadata"
+
 _SUFFIX_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
 _SUFFIX_LENGTH: Final = 5
-_GENERATED_PREFIX_LIMIT: Final = 58
-_UINT64: Final = 1 << 64
-_SYSTEM_FIELDS: Final = frozenset(
-    ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
-)
-
-_CHANGED: Final = "the object has been modified; please apply your changes to the latest version and try again"
-_SET_ON_CREATE: Final = "resourceVersion should not be set on objects to be created"
+_MAX_PREFIX_BYTES: Final = 58
+_SYSTEM_FIELDS: Final = ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
+_random: Final = random.SystemRandom()
 
 
 def metadata_of(obj: JsonObject) -> JsonObject:
-    """The metadata of an object, made if there is none, so that fields can be set."""
+    """Return an object's metadata, adding an empty one if it has none."""
     metadata = obj.get("metadata")
     if not isinstance(metadata, dict):
         metadata = obj["metadata"] = {}
     return metadata
 
 
-_random: Final = random.SystemRandom()
-
-
 def wipe_system_fields(metadata: JsonObject) -> None:
-    """Drop what only the server may set on a new object."""
-    if not _SYSTEM_FIELDS.isdisjoint(metadata):
-        for field in _SYSTEM_FIELDS:
-            metadata.pop(field, None)
+    """Remove the fields that a client cannot set on create."""
+    for field in _SYSTEM_FIELDS:
+        metadata.pop(field, None)
 
 
 def fill_system_fields(metadata: JsonObject) -> None:
+    """Set the UID and creation time of a new object."""
     metadata["creationTimestamp"] = time.now()
     metadata["uid"] = uids.new_uid()
 
 
+def copy_system_fields(new: JsonObject, old: JsonObject) -> None:
+    """Restore the metadata fields whose change or omission an update ignores."""
+    new.pop("selfLink", None)
+    copy_field(new, old, "generation")
+    copy_field(new, old, "creationTimestamp")
+    if not new.get("uid"):
+        copy_field(new, old, "uid")
+    if old.get("deletionTimestamp") is not None:
+        copy_field(new, old, "deletionTimestamp")
+    if new.get("deletionGracePeriodSeconds") is None:
+        copy_field(new, old, "deletionGracePeriodSeconds")
+
+
+def reset_metadata(new: JsonObject, old: JsonObject) -> None:
+    """Give the object ``new`` the metadata of ``old``, except for managedFields."""
+    managed_fields = new["metadata"].get("managedFields")
+    new["metadata"] = dict(old["metadata"])
+    set_managed_fields(new, managed_fields)
+
+
+def set_managed_fields(obj: JsonObject, entries: list[JsonObject] | None) -> None:
+    """Set an object's managedFields, or remove the field if there are no entries."""
+    if entries:
+        obj["metadata"]["managedFields"] = entries
+    else:
+        obj["metadata"].pop("managedFields", None)
+
+
 def generate_name(prefix: str) -> str:
-    """A name that begins as asked (cut, where it is long) and ends at random."""
+    """Return a name of at most 63 bytes made of ``prefix`` and a random suffix."""
     suffix = "".join(_random.choices(_SUFFIX_ALPHABET, k=_SUFFIX_LENGTH))
-    return prefix.encode()[:_GENERATED_PREFIX_LIMIT].decode(errors="replace") + suffix
+    return prefix.encode()[:_MAX_PREFIX_BYTES].decode(errors="replace") + suffix
 
 
-def ensure_namespace(metadata: JsonObject, namespace: str) -> None:
-    """An object stands in the namespace of its request, if in any. Raises a `Refusal` where it says otherwise."""
-    own = metadata.get("namespace") or ""
-    if namespace:
-        if own and own != namespace:
-            raise bad_request("the namespace of the provided object does not match the namespace sent on the request")
+def ensure_namespace(metadata: JsonObject, info: ResourceInfo, namespace: str) -> None:
+    """Put an object into the request's namespace. Raises `StatusError` (400) if it names another one."""
+    if not (info.namespaced and namespace):
+        metadata.pop("namespace", None)
+    elif metadata.get("namespace") in (None, "", namespace):
         metadata["namespace"] = namespace
     else:
-        metadata.pop("namespace", None)
+        raise bad_request("the namespace of the provided object does not match the namespace sent on the request")
 
 
-def check_name(metadata: JsonObject, name: str) -> None:
-    """The name in a body is that of the path. Raises a `Refusal` (400)."""
-    own = metadata.get("name")
-    if not own:
-        raise bad_request(f"the name of the object ({name} based on URL) was undeterminable: name must be provided")
-    if own != name:
-        raise bad_request(f"the name of the object ({own}) does not match the name on the URL ({name})")
+def ensure_matches_url(metadata: JsonObject, info: ResourceInfo, request: Request) -> None:
+    """Default an object's namespace, and raise `StatusError` (400) unless it is the object that the URL names."""
+    ensure_namespace(metadata, info, request.namespace)
+    name = metadata.get("name")
+    if not name:
+        raise bad_request(
+            f"the name of the object ({request.name} based on URL) was undeterminable: name must be provided"
+        )
+    if name != request.name:
+        raise bad_request(f"the name of the object ({name}) does not match the name on the URL ({request.name})")
 
 
 def check_path_segment(name: str) -> None:
-    """Names that can be part of no key are refused, those that no object can have are not. Raises a `Refusal` (400)."""
-    if "%" not in name and "/" not in name and name not in RESERVED_NAMES:
-        return
-    why = (
-        f"may not be '{name}'"
-        if name in RESERVED_NAMES
-        else ";".join(f"may not contain '{char}'" for char in "/%" if char in name)
-    )
-    raise bad_request(f"Name parameter invalid: {fmt.quote(name)}: {why}")
+    """Raise `StatusError` (400) if the name in a URL cannot be part of a storage key."""
+    if messages := names.path_segment(name):
+        raise bad_request(f"Name parameter invalid: {fmt.quote(name)}: {';'.join(messages)}")
 
 
-def parse_revision(text: str) -> int:
-    """A resourceVersion as a number. Raises `ValueError` with Go's text."""
-    if not text.isascii() or not text.isdigit():
-        msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: invalid syntax"
-        raise ValueError(msg)
-    value = numeric.parse_decimal(text)
-    if value >= _UINT64:
-        msg = f"strconv.ParseUint: parsing {fmt.quote(text)}: value out of range"
-        raise ValueError(msg)
-    return value
+def parse_revision(resource_version: str) -> int:
+    """Parse a resourceVersion. Raises `ValueError` with the message of Go's ``strconv.ParseUint``."""
+    if not resource_version.isascii() or not resource_version.isdigit():
+        raise ValueError(f"strconv.ParseUint: parsing {fmt.quote(resource_version)}: invalid syntax")
+    revision = numeric.parse_decimal(resource_version)
+    if revision >= 1 << 64:
+        raise ValueError(f"strconv.ParseUint: parsing {fmt.quote(resource_version)}: value out of range")
+    return revision
 
 
-def check_revision_text(metadata: JsonObject) -> None:
-    """A resourceVersion must be a number, whatever becomes of it. Raises a `Refusal`."""
-    if text := metadata.get("resourceVersion"):
-        try:
-            parse_revision(text)
-        except ValueError as error:
-            raise unknown(str(error)) from error
-
-
-def check_no_revision(metadata: JsonObject) -> None:
-    """A new object cannot have a resourceVersion; one that is no number is overlooked."""
-    if not (text := metadata.get("resourceVersion")):
-        return
+def revision_of(metadata: JsonObject) -> int:
+    """Return the resourceVersion as a number, 0 if unset. Raises `StatusError` (500) if it is malformed."""
     try:
-        given = parse_revision(text)
-    except ValueError:
-        return
-    if given:
-        raise unknown(_SET_ON_CREATE)
-
-
-def drop_what_is_not_stored(metadata: JsonObject) -> None:
-    """Drop what of an object is only known where it is answered."""
-    for field in ("resourceVersion", "selfLink"):
-        metadata.pop(field, None)
-
-
-def names_no_revision(metadata: JsonObject) -> bool:
-    """Whether an update is not based on any resourceVersion in particular."""
-    return metadata.get("resourceVersion") in (None, "", "0")
-
-
-def check_revision(metadata: JsonObject, revision: int, about: GroupResource, name: str, kube: KubeVersion) -> None:
-    """An update names the resourceVersion that it is based on, and that is the stored one. Raises a `Refusal`."""
-    if names_no_revision(metadata):
-        value = fmt.Typed(0, "0x0")
-        raise invalid(
-            about, name, [errors.invalid("metadata.resourceVersion", value, "must be specified for an update")], kube
-        )
-    try:
-        given = parse_revision(metadata["resourceVersion"])
+        return parse_revision(metadata.get("resourceVersion") or "0")
     except ValueError as error:
         raise unknown(str(error)) from error
-    if given != revision:
-        raise conflict(about, name, _CHANGED)
 
 
-def carry_over(new: JsonObject, old: JsonObject) -> None:
-    """What an update cannot change, it does not: the server puts it back before looking at the rest."""
-    _keep(new, old, "generation")
-    new.pop("selfLink", None)
-    if not new.get("uid"):
-        _keep(new, old, "uid")
-    _keep(new, old, "creationTimestamp")
-    for field in ("deletionTimestamp", "deletionGracePeriodSeconds"):
-        if old.get(field) is not None and new.get(field) is None:
-            new[field] = old[field]
+def has_resource_version(metadata: JsonObject) -> bool:
+    """Return whether an update is conditional on a resourceVersion."""
+    return metadata.get("resourceVersion") not in (None, "", "0")
 
 
-def keep_but_owners(new: JsonObject, old: JsonObject) -> None:
-    """The metadata of an object stays, in place, as it was, but for who owns what and what the change is based on."""
-    given, kept = new["metadata"], dict(old["metadata"])
-    kept.pop("managedFields", None)
-    kept["resourceVersion"] = given.get("resourceVersion", "")
-    if owners := given.get("managedFields"):
-        kept["managedFields"] = owners
-    new["metadata"] = kept
+def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo) -> None:
+    """Raise `StatusError` unless an update is based on the stored resourceVersion."""
+    if not has_resource_version(new):
+        error = errors.invalid("metadata.resourceVersion", fmt.Typed(0, "0x0"), "must be specified for an update")
+        raise invalid(info.group_resource, old["name"], [error], info.kube)
+    if revision_of(new) != int(old["resourceVersion"]):
+        message = "the object has been modified; please apply your changes to the latest version and try again"
+        raise conflict(info.group_resource, old["name"], message)
 
 
-def _keep(new: JsonObject, old: JsonObject, field: str) -> None:
-    if field in old:
-        new[field] = old[field]
-    else:
-        new.pop(field, None)
+def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
+    """Validate updated metadata by the rules common to all kinds. Many kinds report the same errors again."""
+    return [
+        *objectmeta.check_create(
+            new, METADATA_PATH, namespaced=info.namespaced, name_check=names.path_segment, kube=info.kube
+        ),
+        *objectmeta.check_update(new, old, METADATA_PATH, kube=info.kube),
+    ]
 
 
-def drop_repeated_owners(metadata: JsonObject, warnings: list[str], *, admitted: bool = False) -> None:
-    """Owner references that are equal in all their parts are kept once, and the client is told."""
+def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_admission: bool = False) -> None:
+    """Remove ownerReferences that repeat an earlier one exactly, and add a warning if there were any."""
     owners = metadata.get("ownerReferences")
     if not owners or len(owners) == 1:
         return
-    kept: dict[bytes, JsonObject] = {}
-    repeated: list[str] = []
+    unique: dict[bytes, JsonObject] = {}
+    duplicate_uids: list[str] = []
     for owner in owners:
-        text = json.encode(owner, sort=True)
-        if text in kept:
-            repeated.append(owner.get("uid", ""))
+        encoded = json.encode(owner, sort=True)
+        if encoded in unique:
+            duplicate_uids.append(owner.get("uid", ""))
         else:
-            kept[text] = owner
-    if repeated:
-        metadata["ownerReferences"] = list(kept.values())
-        when = " after mutating admission happens" if admitted else ""
+            unique[encoded] = owner
+    if duplicate_uids:
+        metadata["ownerReferences"] = list(unique.values())
+        when = " after mutating admission happens" if after_admission else ""
         warnings.append(
-            f".metadata.ownerReferences contains duplicate entries{when}; API server dedups owner references in 1.20+, and may reject such "
-            f"requests as early as 1.24; please fix your requests; duplicate UID(s) observed: {', '.join(repeated)}"
+            f".metadata.ownerReferences contains duplicate entries{when}; API server dedups owner references in 1.20+, "
+            "and may reject such requests as early as 1.24; please fix your requests; "
+            f"duplicate UID(s) observed: {', '.join(duplicate_uids)}"
         )
+
+
+def with_null_creation_timestamp(obj: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Return a typed object with ``creationTimestamp: null`` if it has none and this release does not omit it."""
+    if kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP):
+        return obj
+    meta = {"creationTimestamp": None, **obj["metadata"]}
+    return obj | {"metadata": {name: meta[name] for name in json_fields("meta.v1.ObjectMeta", kube) if name in meta}}

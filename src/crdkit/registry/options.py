@@ -1,8 +1,7 @@
-"""The options of a request: what its query (or, for deletions, its body) says beside the object itself."""
+"""Parses the query parameters of create, update and patch requests."""
 
 from __future__ import annotations
 
-import functools
 import re
 from collections.abc import Sequence
 from typing import Final
@@ -19,87 +18,59 @@ IGNORE: Final = "Ignore"
 WARN: Final = "Warn"
 STRICT: Final = "Strict"
 
-_INTEGER: Final = re.compile(r"[+-]?[0-9]+\Z")
-_INT64: Final = 1 << 63
-_KINDS: Final = {"create": "CreateOptions", "update": "UpdateOptions", "patch": "PatchOptions"}
-_META_GROUP: Final = "meta.k8s.io"
+_FIELD_VALIDATIONS: Final = ("", IGNORE, STRICT, WARN)
+_INTEGER: Final = re.compile(r"[+-]?[0-9]++")
 
 
 @record
 class WriteOptions:
-    """What create, update and patch requests may ask for."""
+    """The fields of CreateOptions, UpdateOptions and PatchOptions."""
 
     dry_run: bool = False
     field_manager: str = ""
     field_validation: str = WARN
-    force: bool | None = None
-
-
-_DEFAULT: Final = WriteOptions()
-COMPLETING: Final = WriteOptions(field_validation=IGNORE)
-"""With these, objects are decoded that no client has sent."""
+    force: bool = False
 
 
 def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -> WriteOptions:
-    """The options of a create, update or patch. Raises a `Refusal` for values that are not allowed."""
+    """Parse and validate the options of a write. Raises `StatusError` (422)."""
     query = request.query
-    if not query and not apply:
-        return _DEFAULT
-    return _options(query, request.verb, apply, kube)
+    manager, validation = query.first("fieldManager") or "", query.first("fieldValidation") or ""
+    field_errors = []
+    if apply and not manager:
+        field_errors.append(errors.required("fieldManager", "is required for apply patch"))
+    if not apply and request.verb == "patch" and "force" in query:
+        field_errors.append(errors.forbidden("force", "may not be specified for non-apply patch"))
+    field_errors += managers.check_name(manager, "fieldManager", kube)
+    field_errors += validate_dry_run(query.all("dryRun"))
+    if validation not in _FIELD_VALIDATIONS:
+        field_errors.append(errors.not_supported("fieldValidation", validation, _FIELD_VALIDATIONS))
+    if field_errors:
+        raise invalid(GroupResource("meta.k8s.io", f"{request.verb.capitalize()}Options"), "", field_errors, kube)
+    return WriteOptions("dryRun" in query, manager, validation or WARN, flag(query, "force"))
 
 
-@functools.lru_cache(maxsize=256)
-def _options(query: Query, verb: str, apply: bool, kube: KubeVersion) -> WriteOptions:
-    manager, validation, dry_run = (
-        query.first("fieldManager") or "",
-        query.first("fieldValidation") or "",
-        query.all("dryRun"),
-    )
-    force = flag(query, "force") if verb == "patch" and "force" in query else None
-    found = [
-        *(_check_apply(manager) if apply else _check_force(force)),
-        *managers.check_name(manager, "fieldManager", kube),
-        *check_dry_run(dry_run),
-        *_check_field_validation(validation),
-    ]
-    if found:
-        raise invalid(GroupResource(_META_GROUP, _KINDS[verb]), "", found, kube)
-    return WriteOptions(bool(dry_run), manager, validation or WARN, force)
-
-
-def _check_apply(manager: str) -> list[FieldError]:
-    return [] if manager else [errors.required("fieldManager", "is required for apply patch")]
-
-
-def _check_force(force: bool | None) -> list[FieldError]:
-    return [] if force is None else [errors.forbidden("force", "may not be specified for non-apply patch")]
-
-
-def check_dry_run(values: Sequence[str]) -> list[FieldError]:
+def validate_dry_run(values: Sequence[str]) -> list[FieldError]:
+    """Validate the values of the dryRun option."""
     if all(value == "All" for value in values):
         return []
     return [errors.not_supported("dryRun", fmt.strings(list(values)), ["All"])]
 
 
-def _check_field_validation(value: str) -> list[FieldError]:
-    allowed = ["", IGNORE, STRICT, WARN]
-    return [] if value in allowed else [errors.not_supported("fieldValidation", value, allowed)]
-
-
 def flag(query: Query, name: str) -> bool:
-    """A boolean parameter: only its absence, ``0`` and ``false`` mean no."""
+    """Parse a boolean parameter. It is false only if it is absent, ``0`` or ``false``."""
     value = query.first(name)
     return value is not None and value != "0" and value.lower() != "false"
 
 
 def integer(query: Query, name: str) -> int | None:
-    """An integer parameter; None if it is not given."""
-    text = query.first(name)
-    if text is None:
+    """Parse an int64 parameter, or return None if it is absent. Raises `StatusError` (400)."""
+    digits = query.first(name)
+    if digits is None:
         return None
-    if not _INTEGER.match(text):
-        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: invalid syntax")
-    value = numeric.parse_decimal(text)
-    if not -_INT64 <= value < _INT64:
-        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(text)}: value out of range")
+    if not _INTEGER.fullmatch(digits):
+        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(digits)}: invalid syntax")
+    value = numeric.parse_decimal(digits)
+    if not -(1 << 63) <= value < 1 << 63:
+        raise bad_request(f"strconv.ParseInt: parsing {fmt.quote(digits)}: value out of range")
     return value

@@ -1,10 +1,10 @@
-"""What the server asks of the registry, and what it gets: a parsed request, a reply, a stream of watch events."""
+"""The requests that the registry handles and the responses that it returns, independent of HTTP."""
 
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import field
-from typing import Any, Final
+from typing import Final
 from urllib.parse import parse_qs
 
 from crdkit.auth.user import ANONYMOUS, User
@@ -13,30 +13,31 @@ from crdkit.registry.encoding.chunked_body import ChunkedBody
 
 
 class Query(dict[str, Sequence[str]]):
-    """The parameters of a URL. Each may be given more than once; the first counts unless all are asked for. Nobody changes them."""
+    """The query parameters of a URL, each with all of its values. Treat it as immutable."""
 
     __slots__ = ()
-    __hash__ = object.__hash__  # type: ignore[assignment]  # a dictionary has none, since it may change
-    __eq__ = object.__eq__
 
     @classmethod
-    def parse(cls, text: str) -> Query:
-        return cls(parse_qs(text, keep_blank_values=True)) if text else NO_QUERY
+    def parse(cls, query_string: str) -> Query:
+        """Parse a URL query string."""
+        return cls(parse_qs(query_string, keep_blank_values=True)) if query_string else NO_QUERY
 
     def first(self, name: str) -> str | None:
+        """Return a parameter's first value, or None if it is absent."""
         values = self.get(name)
         return values[0] if values else None
 
     def all(self, name: str) -> Sequence[str]:
+        """Return all values of a parameter."""
         return self.get(name, ())
 
 
-NO_QUERY: Final = Query({})
+NO_QUERY: Final = Query()
 
 
 @record
 class ResponseFormat:
-    """How the answer is wanted: as it is (``kind`` empty), or as ``Table``, ``PartialObjectMetadata`` or its List."""
+    """The ``as`` and ``v`` parameters of an Accept header, such as Table. An empty kind means the object itself."""
 
     kind: str = ""
     version: str = "v1"
@@ -47,7 +48,7 @@ OBJECT_FORMAT: Final = ResponseFormat()
 
 @record(frozen=False)
 class Request:
-    """One request on a resource. ``warnings`` grows while it is handled; they are sent with refusals too."""
+    """An authenticated and authorized request for a resource."""
 
     verb: str
     group: str
@@ -56,22 +57,21 @@ class Request:
     subresource: str = ""
     namespace: str = ""
     name: str = ""
-    query: Query = NO_QUERY
+    query: Query = field(default_factory=Query)
     content_type: str = ""
     body: bytes = b""
     user: User = ANONYMOUS
     user_agent: str = ""
     response_format: ResponseFormat = OBJECT_FORMAT
     warnings: list[str] = field(default_factory=list)
+    """Collects the warnings for the client, which error responses carry too."""
     annotations: dict[str, str] = field(default_factory=dict)
-    """What audits are told, by whoever has a say in the request."""
-    parsed_body: Any = None
-    """What `bodies.read_ahead` has found, for whoever reads the body first."""
+    """Collects the audit annotations that admission adds."""
 
 
 @record(frozen=False)
 class Response:
-    """An answer: compact JSON, in the form asked for."""
+    """An HTTP status code and a body of compact JSON."""
 
     code: int
     body: bytes | ChunkedBody
@@ -79,9 +79,9 @@ class Response:
 
 @record(frozen=False)
 class WatchResponse:
-    """An answer that goes on: each item is one or more complete lines of JSON. The stream ends by itself or after ``timeout`` seconds.
+    """A stream of watch events, in which each item is one or more complete lines of JSON.
 
-    Whoever holds it calls ``events.aclose()`` when the client goes away.
+    The consumer calls ``events.aclose()`` after ``timeout`` seconds or when the client disconnects.
     """
 
     events: AsyncIterator[bytes]

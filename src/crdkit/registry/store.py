@@ -1,27 +1,209 @@
-"""What all verbs share: the cache they read and write, the version they imitate, and who else has a say in a write."""
+"""Commits writes: read the stored object, run the pipeline, encode, then compare-and-swap and retry on a conflict."""
 
 from __future__ import annotations
 
-from dataclasses import field
+import contextlib
+from collections.abc import Sequence
+from typing import Final
 
-from crdkit.admission.admission import Admission
-from crdkit.auth.access_control import AccessControl
-from crdkit.meta.records import record
+from crdkit.gocompat import json
+from crdkit.managedfields.manager import ignore_timestamp_changes
+from crdkit.meta.status import StatusError, already_exists, unknown
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
+from crdkit.registry import field_management, limits, metadata
+from crdkit.registry.admission import AdmissionChain
+from crdkit.registry.context import Cluster, WriteContext
+from crdkit.registry.encoding import response_formats
 from crdkit.registry.encoding.list_cache import ListCache
+from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.encoding.watch_events import EventCache
-from crdkit.resources.admission_plugins.namespace_lifecycle import NamespaceLifecycle
-from crdkit.storage.cache import Cache
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.options import WriteOptions
+from crdkit.registry.pipeline import Build, prepare_write
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
+
+_MAX_NAME_ATTEMPTS: Final = 8
+"""How many generated names a create tries."""
 
 
-@record(frozen=False)
 class Store:
-    """The verbs' surroundings, the same for every request."""
+    """The storage, admission chain and caches that the handlers of all resources share."""
 
-    cache: Cache
-    kube: KubeVersion
-    namespaces: NamespaceLifecycle
-    lists: ListCache
-    events: EventCache
-    admission: Admission
-    access_control: AccessControl = field(default_factory=AccessControl)
+    def __init__(self, cluster: Cluster, kube: KubeVersion, admission: AdmissionChain) -> None:
+        self.cluster = cluster
+        self.cache = cluster.cache
+        self.kube = kube
+        self.admission = admission
+        self.lists = ListCache()
+        self.events = EventCache()
+
+    async def write(self, endpoint: Endpoint, request: Request, options: WriteOptions, build: Build) -> Response:
+        """Create or update an object through the pipeline and return the response.
+
+        ``build`` is called again whenever another writer got there first. Raises `StatusError`, or `ResourceChanged`
+        if the request must be routed again.
+        """
+        info = endpoint.resource.info
+        is_create = request.verb == "create"
+        entry = None if is_create else self.cache.get(info.key(request.namespace, request.name))
+        earlier_warnings, names_left = len(request.warnings), _MAX_NAME_ATTEMPTS
+        while True:
+            use_thread = limits.needs_thread(request, entry.value if entry else b"")
+            ctx = WriteContext(info, request, options, self.cluster, use_thread, endpoint.resource.preconditions())
+            try:
+                return await self._attempt(ctx, endpoint, build, entry)
+            except Conflict as error:
+                if any(precondition.key == error.key for precondition in ctx.preconditions):
+                    raise ResourceChanged from error
+                names_left -= 1
+                if not is_create:
+                    entry = error.current
+                elif not (ctx.generated_name and names_left):
+                    raise _already_exists(ctx, error) from error
+            del request.warnings[earlier_warnings:]
+
+    async def update_object(
+        self, endpoint: Endpoint, entry: Entry, new: JsonObject, old: JsonObject, manager: str
+    ) -> None:
+        """Store a change that the server makes itself, without admission or validation. Raises `Conflict`.
+
+        ``old`` is the object in ``entry``. The changed fields are attributed to the field manager ``manager``.
+        """
+        new = {**new, "metadata": dict(new["metadata"])}
+        await field_management.update_managed_fields(endpoint, new, old, manager)
+        await self.put(endpoint.resource, entry.key, await endpoint.resource.encode(new), entry.revision)
+
+    async def put(
+        self,
+        resource: Resource,
+        key: str,
+        encoded: Encoded,
+        expected: Revision,
+        preconditions: Sequence[Precondition] = (),
+        *,
+        canonical: bool = False,
+    ) -> Entry:
+        """Store an encoded object if its key is still at revision ``expected``. Raises `Conflict` or `StatusError`.
+
+        ``canonical`` promises that reading the object back would not change it, so responses can reuse its bytes.
+        """
+        limits.check_size(key, encoded.data, expected)
+        with resource.serializations.writing(key, encoded) if canonical else contextlib.nullcontext():
+            revision = await self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
+        entry = Entry(key, encoded.data, revision)
+        if canonical:
+            resource.serializations.add(entry, encoded)
+        return entry
+
+    async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> None:
+        """Remove the object ``obj`` from storage if ``entry`` is still current. Raises `Conflict`."""
+        await self.cache.delete(entry.key, expected=entry.revision, preconditions=resource.preconditions())
+        await resource.main.strategy.after_delete(self.cluster, obj)
+
+    async def _attempt(self, ctx: WriteContext, endpoint: Endpoint, build: Build, entry: Entry | None) -> Response:
+        try:
+            old = await endpoint.resource.read(entry) if entry else None
+            new = await prepare_write(ctx, endpoint, build, old, self.admission)
+            if entry is None or old is None:
+                return Response(201, await self._create(ctx, endpoint, new))
+            return Response(200, await self._update(ctx, endpoint, new, old, entry))
+        finally:
+            for finish in ctx.on_finish:
+                await finish()
+
+    async def _create(self, ctx: WriteContext, endpoint: Endpoint, new: JsonObject) -> bytes:
+        meta = new["metadata"]
+        key = ctx.info.key(meta.get("namespace") or "", meta["name"])
+        try:
+            claimed_revision = metadata.parse_revision(meta.pop("resourceVersion", None) or "0")
+        except ValueError:
+            claimed_revision = 0  # kube-apiserver ignores a malformed resourceVersion on create.
+        if ctx.options.dry_run:
+            if (existing := self.cache.get(key)) is not None:
+                raise Conflict(key, existing)
+            return await _render_unstored(ctx, endpoint, new, await _encode(ctx, endpoint, new), claimed_revision)
+        if claimed_revision and ctx.request.verb == "create":
+            raise unknown("resourceVersion should not be set on objects to be created")
+        new = _with_applied_values(ctx, new)
+        return await self._commit(ctx, endpoint, new, await _encode(ctx, endpoint, new), key, ABSENT)
+
+    async def _update(
+        self, ctx: WriteContext, endpoint: Endpoint, new: JsonObject, old: JsonObject, entry: Entry
+    ) -> bytes:
+        resource = endpoint.resource
+        if not entry.value.startswith(resource.stored_head):
+            ctx.canonical = False  # Fields copied from the old object have the defaults of another version.
+        if ctx.applied is None or not ctx.applied.forces_update(new):
+            await ctx.run(ignore_timestamp_changes, new, old)
+        stored = _with_applied_values(ctx, new)
+        encoded = await _encode(ctx, endpoint, stored)
+        if resource.main.strategy.should_delete_during_update(new, old):
+            if not ctx.options.dry_run:
+                await self.remove(resource, entry, old)
+            return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)
+        if stored is new and await ctx.run(_is_unchanged, ctx.info, encoded.data, entry.value):
+            return await response_formats.render_entry(endpoint, ctx.request, entry)
+        if ctx.options.dry_run:
+            return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)
+        return await self._commit(ctx, endpoint, stored, encoded, entry.key, entry.revision)
+
+    async def _commit(
+        self, ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded, key: str, expected: Revision
+    ) -> bytes:
+        canonical = await _is_canonical(ctx, endpoint, obj, encoded)
+        entry = await self.put(endpoint.resource, key, encoded, expected, ctx.preconditions, canonical=canonical)
+        ctx.committed = True
+        return await response_formats.render_entry(endpoint, ctx.request, entry)
+
+
+def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:
+    """Return the object with the empty values that server-side apply stores verbatim, unless conversion drops them."""
+    if ctx.applied is None or ctx.info.api_version != ctx.info.stored_api_version:
+        return obj
+    stored = ctx.applied.restore(obj)
+    ctx.canonical &= stored is obj
+    return stored
+
+
+async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Encoded:
+    """Encode an object for storage. Every verb but apply drops managedFields if the object is too large with them."""
+    resource = endpoint.resource
+    encoded = await ctx.run_coroutine(resource.encode(obj), calls_webhook=resource.uses_webhook)
+    too_large = len(encoded.data) > limits.MAX_ETCD_REQUEST_BYTES
+    if too_large and ctx.applied is None and obj["metadata"].pop("managedFields", None):
+        return await _encode(ctx, endpoint, obj)
+    return encoded
+
+
+def _is_unchanged(info: ResourceInfo, new: bytes, old: bytes) -> bool:
+    """Return whether an update is a no-op. Map keys of built-in kinds are stored in the order the client sent them."""
+    return new == old or (info.typed and len(new) == len(old) and deep_equal(json.decode(new), json.decode(old)))
+
+
+async def _is_canonical(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded) -> bool:
+    if not ctx.canonical or endpoint.has_own_kind or ctx.info.api_version != ctx.info.stored_api_version:
+        return False
+    return await ctx.run(endpoint.resource.reads_back_unchanged, ctx, obj, encoded)
+
+
+async def _render_unstored(
+    ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded, revision: int
+) -> bytes:
+    """Render an object that is not stored as if it had been stored and read back."""
+    if not await _is_canonical(ctx, endpoint, obj, encoded):
+        encoded = await endpoint.resource.reencode(encoded.data)
+    return response_formats.render_unstored(endpoint, ctx.request, encoded, revision)
+
+
+def _already_exists(ctx: WriteContext, cause: Conflict) -> StatusError:
+    status = already_exists(ctx.info.group_resource, ctx.info.split_key(cause.key)[1]).status
+    if ctx.has_generate_name:
+        status["message"] += ", the server was not able to generate a unique name for the object"
+        status["details"]["retryAfterSeconds"] = 1
+    if cause.current is not None and json.decode(cause.current.value)["metadata"].get("deletionTimestamp"):
+        status["message"] = f"object is being deleted: {status['message']}"
+    return StatusError(status)

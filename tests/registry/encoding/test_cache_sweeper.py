@@ -22,7 +22,7 @@ async def test_how_a_deleted_object_was_answered_is_forgotten_a_while_after(
     for number in range(5):
         await api.ask("delete", f"a{number}")
     keys = [f"/registry/example.com/kilns/default/a{number}" for number in (2, 3, 4, 5)]
-    assert sorted(resource.serializations._known) == keys
+    assert sorted(resource.serializations.cached_keys()) == keys
     assert sorted(resource.labels) == keys
 
 
@@ -37,7 +37,7 @@ async def test_one_that_was_created_again_is_not(api: Api, monkeypatch: pytest.M
     await api.ask("delete", "b")
     resource = api.registry.find("example.com", "v1", "kilns")
     assert resource is not None
-    assert list(resource.serializations._known) == [
+    assert list(resource.serializations.cached_keys()) == [
         "/registry/example.com/kilns/default/a",
         "/registry/example.com/kilns/default/b",
     ]

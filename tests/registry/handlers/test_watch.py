@@ -139,4 +139,4 @@ async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) ->
     await until(lambda: len(resource.watches) == 10)
     await api.ask("create", body=kiln())
     assert [summarize(events) for events in await asyncio.gather(*watches)] == [[("ADDED", "a")]] * 10
-    assert len(encoded) == 1
+    assert len(encoded) == 2  # The create's response and the event.

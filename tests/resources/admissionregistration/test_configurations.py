@@ -7,15 +7,8 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.resources.admissionregistration.policies import (
-    MUTATING_BINDING,
-    MUTATING_POLICY,
-    VALIDATING_BINDING,
-    VALIDATING_POLICY,
-)
-from crdkit.resources.admissionregistration.webhooks import MUTATING, VALIDATING
-from crdkit.resources.builtin.strategy import Behaviour
-from tests.resources.helpers import change_faults, faults, read
+from crdkit.resources.builtin.strategies import STRATEGIES
+from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
 
 RULE = {"operations": ["*"], "apiGroups": ["g"], "apiVersions": ["v1"], "resources": ["parcels"]}
 WEBHOOK = {
@@ -29,16 +22,16 @@ POLICY = {"matchConstraints": {"resourceRules": [RULE]}, "validations": [{"expre
 
 
 def webhook_faults(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
-    return faults(VALIDATING, HOOKS, {"webhooks": [{**WEBHOOK, **fields}]}, kube)
+    return create_errors(HOOKS, {"webhooks": [{**WEBHOOK, **fields}]}, kube)
 
 
 def policy_faults(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
-    return faults(VALIDATING_POLICY, "ValidatingAdmissionPolicy", {"spec": {**POLICY, **fields}}, kube)
+    return create_errors("ValidatingAdmissionPolicy", {"spec": {**POLICY, **fields}}, kube)
 
 
 def test_what_is_left_open_is_filled_in() -> None:
     obj = {"webhooks": [{**WEBHOOK, "clientConfig": {"service": {"namespace": "n", "name": "s"}}, "rules": [RULE]}]}
-    (webhook,) = read(MUTATING, "MutatingWebhookConfiguration", obj)["webhooks"]
+    (webhook,) = decoded("MutatingWebhookConfiguration", obj)["webhooks"]
     assert webhook == {
         **WEBHOOK,
         "clientConfig": {"service": {"namespace": "n", "name": "s", "port": 443}},
@@ -53,7 +46,7 @@ def test_what_is_left_open_is_filled_in() -> None:
 
 
 @pytest.mark.parametrize(
-    ("fields", "texts"),
+    ("fields", "expected"),
     [
         ({}, []),
         ({"name": ""}, ["webhooks[0].name: Required value"]),
@@ -101,8 +94,8 @@ def test_what_is_left_open_is_filled_in() -> None:
         ),
     ],
 )
-def test_webhooks(fields: dict[str, Any], texts: list[str]) -> None:
-    assert webhook_faults(**fields) == texts
+def test_webhooks(fields: dict[str, Any], expected: list[str]) -> None:
+    assert webhook_faults(**fields) == expected
 
 
 @pytest.mark.parametrize(
@@ -117,12 +110,12 @@ def test_wildcards_stand_alone(kube: KubeVersion, shown: str) -> None:
 
 def test_what_was_let_in_once_may_stay() -> None:
     old = {"webhooks": [{**WEBHOOK, "sideEffects": "Some"}]}
-    assert change_faults(VALIDATING, HOOKS, old, old) == []
-    assert change_faults(VALIDATING, HOOKS, {"webhooks": [WEBHOOK]}, old) != []
+    assert update_errors(HOOKS, old, old) == []
+    assert update_errors(HOOKS, {"webhooks": [WEBHOOK]}, old) != []
 
 
 @pytest.mark.parametrize(
-    ("fields", "texts"),
+    ("fields", "expected"),
     [
         ({}, []),
         ({"matchConstraints": None}, ["spec.matchConstraints: Required value"]),
@@ -151,8 +144,8 @@ def test_what_was_let_in_once_may_stay() -> None:
         ),
     ],
 )
-def test_policies(fields: dict[str, Any], texts: list[str]) -> None:
-    assert policy_faults(**fields) == texts
+def test_policies(fields: dict[str, Any], expected: list[str]) -> None:
+    assert policy_faults(**fields) == expected
 
 
 @pytest.mark.parametrize(("kube", "who"), [(V1_36, ""), (V1_33, "message ")])
@@ -165,7 +158,7 @@ def test_messages_say_something_in_one_line(kube: KubeVersion, who: str) -> None
 
 
 @pytest.mark.parametrize(
-    ("spec", "texts"),
+    ("spec", "expected"),
     [
         ({"policyName": "p", "validationActions": ["Deny"]}, []),
         (
@@ -185,17 +178,17 @@ def test_messages_say_something_in_one_line(kube: KubeVersion, who: str) -> None
         ),
     ],
 )
-def test_bindings(spec: dict[str, Any], texts: list[str]) -> None:
-    assert faults(VALIDATING_BINDING, "ValidatingAdmissionPolicyBinding", {"spec": spec}) == texts
+def test_bindings(spec: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors("ValidatingAdmissionPolicyBinding", {"spec": spec}) == expected
 
 
 def mutating_faults(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
     spec = {"matchConstraints": {"resourceRules": [rule]}, "reinvocationPolicy": "Never", "mutations": list(mutations)}
-    return faults(MUTATING_POLICY, "MutatingAdmissionPolicy", {"spec": spec})
+    return create_errors("MutatingAdmissionPolicy", {"spec": spec})
 
 
 @pytest.mark.parametrize(
-    ("mutation", "texts"),
+    ("mutation", "expected"),
     [
         ({"patchType": "JSONPatch"}, ["jsonPatch: Required value: must be specified when patchType is JSONPatch"]),
         ({"patchType": ""}, ["patchType: Required value"]),
@@ -212,8 +205,8 @@ def mutating_faults(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
         ),
     ],
 )
-def test_mutations_have_what_their_type_names(mutation: dict[str, Any], texts: list[str]) -> None:
-    assert mutating_faults(mutation) == [f"spec.mutations[0].{text}" for text in texts]
+def test_mutations_have_what_their_type_names(mutation: dict[str, Any], expected: list[str]) -> None:
+    assert mutating_faults(mutation) == [f"spec.mutations[0].{text}" for text in expected]
 
 
 def test_deletions_are_not_changed() -> None:
@@ -222,7 +215,7 @@ def test_deletions_are_not_changed() -> None:
     mutation = {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": "Object{}"}}
     assert mutating_faults(mutation, rule=rule) == [f"spec.matchConstraints.resourceRules.operations: {choice}"]
     spec = {"policyName": "p", "matchResources": {"resourceRules": [rule]}}
-    assert faults(MUTATING_BINDING, "MutatingAdmissionPolicyBinding", {"spec": spec}) == [
+    assert create_errors("MutatingAdmissionPolicyBinding", {"spec": spec}) == [
         f"spec.matchResources.resourceRules.operations: {choice}"
     ]
 
@@ -247,16 +240,20 @@ def test_conditions_are_checked_again_when_there_are_no_parameters_any_more() ->
         {"matchConstraints": {"resourceRules": [RULE]}, "validations": [{"expression": "true"}]},
     )
     old = {"spec": {**spec, "matchConditions": conditions, "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}}}
-    assert faults(VALIDATING_POLICY, kind, old) == []
-    (text,) = change_faults(VALIDATING_POLICY, kind, old, {"spec": {**spec, "matchConditions": conditions}})
+    assert create_errors(kind, old) == []
+    (text,) = update_errors(kind, old, {"spec": {**spec, "matchConditions": conditions}})
     assert "undeclared reference to 'params'" in text
 
 
-@pytest.mark.parametrize(
-    "behaviour", [VALIDATING, MUTATING, VALIDATING_POLICY, MUTATING_POLICY, VALIDATING_BINDING, MUTATING_BINDING]
-)
-def test_reserved_names_are_warned_of(behaviour: Behaviour) -> None:
+@pytest.mark.parametrize("kind", STRATEGIES["admissionregistration.k8s.io/v1"])
+def test_reserved_names_are_warned_of(kind: str) -> None:
     reserved, free = {"metadata": {"name": "a.static.k8s.io"}}, {"metadata": {"name": "static.k8s.io"}}
     why = "are reserved for static manifest-based configurations and cannot be managed via the API"
-    assert behaviour.warnings(reserved, reserved, V1_36) == [f'metadata.name: names ending with ".static.k8s.io" {why}']
-    assert behaviour.warnings(free, None, V1_36) == behaviour.warnings(reserved, None, V1_33) == []
+    assert resource_of(kind, V1_36).strategy.warnings(reserved, reserved) == [
+        f'metadata.name: names ending with ".static.k8s.io" {why}'
+    ]
+    assert (
+        resource_of(kind, V1_36).strategy.warnings(free, None)
+        == resource_of(HOOKS, V1_33).strategy.warnings(reserved, None)
+        == []
+    )

@@ -7,9 +7,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.resources.core.config_map import CONFIG_MAP, SIZE_LIMIT
-from crdkit.resources.core.secret import SECRET
-from tests.resources.helpers import change_faults, faults, read
+from crdkit.resources.core.config_map import MAX_DATA_BYTES
+from tests.resources.helpers import create_errors, decoded, update_errors
 
 KEY_RULE = (
     "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', "
@@ -23,7 +22,7 @@ def encoded(text: str) -> str:
 
 
 @pytest.mark.parametrize(
-    ("obj", "texts"),
+    ("obj", "expected"),
     [
         ({"data": {"Ok_1.-": "x", ".hidden": "x"}}, []),
         ({"data": {"a b": "x"}}, [f'data[a b]: Invalid value: "a b": {KEY_RULE}']),
@@ -35,23 +34,23 @@ def encoded(text: str) -> str:
             {"data": {"k": "x"}, "binaryData": {"k": "eA=="}},
             ['data[k]: Invalid value: "k": duplicate of key present in binaryData'],
         ),
-        ({"data": {"k": "x" * SIZE_LIMIT}}, []),
+        ({"data": {"k": "x" * MAX_DATA_BYTES}}, []),
         (
-            {"data": {"k": "x" * (SIZE_LIMIT - 2)}, "binaryData": {"l": "AAAA"}},
+            {"data": {"k": "x" * (MAX_DATA_BYTES - 2)}, "binaryData": {"l": "AAAA"}},
             ["[]: Too long: may not be more than 1048576 bytes"],
         ),
     ],
 )
-def test_keys_and_size(obj: dict[str, Any], texts: list[str]) -> None:
-    assert faults(CONFIG_MAP, "ConfigMap", obj) == texts
+def test_keys_and_size(obj: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors("ConfigMap", obj) == expected
 
 
 def test_null_is_empty() -> None:
-    assert read(CONFIG_MAP, "ConfigMap", {"data": {"a": None}, "binaryData": {"b": None}})["binaryData"] == {"b": ""}
+    assert decoded("ConfigMap", {"data": {"a": None}, "binaryData": {"b": None}})["binaryData"] == {"b": ""}
 
 
 @pytest.mark.parametrize(
-    ("new", "texts"),
+    ("new", "expected"),
     [
         ({"data": {"k": "v"}, "immutable": True}, []),
         ({"data": {"k": "w"}, "immutable": True}, [f"data: {IMMUTABLE}"]),
@@ -59,14 +58,15 @@ def test_null_is_empty() -> None:
         ({"binaryData": {"b": "eA=="}}, [f"immutable: {IMMUTABLE}", f"data: {IMMUTABLE}", f"binaryData: {IMMUTABLE}"]),
     ],
 )
-def test_what_is_immutable_stays(new: dict[str, Any], texts: list[str]) -> None:
-    assert change_faults(CONFIG_MAP, "ConfigMap", {"data": {"k": "v"}, "immutable": True}, new) == texts
+def test_what_is_immutable_stays(new: dict[str, Any], expected: list[str]) -> None:
+    assert update_errors("ConfigMap", {"data": {"k": "v"}, "immutable": True}, new) == expected
 
 
 def test_text_in_a_secret_becomes_data() -> None:
-    found = read(SECRET, "Secret", {"data": {"a": encoded("old"), "b": encoded("b")}, "stringData": {"a": "new"}})
+    found = decoded("Secret", {"data": {"a": encoded("old"), "b": encoded("b")}, "stringData": {"a": "new"}})
     assert found == {
         "kind": "Secret",
+        "apiVersion": "v1",
         "metadata": {"name": "a"},
         "data": {"a": encoded("new"), "b": encoded("b")},
         "type": "Opaque",
@@ -74,7 +74,7 @@ def test_text_in_a_secret_becomes_data() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "data", "texts"),
+    ("kind", "data", "expected"),
     [
         ("example.com/mine", {}, []),
         ("kubernetes.io/tls", {"tls.crt": ""}, ["data[tls.key]: Required value"]),
@@ -109,10 +109,10 @@ def test_text_in_a_secret_becomes_data() -> None:
         ),
     ],
 )
-def test_known_types_have_their_keys(kind: str, data: dict[str, str], texts: list[str]) -> None:
-    assert faults(SECRET, "Secret", {"type": kind, "data": data}) == texts
+def test_known_types_have_their_keys(kind: str, data: dict[str, str], expected: list[str]) -> None:
+    assert create_errors("Secret", {"type": kind, "data": data}) == expected
 
 
 def test_the_type_of_a_secret_stays() -> None:
     old = {"type": "example.com/mine"}
-    assert change_faults(SECRET, "Secret", old, {}) == ['type: Invalid value: "Opaque": field is immutable']
+    assert update_errors("Secret", old, {}) == ['type: Invalid value: "Opaque": field is immutable']

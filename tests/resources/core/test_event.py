@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.resources.coordination.lease import LEASE
-from crdkit.resources.core import event as events
-from tests.resources.helpers import faults, read
+from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
 
+KIND = "events.k8s.io/v1/Event"
+STRATEGY = resource_of(KIND).strategy
 NEW = {
     "metadata": {"name": "e", "namespace": "ns"},
     "eventTime": "1999-01-02T03:04:05.678901Z",
@@ -24,7 +24,7 @@ NEW = {
 
 
 def stored(**fields: Any) -> dict[str, Any]:
-    return events.to_core(read(events.EVENT, "Event", {**NEW, **fields}))
+    return STRATEGY.to_storage(decoded(KIND, {**NEW, **fields}))
 
 
 def test_an_event_is_stored_under_the_names_of_core() -> None:
@@ -46,12 +46,12 @@ def test_an_event_is_stored_under_the_names_of_core() -> None:
         "reportingComponent": "example.com/ctl",
         "reportingInstance": "i-1",
     }
-    assert events.from_core(event)["note"] == "it sank"
-    assert events.to_core(events.from_core(event)) == event
+    assert STRATEGY.from_storage(event)["note"] == "it sank"
+    assert STRATEGY.to_storage(STRATEGY.from_storage(event)) == event
 
 
 @pytest.mark.parametrize(
-    ("fields", "texts"),
+    ("fields", "expected"),
     [
         ({}, []),
         ({"type": "Odd"}, ['type: Invalid value: "": has invalid value: Odd']),
@@ -64,12 +64,12 @@ def test_an_event_is_stored_under_the_names_of_core() -> None:
         ({"eventTime": None}, ["eventTime: Required value"]),
     ],
 )
-def test_a_new_event_is_judged_strictly(fields: dict[str, Any], texts: list[str]) -> None:
-    assert [error.text() for error in events.check_new(stored(**fields), V1_36)] == texts
+def test_a_new_event_is_judged_strictly(fields: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors(KIND, {**NEW, **fields}) == expected
 
 
 @pytest.mark.parametrize(
-    ("fields", "texts"),
+    ("fields", "expected"),
     [
         ({"regarding": {}}, ['involvedObject.namespace: Invalid value: "": does not match event.namespace']),
         ({"action": ""}, ["action: Required value"]),
@@ -81,8 +81,8 @@ def test_a_new_event_is_judged_strictly(fields: dict[str, Any], texts: list[str]
         ),
     ],
 )
-def test_any_event_is_judged_by_core(fields: dict[str, Any], texts: list[str]) -> None:
-    assert [error.text() for error in events.check_core(stored(**fields), V1_36)] == texts
+def test_any_event_is_judged_by_core(fields: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors("v1/Event", stored(**fields)) == expected
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_any_event_is_judged_by_core(fields: dict[str, Any], texts: list[str]) -
 )
 def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:
     changed = stored(regarding={"namespace": "ns", "name": "x"}, reason="Other")
-    assert [error.text(kube) for error in events.check_change(changed, stored())] == [
+    assert update_errors(KIND, NEW, STRATEGY.from_storage(changed), kube) == [
         f"involvedObject: Invalid value: {shown}: field is immutable",
         'reason: Invalid value: "Other": field is immutable',
         'reason: Invalid value: "Other": field is immutable',
@@ -105,7 +105,7 @@ def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("spec", "texts"),
+    ("spec", "expected"),
     [
         ({"leaseDurationSeconds": 15, "leaseTransitions": 0}, []),
         (
@@ -117,5 +117,5 @@ def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:
         ),
     ],
 )
-def test_leases(spec: dict[str, Any], texts: list[str]) -> None:
-    assert faults(LEASE, "Lease", {"spec": spec}) == texts
+def test_leases(spec: dict[str, Any], expected: list[str]) -> None:
+    assert create_errors("Lease", {"spec": spec}) == expected

@@ -11,8 +11,8 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 
-from crdkit.meta.version import V1_36
-from crdkit.resources.core import key_pairs, secret
+from crdkit.resources.core import key_pairs
+from tests.resources.helpers import resource_of
 
 NAME: Final = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "kite")])
 
@@ -67,7 +67,7 @@ def test_a_pair_is_told_from_what_is_none(cert: bytes, key: bytes, fault: str | 
 
 def test_a_secret_of_another_type_may_hold_anything() -> None:
     data = {key: base64.b64encode(b"x").decode() for key in ("tls.crt", "tls.key")}
-    assert secret.warnings({"type": "Opaque", "data": data}, None, V1_36) == []
-    assert secret.warnings({"type": "kubernetes.io/tls", "data": data}, None, V1_36) == [
+    assert list(resource_of("Secret").strategy.warnings({"type": "Opaque", "data": data}, None)) == []
+    assert list(resource_of("Secret").strategy.warnings({"type": "kubernetes.io/tls", "data": data}, None)) == [
         "tls: failed to find any PEM data in certificate input"
     ]

@@ -208,13 +208,22 @@ class GarbageCollector:
         if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in metadata["ownerReferences"]):
             freed = [{**reference, "blockOwnerDeletion": False} for reference in metadata["ownerReferences"]]
             await self._patch(entry, metadata, {"ownerReferences": freed})
-        namespace, name = resource.split_key(entry.key)
-        resource.check_deletion(name)
+        namespace, name = resource.info.split_key(entry.key)
+        resource.main.strategy.check_delete_allowed(name)
         revision = None if decision.unblock else str(entry.revision)
         options = DeleteOptions(metadata.get("uid"), revision, propagation=decision.propagation)
-        options.told = {"preconditions": {"uid": options.uid}, "propagationPolicy": options.propagation or "Background"}
+        options.fields = {
+            "preconditions": {"uid": options.uid},
+            "propagationPolicy": options.propagation or "Background",
+        }
         request = Request(
-            "delete", resource.group, resource.version, resource.plural, namespace=namespace, name=name, user=USER
+            "delete",
+            resource.info.group,
+            resource.info.version,
+            resource.info.plural,
+            namespace=namespace,
+            name=name,
+            user=USER,
         )
         await delete_entry(self._registry.store, resource, entry.key, options, request=request)
 
@@ -254,9 +263,9 @@ class GarbageCollector:
         based_on = {"uid": metadata.get("uid"), "resourceVersion": str(entry.revision)}
         request = Request(
             verb="patch",
-            group=resource.group,
-            version=resource.version,
-            resource=resource.plural,
+            group=resource.info.group,
+            version=resource.info.version,
+            resource=resource.info.plural,
             namespace=metadata.get("namespace", ""),
             name=metadata["name"],
             content_type=MERGE_PATCH,

@@ -30,15 +30,21 @@ class Kinds:
 
     def __init__(self, registry: Registry) -> None:
         self._definitions = registry.crds
-        stored = [resource for resource in registry.builtin() if resource.prefix]
+        stored = [resource for resource in registry.builtin() if resource.info.prefix]
         self._places = {
-            (resource.api_version, resource.kind): Place(resource.prefix, namespaced=resource.namespaced)
+            (resource.info.api_version, resource.info.kind): Place(
+                resource.info.prefix, namespaced=resource.info.namespaced
+            )
             for resource in stored
         }
         self._builtin = {
-            resource.prefix: resource for resource in stored if resource.api_version == resource.stored_api_version
+            resource.info.prefix: resource
+            for resource in stored
+            if resource.info.api_version == resource.info.stored_api_version
         }
-        self._builtin |= {resource.prefix: resource for resource in stored if resource.prefix not in self._builtin}
+        self._builtin |= {
+            resource.info.prefix: resource for resource in stored if resource.info.prefix not in self._builtin
+        }
         self._gathered_at = -1
         self._defined: dict[tuple[str, str], CRD] = {}
 

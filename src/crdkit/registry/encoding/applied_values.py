@@ -1,19 +1,18 @@
-"""What an applied configuration says in words that are read as nothing: empty labels, nulls in metadata and in that of embedded resources.
+"""Values that server-side apply stores although reading drops them, such as empty labels or nulls in metadata.
 
-A real server stores them as they were applied, and makes nothing of them only when it reads the object again. So applying them
-changes what is stored, every time, and the next who changes the object without them drops them, even if that is all there is to do.
+kube-apiserver stores an applied custom resource without normalizing its metadata or that of embedded resources.
+Applying such a value therefore changes the stored object every time, and so does the next update that omits it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.meta.types import Json, JsonObject
 
 _ABSENT: Final = object()
-_METADATA: Final = "metadata"
-_KEPT: Final = (
+_CLIENT_METADATA: Final = (
     "labels",
     "annotations",
     "finalizers",
@@ -22,57 +21,40 @@ _KEPT: Final = (
     "deletionTimestamp",
     "deletionGracePeriodSeconds",
 )
-"""What of its metadata a client may apply, and the server does not set itself."""
 
-Differing = dict[str, tuple[Json, object]]
-"""Fields as they were applied, and as they are read."""
+_Differences: TypeAlias = dict[str, tuple[Json, object]]
+"""The applied and the normalized value of each field in which they differ."""
 
 
-class AsApplied:
-    """One object that applying made, where it is read as another."""
+class AppliedValues:
+    """The differences between the fields in ``applied`` and those of the ``normalized`` object."""
 
-    def __init__(self) -> None:
-        self.forget()
+    def __init__(self, applied: JsonObject | None = None, normalized: JsonObject | None = None) -> None:
+        applied, normalized = applied or {}, normalized or {}
+        metadata = applied.get("metadata") or {}
+        self._has_self_link = "selfLink" in metadata
+        self._metadata = _compare(metadata, normalized.get("metadata") or {}, _CLIENT_METADATA)
+        self._content = _compare(applied, normalized, applied.keys() - {"metadata"})
 
-    def forget(self) -> None:
-        """Begin anew, with an object that is read as what it is."""
-        self._has_link = False
-        self._metadata: Differing = {}
-        self._content: Differing = {}
+    def restore(self, obj: JsonObject) -> JsonObject:
+        """Return a copy of ``obj`` with the applied values that no later stage overwrote, or ``obj`` itself if none."""
+        metadata, content = _restore(obj["metadata"], self._metadata), _restore(obj, self._content)
+        return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 
-    def note(self, applied: JsonObject, read: JsonObject) -> None:
-        """An object of which this may be stored is ``read`` as that."""
-        metadata = applied.get(_METADATA) or {}
-        self._has_link = "selfLink" in metadata
-        self._metadata = _differing(metadata, read.get(_METADATA) or {}, _KEPT)
-        self._content = _differing(applied, read, applied.keys() - {_METADATA})
-
-    def as_stored(self, obj: JsonObject) -> JsonObject:
-        """The object, which may have been changed since, as it is stored; itself if there is no difference."""
-        if not self._metadata and not self._content:
-            return obj
-        metadata, content = _restored(obj[_METADATA], self._metadata), _restored(obj, self._content)
-        return obj if metadata is obj[_METADATA] and content is obj else {**content, _METADATA: metadata}
-
-    def is_change(self, obj: JsonObject) -> bool:
-        """Whether the object changes even if it is read as what it was: so does one that is given a ``selfLink``, which is not stored."""
-        return self._has_link or self.as_stored(obj) is not obj
+    def forces_update(self, obj: JsonObject) -> bool:
+        """Return whether the apply counts as a change even if the normalized object is unchanged."""
+        return self._has_self_link or self.restore(obj) is not obj
 
     def changes_content(self, obj: JsonObject) -> bool:
-        """Whether anything beside the object's metadata is stored otherwise."""
-        return _restored(obj, self._content) is not obj
+        """Return whether `restore` changes anything outside the top-level metadata."""
+        return _restore(obj, self._content) is not obj
 
 
-def _differing(applied: JsonObject, read: JsonObject, names: Iterable[str]) -> Differing:
-    if applied is read:
-        return {}
-    return {
-        name: (applied[name], read.get(name, _ABSENT))
-        for name in names
-        if name in applied and applied[name] != read.get(name, _ABSENT)
-    }
+def _compare(applied: JsonObject, normalized: JsonObject, names: Iterable[str]) -> _Differences:
+    pairs = {name: (applied[name], normalized.get(name, _ABSENT)) for name in names if name in applied}
+    return {name: (before, after) for name, (before, after) in pairs.items() if before != after}
 
 
-def _restored(fields: JsonObject, differing: Differing) -> JsonObject:
-    kept = {name: applied for name, (applied, read) in differing.items() if fields.get(name, _ABSENT) == read}
-    return {**fields, **kept} if kept else fields
+def _restore(fields: JsonObject, differences: _Differences) -> JsonObject:
+    restored = {name: before for name, (before, after) in differences.items() if fields.get(name, _ABSENT) == after}
+    return fields | restored if restored else fields

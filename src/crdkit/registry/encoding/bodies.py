@@ -1,244 +1,173 @@
-"""Reading a request's body: JSON or YAML into an object, its kind and version, and the words for what cannot be read."""
+"""Parses JSON, YAML and protobuf request bodies and finds their kind, with kube-apiserver's error messages."""
 
 from __future__ import annotations
 
-import threading
-from typing import Final, Protocol
+from typing import Final, NamedTuple
 
 from crdkit.gocompat import json
-from crdkit.gocompat.json import JsonError, NumberError
-from crdkit.meta.offload import SMALL_JSON, SMALL_YAML, run_in_thread
-from crdkit.meta.records import record
+from crdkit.gocompat.json_scanner import JsonError, NumberError
+from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.options import IGNORE
+from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Request
-from crdkit.scheme.decode_errors import TYPE_META
+from crdkit.scheme.decode_errors import TYPE_META, json_type_name
+from crdkit.scheme.protobuf import envelope
 
-_SUMMARY: Final = 30
-_JSON: Final = "application/json"
-_YAML: Final = "application/yaml"
-_one_by_one: Final = threading.Lock()
-"""Nothing else runs while orjson reads: between one long text and the next the event loop gets its turn."""
-_APPLY: Final = "apply-patch+yaml"
-_PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
+PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
+YAML_ERRORS_HEADER: Final = "yaml: unmarshal errors:\n"
+"""Starts the single strict decoding error that lists all duplicate keys of a YAML document."""
+_NO_TYPE_META: Final = "couldn't get version/kind; json parse error: "
+_SUMMARY_BYTES: Final = 30
 
 
-@record(frozen=False)
-class Body:
-    """A body as read. ``duplicates`` are the texts of strict decoding: what was given twice."""
+class Body(NamedTuple):
+    """A parsed request body. ``duplicates`` are the strict decoding errors for repeated keys."""
 
-    value: Json
+    value: JsonObject
     duplicates: list[str]
     kind: str
     api_version: str
 
 
-def read(request: Request, kind: str, *, strict: bool) -> Body:
-    """Read the body of a request whose resource has this kind. Raises a `StatusError` (400) for what is no JSON or YAML object."""
-    try:
-        return parse(request, strict=strict)
-    except Unfit as error:
-        raise unhandled(error.kind or kind, error.api_version or request.version, kind, str(error)) from error
-    except Unreadable as error:
-        raise unrecognized(kind, str(error), request.body) from error
+class BodyError(Exception):
+    """A body cannot be parsed as a Kubernetes object."""
 
 
-def read_own(request: Request, kind: str, api_version: str, *, strict: bool) -> Body | None:
-    """The body of a request, if it is sent like most: JSON, that tells this kind and version. Else None, and `read` tells what it is."""
-    if request.content_type != _JSON or request.parsed_body is not None:
-        return None
-    duplicates: list[str] = []
-    try:
-        if strict:
-            value, duplicates = json.decode_strict(request.body)
-        else:
-            value = json.decode(request.body)
-    except JsonError:
-        return None
-    if value.__class__ is dict and value.get("kind") == kind and value.get("apiVersion") == api_version:
-        return Body(value, duplicates, kind, api_version)
-    return None
+class _TypedBodyError(BodyError):
+    """A body's kind can be read, but its content cannot."""
 
-
-def is_strict(request: Request, validation: str) -> bool:
-    """Whether it is of interest what the body of a built-in kind has too much. Of a message, unknown fields are skipped unseen."""
-    return validation != IGNORE and request.content_type != _PROTOBUF
-
-
-class Unreadable(Exception):
-    """The text is no object of any kind; ``str()`` tells why."""
-
-
-class Unfit(Unreadable):
-    """The text is an object that tells its kind, and yet cannot be read: a number beyond all types, a broken message.
-
-    What it does not tell is taken to be what the request is about.
-    """
-
-    def __init__(self, kind: str, api_version: str, why: str) -> None:
-        super().__init__(why)
+    def __init__(self, message: str, kind: str, api_version: str) -> None:
+        super().__init__(message)
         self.kind, self.api_version = kind, api_version
 
 
-def parse(request: Request, *, strict: bool) -> Body:
-    """Read the body of a request, whatever kind it is. Raises `Unreadable`."""
-    value, duplicates = _handed_out(_decode_now, request, strict=strict)
-    kind, api_version = type_meta(value)
-    return Body(value, duplicates, kind, api_version)
-
-
-async def parse_in_thread(request: Request) -> None:
-    """Read a long body in a worker thread, before it is asked for: others are answered meanwhile. What is wrong with it is told later."""
-    if len(request.body) > (SMALL_JSON if _is_json(request.content_type) else SMALL_YAML):
-        request.parsed_body = await run_in_thread(_try_decode, request)
-
-
-def _try_decode(request: Request) -> tuple[Json, list[str]] | Exception:
-    try:
-        with _one_by_one:
-            return (_patch_now if request.verb == "patch" else _decode_now)(request, strict=True)
-    except (Unreadable, ValueError) as error:
-        error.__cause__ = error.__context__ = None  # it is to hold nothing of what was read until it went wrong
-        return error.with_traceback(None)
-
-
-def patch_value(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
-    """What a patch holds, and if that is of interest what it gives twice. Raises `JsonError`, or `YamlError` for one that is applied."""
-    return _handed_out(_patch_now, request, strict=strict)
-
-
-def _patch_now(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
-    if request.content_type.endswith(_APPLY):
-        from crdkit.gocompat import yaml  # noqa: PLC0415
-
-        value, duplicates = yaml.decode(request.body)
-        return value, duplicates if strict else []
-    return json.decode_strict(request.body) if strict else (json.decode(request.body), [])
-
-
-class _Reader(Protocol):
-    def __call__(self, request: Request, *, strict: bool) -> tuple[Json, list[str]]: ...
-
-
-def _handed_out(read: _Reader, request: Request, *, strict: bool) -> tuple[Json, list[str]]:
-    """What was read ahead, to the first who asks: the value is the reader's to change, a second one gets another."""
-    if request.parsed_body is None:
-        return read(request, strict=strict)
-    ahead, request.parsed_body = request.parsed_body, None
-    if isinstance(ahead, Exception):
-        raise ahead
-    value, duplicates = ahead
-    return value, duplicates if strict else []
-
-
-def _decode_now(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
-    if is_yaml(request.content_type):
-        from crdkit.gocompat import yaml  # noqa: PLC0415 (its library is not needed before somebody sends YAML)
-
-        try:
-            value, duplicates = yaml.decode(request.body)
-        except yaml.YamlError as error:
-            raise Unreadable(str(error)) from error
-        if duplicates and strict:
-            return value, ["yaml: unmarshal errors:\n" + "\n".join(f"  {text}" for text in duplicates)]
-        return value, []
-    if request.content_type == _PROTOBUF:
-        from crdkit.registry import messages  # noqa: PLC0415 (its tables are not needed before somebody sends protobuf)
-
-        return messages.read(request), []
+def parse_value(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
+    """Return the value of a JSON or YAML body and, if ``strict``, its duplicate key errors. Raises `BodyError`."""
+    if is_yaml(request):
+        return _parse_yaml(request.body, strict=strict)
     try:
         return json.decode_strict(request.body) if strict else (json.decode(request.body), [])
-    except NumberError as error:
-        raise _beyond_numbers(error) from error
     except JsonError as error:
-        msg = f"couldn't get version/kind; json parse error: {error}"
-        raise Unreadable(msg) from error
+        raise BodyError(str(error)) from error
 
 
-def _beyond_numbers(error: NumberError) -> Unfit:
-    """A number is too large for any type; what the object is can be read all the same."""
-    kind, api_version = type_meta(error.value)
-    return Unfit(kind, api_version, str(error))
+def parse_object(
+    request: Request, kube: KubeVersion, *, strict: bool, default_type: tuple[str, str] = ("", "")
+) -> Body:
+    """Parse a body of any kind. Raises `BodyError`.
 
-
-def _is_json(content_type: str) -> bool:
-    """Whether it is read as fast as JSON is: neither YAML nor protobuf."""
-    return not is_yaml(content_type) and not content_type.endswith(_APPLY) and content_type != _PROTOBUF
-
-
-def is_yaml(content_type: str) -> bool:
-    return content_type != _JSON and content_type.partition(";")[0].strip().lower() == _YAML
+    ``default_type`` is the kind and apiVersion of a body that omits them. Protobuf is rejected without one.
+    """
+    if request.content_type == PROTOBUF:
+        return _parse_protobuf(request.body, kube, *default_type)
+    try:
+        value, duplicates = parse_value(request, strict=strict)
+    except BodyError as error:
+        if isinstance(error.__cause__, NumberError):
+            raise _TypedBodyError(str(error), *type_meta(error.__cause__.value)) from error
+        raise BodyError(str(error) if is_yaml(request) else f"{_NO_TYPE_META}{error}") from error
+    kind, api_version = type_meta(value)
+    return Body(value or {}, duplicates, kind or default_type[0], api_version or default_type[1])
 
 
 def type_meta(value: Json) -> tuple[str, str]:
-    """The kind and apiVersion of a body; each is empty if it is not there."""
+    """Return an object's kind and apiVersion, each empty if absent. Raises `BodyError` if they are malformed."""
     if value is None:
         return "", ""
     if type(value) is not dict:
-        msg = f"couldn't get version/kind; json parse error: json: cannot unmarshal {json_sort(value)} into Go value of type {TYPE_META}"
-        raise Unreadable(msg)
-    api_version, kind = value.get("apiVersion"), value.get("kind")
-    if api_version.__class__ is not str or kind.__class__ is not str:
-        _check_type_meta(value)
-        api_version, kind = api_version or "", kind or ""
-    if api_version.count("/") > 1:
-        msg = f"unexpected GroupVersion string: {api_version}"
-        raise Unreadable(msg)
-    return kind, "" if api_version == "/" else api_version
-
-
-def _check_type_meta(value: JsonObject) -> None:
-    """Raises `Unreadable` where what an object tells of its kind is no text."""
+        raise BodyError(_NO_TYPE_META + cannot_unmarshal(value, "value", TYPE_META))
     for field in ("apiVersion", "kind"):
-        if value.get(field).__class__ is not str and value.get(field) is not None:
-            sort = json_sort(value[field])
-            msg = f"couldn't get version/kind; json parse error: json: cannot unmarshal {sort} into Go struct field .{field} of type string"
-            raise Unreadable(msg)
+        if not isinstance(value.get(field), str | None):
+            raise BodyError(_NO_TYPE_META + cannot_unmarshal(value[field], f"struct field .{field}", "string"))
+    api_version = value.get("apiVersion") or ""
+    if api_version.count("/") > 1:
+        raise BodyError(f"unexpected GroupVersion string: {api_version}")
+    return value.get("kind") or "", "" if api_version == "/" else api_version
 
 
-def require_kind(obj: JsonObject) -> None:
-    """Raises `Unreadable` where an object that was made of another one does not tell what it is."""
-    if not type_meta(obj)[0]:
-        raise Unreadable(missing_kind(json.encode(obj, sort=True)))
+def is_yaml(request: Request) -> bool:
+    """Return whether a request body is YAML, which includes apply configurations."""
+    return request.content_type.partition(";")[0].strip().lower().endswith("yaml")
 
 
-def json_sort(value: Json) -> str:
-    """What encoding/json calls a value of this type."""
-    if isinstance(value, bool):
-        return "bool"
-    return {dict: "object", list: "array", str: "string", type(None): "null"}.get(type(value), "number")
+def _parse_yaml(data: bytes, *, strict: bool) -> tuple[Json, list[str]]:
+    from crdkit.gocompat import yaml  # noqa: PLC0415 (slow to import)
+
+    try:
+        value, duplicates = yaml.decode(data)
+    except yaml.YamlError as error:
+        raise BodyError(str(error)) from error
+    if duplicates and strict:
+        return value, [YAML_ERRORS_HEADER + "\n".join(f"  {line}" for line in duplicates)]
+    return value, []
 
 
-def unrecognized(kind: str, why: str, body: bytes) -> StatusError:
-    """The body cannot be taken for an object at all."""
-    return bad_request(f"the object provided is unrecognized (must be of type {kind}): {why} ({_summary(body)})")
+def _parse_protobuf(data: bytes, kube: KubeVersion, default_kind: str, default_api_version: str) -> Body:
+    try:
+        message = envelope.unwrap(data)
+    except ProtobufError as error:
+        raise BodyError(str(error)) from error
+    if not default_kind:
+        raise BodyError(
+            "object *unstructured.Unstructured does not implement the protobuf marshalling interface "
+            "and cannot be encoded to a protobuf message"
+        )
+    kind, api_version = message.kind or default_kind, message.api_version or default_api_version
+    try:
+        value = envelope.decode(envelope.Envelope(api_version, kind, message.raw), kube)
+    except ProtobufError as error:
+        raise _TypedBodyError(str(error), kind, api_version) from error
+    return Body(value or {}, [], kind, api_version)
 
 
-def missing_kind(body: bytes) -> str:
-    return f"Object 'Kind' is missing in '{body.decode(errors='replace')}'"
+# Error messages
 
 
-def _summary(body: bytes) -> str:
-    """The first bytes of a body: as text if it looks like JSON, else in hexadecimal."""
-    if not body:
-        return "<empty>"
-    cut = body[:_SUMMARY]
-    shown = cut.decode(errors="replace") if body.startswith(b"{") else cut.hex()
-    return f"{shown} ..." if len(body) > _SUMMARY else shown
+def status_error(error: BodyError, request: Request, kind: str) -> StatusError:
+    """Return the 400 response for a body that should have been an object of ``kind``."""
+    if isinstance(error, _TypedBodyError):
+        return cannot_be_handled(error.kind or kind, error.api_version or request.version, kind, str(error))
+    return bad_request(
+        f"the object provided is unrecognized (must be of type {kind}): {error} ({_summarize(request.body)})"
+    )
 
 
-def unhandled(sent_kind: str, api_version: str, kind: str, why: str) -> StatusError:
-    """The body is an object, but one that cannot be read as one of this kind."""
-    version = api_version.rpartition("/")[2]
-    return bad_request(f'{sent_kind} in version "{version}" cannot be handled as a {kind}: {why}')
+def cannot_be_handled(sent_kind: str, sent_api_version: str, kind: str, message: str) -> StatusError:
+    """Return the 400 response for an object that cannot be decoded as ``kind``."""
+    version = sent_api_version.rpartition("/")[2]
+    return bad_request(f'{sent_kind} in version "{version}" cannot be handled as a {kind}: {message}')
 
 
 def wrong_version(sent: str, expected: str) -> StatusError:
+    """Return the 400 response for a body whose apiVersion differs from the URL's."""
     return bad_request(f"the API version in the data ({sent}) does not match the expected API version ({expected})")
 
 
-def as_object(body: Body) -> JsonObject:
-    """The body as an object: ``null`` is one without fields."""
-    value: JsonObject = body.value if body.value is not None else {}
-    return value
+def missing_kind(data: bytes) -> str:
+    """Return the message for a document without a kind."""
+    return f"Object 'Kind' is missing in '{data.decode(errors='replace')}'"
+
+
+def not_registered(kind: str, api_version: str, scheme: str) -> str:
+    """Return the message for an unknown kind. ``scheme`` is the Go source location that created the scheme."""
+    return f'no kind "{kind}" is registered for version "{api_version}" in scheme "{scheme}"'
+
+
+def cannot_unmarshal(value: Json, target: str, go_type: str) -> str:
+    """Return Go's message for a JSON value of the wrong type. ``target`` is "value" or names a struct field."""
+    return f"json: cannot unmarshal {json_type_name(value)} into Go {target} of type {go_type}"
+
+
+def not_a_map(value: Json) -> str:
+    """Return Go's message for a JSON value that should be an object."""
+    return cannot_unmarshal(value, "value", "map[string]interface {}")
+
+
+def _summarize(data: bytes) -> str:
+    """Return the start of a body: as a string if it looks like JSON, otherwise in hexadecimal."""
+    if not data:
+        return "<empty>"
+    start = data[:_SUMMARY_BYTES]
+    summary = start.decode(errors="replace") if data.startswith(b"{") else start.hex()
+    return f"{summary} ..." if len(data) > _SUMMARY_BYTES else summary

@@ -58,7 +58,9 @@ class ListCache:
             variants, key = slots[index]
             if len(variants) >= MAX_VARIANTS:
                 variants.clear()
-            chunks[index] = variants[key] = _EncodedChunk(resource.items(entries, list(islice(rendered, len(entries)))))
+            chunks[index] = variants[key] = _EncodedChunk(
+                resource.serializations.list_items(entries, list(islice(rendered, len(entries))))
+            )
         size = 0
         for chunk in chunks:
             size += chunk.size
@@ -91,6 +93,6 @@ async def items(resource: Resource, entries: Sequence[Entry]) -> ChunkedBody:
     size, chunks = 0, []
     async for start in time_sliced(range(0, len(entries), ITEMS_PER_CHUNK)):
         end = start + ITEMS_PER_CHUNK
-        chunks.append(resource.items(entries[start:end], rendered[start:end]))
+        chunks.append(resource.serializations.list_items(entries[start:end], rendered[start:end]))
         size += len(chunks[-1])
     return ChunkedBody(size, (chunk.encode() for chunk in chunks))

@@ -1,4 +1,4 @@
-"""The sorts of patches there are, by their media types."""
+"""The media types of PATCH requests."""
 
 from __future__ import annotations
 

@@ -15,9 +15,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
-from crdkit.registry.endpoint import Endpoint
+from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.request import Request
-from crdkit.registry.resource import Resource
+from crdkit.registry.resource import Endpoint, Resource
 from crdkit.scheme.types import OBJECT_META, json_fields
 from crdkit.storage.types import Entry
 
@@ -62,9 +62,9 @@ async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> by
     return render_object(endpoint, request, await endpoint.read(entry))
 
 
-async def render_unstored(endpoint: Endpoint, request: Request, value: bytes, revision: int) -> bytes:
+def render_unstored(endpoint: Endpoint, request: Request, served: Encoded, revision: int) -> bytes:
     """Render a value that is not in storage, such as the result of a dry run, in the requested format."""
-    body = await endpoint.render_unstored(value, revision)
+    body = endpoint.render_unstored(served, revision)
     return render_object(endpoint, request, json.decode(body)) if request.response_format.kind else body
 
 
@@ -72,7 +72,9 @@ def render_object(endpoint: Endpoint, request: Request, obj: JsonObject) -> byte
     """Render a decoded object as the requested Table or PartialObjectMetadata."""
     kind, version = request.response_format.kind, request.response_format.version
     if kind == "Table":
-        return json.encode(object_table(endpoint, version, obj, include_object_policy(request, endpoint.resource.kube)))
+        return json.encode(
+            object_table(endpoint, version, obj, include_object_policy(request, endpoint.resource.info.kube))
+        )
     if kind == "PartialObjectMetadataList":
         raise _object_as_list_error(endpoint)
     return json.encode(partial_metadata(obj, version))
@@ -89,7 +91,7 @@ async def render_list(
         raise _list_as_object_error(resource)
     envelope: JsonObject = {"kind": kind, "apiVersion": f"{_META}/{version}", "metadata": meta.fields()}
     if kind == "Table":
-        policy = include_object_policy(request, resource.kube)
+        policy = include_object_policy(request, resource.info.kube)
         envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
         items = await _transform(endpoint, entries, lambda obj: _row(endpoint, version, obj, policy))
     elif entries:
@@ -116,8 +118,8 @@ async def _transform(
 
 def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
     """Wrap comma-prefixed items in a list object. A custom resource list always has a ``continue`` field."""
-    version, kind = json.encode(resource.api_version), json.encode(resource.list_kind)
-    if resource.typed:
+    version, kind = json.encode(resource.info.api_version), json.encode(resource.info.list_kind)
+    if resource.info.typed:
         opening = b'{"kind":%s,"apiVersion":%s,"metadata":%s,"items":[' % (kind, version, json.encode(meta.fields()))
         closing = b"]}"
     else:
@@ -132,13 +134,17 @@ def _join_if_small(body: ChunkedBody) -> bytes | ChunkedBody:
 
 
 def _list_as_object_error(resource: Resource) -> StatusError:
-    go_type = f"{resource.go_package}.{resource.list_kind}" if resource.go_package else "unstructured.UnstructuredList"
+    go_type = (
+        f"{resource.info.go_package}.{resource.info.list_kind}"
+        if resource.info.go_package
+        else "unstructured.UnstructuredList"
+    )
     return _not_acceptable(f"you requested PartialObjectMetadata, but the requested object is a list (*{go_type})")
 
 
 def _object_as_list_error(endpoint: Endpoint) -> StatusError:
     """Return the error for requesting one object as a list. For custom resources kube-apiserver responds with 500."""
-    if go_type := endpoint.go_type():
+    if go_type := endpoint.codec.go_type:
         return _not_acceptable(
             f"you requested PartialObjectMetadataList, but the requested object is not a list (*{go_type})"
         )

@@ -9,8 +9,8 @@ from crdkit.gocompat import json
 from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding import response_formats
-from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.request import Request
+from crdkit.registry.resource import Endpoint
 from crdkit.storage.types import Entry, Event
 
 MAX_CACHED_BYTES: Final = 4 * 1024 * 1024
@@ -34,7 +34,7 @@ class EventEncoder:
 
     def __init__(self, endpoint: Endpoint, request: Request, cache: EventCache) -> None:
         self._endpoint, self._format, self._cache = endpoint, request.response_format, cache
-        self._policy = response_formats.include_object_policy(request, endpoint.resource.kube)
+        self._policy = response_formats.include_object_policy(request, endpoint.resource.info.kube)
         self._variant = (endpoint.resource.serial, self._format.kind, self._format.version, self._policy)
         self._needs_columns = self._format.kind == "Table"
 
@@ -59,7 +59,7 @@ class EventEncoder:
         metadata: JsonObject = {"resourceVersion": str(revision)}
         if initial_end:
             metadata["annotations"] = {response_formats.INITIAL_EVENTS_END: "true"}
-        obj = {"kind": resource.kind, "apiVersion": resource.api_version, "metadata": metadata}
+        obj = {"kind": resource.info.kind, "apiVersion": resource.info.api_version, "metadata": metadata}
         return self.add_columns(self._encode_object("BOOKMARK", obj))
 
     def add_columns(self, lines: bytes) -> bytes:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from crdkit.meta.status import bad_request, not_found, unknown
 from crdkit.registry import metadata
 from crdkit.registry.encoding import response_formats
-from crdkit.registry.endpoint import Endpoint
 from crdkit.registry.handlers import resource_version
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.options import flag
 from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint
 from crdkit.registry.store import Store
 
 
@@ -25,7 +25,7 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
         except InvalidResourceVersion as error:
             raise unknown(str(error)) from error
         await resource_version.wait_for(store.cache, revision)
-    entry = store.cache.get(resource.key(request.namespace, request.name))
+    entry = store.cache.get(resource.info.key(request.namespace, request.name))
     if entry is None:
-        raise not_found(resource.group_resource, request.name)
+        raise not_found(resource.info.group_resource, request.name)
     return Response(200, await response_formats.render_entry(endpoint, request, entry))

@@ -78,8 +78,7 @@ async def parse_options(store: Store, resource: Resource, request: Request) -> L
     """Parse a request's ListOptions and check that the resource supports its field selector. Raises `StatusError`."""
     options = await run_in_thread_if(has_long_selector(request.query), list_options, request, store.kube)
     for term in options.fields.terms:
-        if not resource.supports_field(term.field):
-            raise bad_request(resource.unsupported_field_message(term.field))
+        resource.check_selectable(term.field)
     return options
 
 
@@ -93,14 +92,14 @@ def with_exact_match(options: ListOptions) -> ListOptions:
 
 def key_prefix(resource: Resource, request: Request, options: ListOptions) -> str:
     """Return the storage prefix to read, narrowed to a namespace if the path or the field selector names one."""
-    if not resource.namespaced:
-        return resource.prefix
+    if not resource.info.namespaced:
+        return resource.info.prefix
     namespace = request.namespace
     if not namespace:
         selected = options.fields.exact("metadata.namespace")
         if selected and not names.dns1123_label(selected):
             namespace = selected
-    return f"{resource.prefix}{namespace}/" if namespace else resource.prefix
+    return f"{resource.info.prefix}{namespace}/" if namespace else resource.info.prefix
 
 
 async def select(

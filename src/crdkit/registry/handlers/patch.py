@@ -1,138 +1,65 @@
-"""Patch: an object is changed as a patch says, or has a configuration applied to it, which may make it."""
+"""The patch verb: JSON Patch, JSON merge patch, strategic merge patch and server-side apply."""
 
 from __future__ import annotations
 
-from dataclasses import field
-
-from crdkit.meta.records import record
-from crdkit.meta.status import StatusError, bad_request, conflict, unknown
+from crdkit.meta import errors
+from crdkit.meta.status import GroupResource, StatusError, failure, invalid, not_found
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
-from crdkit.registry import fieldvalidation, metadata
-from crdkit.registry.comparison import same_but_for_owners
-from crdkit.registry.encoding.applied_values import AsApplied
-from crdkit.registry.encoding.bodies import json_sort, patch_value
+from crdkit.registry import field_management, metadata
+from crdkit.registry.context import WriteContext
+from crdkit.registry.encoding.codec import ObjectDecodeError, apply_field_validation
 from crdkit.registry.encoding.patch_types import APPLY_PATCH
-from crdkit.registry.endpoint import Endpoint, Undecodable
-from crdkit.registry.field_management import owner_of
-from crdkit.registry.handlers.create import create_missing
-from crdkit.registry.handlers.patchers import kind_of, patch_of
-from crdkit.registry.handlers.update import apply_change
-from crdkit.registry.options import IGNORE, STRICT, WriteOptions, write_options
+from crdkit.registry.handlers.apply import build_applied
+from crdkit.registry.handlers.create import check_create_on_update
+from crdkit.registry.handlers.patchers import PATCHERS, Patcher
+from crdkit.registry.options import write_options
 from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint
 from crdkit.registry.store import Store
 
 
 async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Change an object as the body says."""
-    kind = kind_of(request, endpoint.resource)
-    options = write_options(request, store.kube, apply=kind == APPLY_PATCH)
+    """Patch an object or subresource. Raises `StatusError`."""
+    patch_type = request.content_type.partition(";")[0]
+    if patch_type not in endpoint.resource.patch_types:
+        accepted = ", ".join(endpoint.resource.patch_types)
+        message = f"the body of the request was in an unknown format - accepted media types include: {accepted}"
+        raise StatusError(failure(415, "UnsupportedMediaType", message))
+    options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
-    if kind == APPLY_PATCH:
-        return await _Application(store, endpoint, request, options).run()
-    apply_patch = patch_of(endpoint, request, kind, options)
-    owner = owner_of(request, options)
 
-    async def change(old: JsonObject) -> JsonObject:
-        view = apply_patch(endpoint.starting(old))
-        view["metadata"] = dict(metadata.metadata_of(view))
-        _place(endpoint, request, view)
-        await endpoint.owners.update(view, old, owner)
-        metadata.drop_repeated_owners(view["metadata"], request.warnings, admitted=True)  # they were told of as given
+    async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
+        if old is None and (patch_type != APPLY_PATCH or endpoint.subresource):
+            raise not_found(ctx.info.group_resource, request.name)
+        if old is None or patch_type == APPLY_PATCH:
+            view = await build_applied(ctx, endpoint, old)
+        else:
+            view = await ctx.run(_patch_view, ctx, endpoint, PATCHERS[patch_type], old)
+            await field_management.track_write(ctx, endpoint, view, old)
+        metadata.dedupe_owner_references(view["metadata"], request.warnings, after_admission=True)
+        if old is None:
+            check_create_on_update(store, ctx, view)
         return view
 
-    return await apply_change(store, endpoint, request, options, change)
+    return await store.write(endpoint, request, options, build)
 
 
-def _place(endpoint: Endpoint, request: Request, view: JsonObject) -> None:
-    """A patched view is one of the object that the path names. Raises a `StatusError` (400)."""
-    meta = view["metadata"]
-    metadata.ensure_namespace(meta, request.namespace if endpoint.resource.namespaced else "")
-    metadata.check_name(meta, request.name)
+def _patch_view(ctx: WriteContext, endpoint: Endpoint, patcher_type: type[Patcher], old: JsonObject) -> JsonObject:
+    """Apply the request's patch to the view of ``old`` and decode the result."""
+    original = endpoint.view_for_update(old)
 
+    def invalid_patch(message: str) -> StatusError:
+        # Decoding has modified values that the result shares with the patch, so parse the patch again.
+        value = patcher_type(ctx, endpoint.codec).error_value(original)
+        return invalid(GroupResource("", ""), "", [errors.invalid("patch", value, message)], ctx.info.kube)
 
-@record(frozen=False)
-class _Application:
-    """One configuration to be applied, tried on one stored state after the other. What is not there is made of it."""
-
-    store: Store
-    endpoint: Endpoint
-    request: Request
-    options: WriteOptions
-    _duplicates: list[str] = field(default_factory=list)
-    _as_applied: AsApplied = field(default_factory=AsApplied)
-
-    async def run(self) -> Response:
-        """Create or change the object. One that comes or goes meanwhile is looked at again."""
-        endpoint, request = self.endpoint, self.request
-        key = endpoint.resource.key(request.namespace, request.name)
-        told = len(request.warnings)
-        while True:
-            is_missing = self.store.cache.get(key) is None and not endpoint.subresource
-            del request.warnings[told:]
-            try:
-                if not is_missing:
-                    return await apply_change(
-                        self.store, endpoint, request, self.options, self._made, applied=self._as_applied
-                    )
-                made = await self._made(None)
-                return await create_missing(
-                    self.store, endpoint.resource, request, self.options, made, applied=self._as_applied
-                )
-            except StatusError as refusal:
-                lost = refusal.status.get("reason") == ("AlreadyExists" if is_missing else "NotFound")
-                if not lost or endpoint.subresource or is_missing is (self.store.cache.get(key) is None):
-                    raise
-
-    async def _made(self, old: JsonObject | None) -> JsonObject:
-        """The view that applying makes, with its defaults. Raises a `StatusError`."""
-        endpoint, request = self.endpoint, self.request
-        owner = owner_of(request, self.options)
-        config = self._configuration()
-        self._as_applied.forget()
-        view = await endpoint.owners.apply(old, config, owner, force=self.options.force is True)
-        try:
-            if old is None:
-                self._fill(view)
-            elif not same_but_for_owners(view, endpoint.starting(old)):
-                view = deep_copy(
-                    view
-                )  # it shares with the stored one, which lacks the defaults of a version it was not stored in
-                self._fill(view)
-        except Undecodable as error:
-            raise unknown(endpoint.owners.unconverted(config, error)) from error
-        self._tell_duplicates()
-        uid = metadata.metadata_of(view).get("uid")
-        if uid and old is None:
-            why = f"uid mismatch: the provided object specified uid {uid}, and no existing object was found"
-            raise conflict(endpoint.resource.group_resource, request.name, why)
-        _place(endpoint, request, view)
-        metadata.drop_repeated_owners(view["metadata"], request.warnings, admitted=True)
-        return view
-
-    def _fill(self, view: JsonObject) -> None:
-        applied = self.endpoint.as_applied(view)
-        self.endpoint.fill(view)
-        self._as_applied.note(applied, view)
-
-    def _configuration(self) -> JsonObject:
-        """The body, read anew: each caller may change his. Raises a `StatusError` (400)."""
-        from crdkit.gocompat.yaml import YamlError  # noqa: PLC0415 (its library is not needed before somebody applies)
-
-        try:
-            value, self._duplicates = patch_value(self.request, strict=self.options.field_validation != IGNORE)
-        except YamlError as error:
-            raise bad_request(f"error decoding YAML: error converting YAML to JSON: {error}") from error
-        if value is not None and type(value) is not dict:
-            into = "Go value of type map[string]interface {}"
-            why = f"json: cannot unmarshal {json_sort(value)} into {into}"
-            raise bad_request(f"error decoding YAML: error unmarshaling JSON: while decoding JSON: {why}")
-        return value or {}
-
-    def _tell_duplicates(self) -> None:
-        if not self._duplicates:
-            return
-        text = fieldvalidation.YAML_PREFIX + "\n".join(f"  {line}" for line in self._duplicates)
-        if self.options.field_validation == STRICT:
-            raise bad_request(f"error strict decoding YAML: {text}")
-        self.request.warnings += fieldvalidation.warnings_of([text])
+    patcher = patcher_type(ctx, endpoint.codec)
+    view = patcher.apply(original)
+    try:
+        strict_errors = patcher.strict_errors + endpoint.codec.decode_object(view, converted=patcher.uses_converter)
+    except ObjectDecodeError as error:
+        raise invalid_patch(error.converter_message if patcher.uses_converter else str(error)) from error
+    if message := apply_field_validation(strict_errors, ctx.request, ctx.options):
+        raise invalid_patch(message)
+    metadata.ensure_matches_url(metadata.metadata_of(view), ctx.info, ctx.request)
+    return view

@@ -1,234 +1,183 @@
-"""From a patch request to the function that applies it: the kinds of patches, and the words for those that do not apply."""
+"""Parses and applies the patch formats of `crdkit.patch`, mapping their failures to kube-apiserver's responses."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from functools import partial
-from typing import Final, NamedTuple, Protocol
+from abc import ABC, abstractmethod
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from typing_extensions import override
 
 from crdkit.gocompat import fmt
-from crdkit.gocompat.json import JsonError
-from crdkit.meta import errors
-from crdkit.meta.status import GroupResource, StatusError, bad_request, failure, invalid, unknown
+from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
-from crdkit.meta.version import KubeVersion
 from crdkit.patch import duplicate_fields, json_patch, merge_patch, raw_json, strategic_merge
 from crdkit.patch.json_patch import InvalidPatch, PatchFailed
-from crdkit.patch.strategic_merge import BadPatch, MalformedPatch, MergeKeys
-from crdkit.registry import fieldvalidation
-from crdkit.registry.encoding.bodies import json_sort, patch_value
-from crdkit.registry.encoding.patch_types import JSON_PATCH, STRATEGIC_PATCH
-from crdkit.registry.endpoint import Endpoint, Undecodable
-from crdkit.registry.options import IGNORE, STRICT, WriteOptions
-from crdkit.registry.request import Request
-from crdkit.registry.resource import Resource
+from crdkit.patch.strategic_merge import BadPatch, MalformedPatch
+from crdkit.registry.context import WriteContext
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.codec import Codec
+from crdkit.registry.encoding.patch_types import JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
+from crdkit.registry.options import IGNORE
+from crdkit.scheme.kinds import find_kind
+from crdkit.scheme.merge_keys import merge_keys
 
-Patch = Callable[[JsonObject], JsonObject]
-
-
-class AnyPatch(Protocol):
-    """A patch of a view, which is sound or not."""
-
-    def __call__(self, view: JsonObject) -> JsonObject: ...
+_MAX_OPERATIONS: Final = 10_000
+_STRING_MEMBERS: Final = ("op", "path", "from")
 
 
-class _Reading(NamedTuple):
-    """A patch as read: the function that applies it once, what strict decoding refuses, and what a refusal shows of it on a view.
+class Patcher(ABC):
+    """The patch in one request. Its methods raise `StatusError` if the patch is malformed or does not apply."""
 
-    ``repeated`` tells what strict decoding finds given twice in what came of it.
-    ``follow`` applies it and tells what differs then, for patches that say so themselves.
-    """
+    uses_converter = False
+    """Whether kube-apiserver converts the result from a map instead of parsing it, which words errors differently."""
 
-    run: Patch
-    problems: list[str]
-    shown: Callable[[JsonObject], str]
-    repeated: Callable[[JsonObject], list[str]] | None = None
+    def __init__(self, ctx: WriteContext, codec: Codec) -> None:
+        self._request, self._kube, self._codec = ctx.request, ctx.info.kube, codec
+        self._strict = ctx.options.field_validation != IGNORE
+        self.strict_errors: list[str] = []
+        """The duplicate and unknown fields that `apply` found in the patch."""
 
+    @abstractmethod
+    def apply(self, original: JsonObject) -> JsonObject:
+        """Return a patched copy of ``original``."""
 
-_NO_MERGE: Final = "Invalid JSON Patch"
-_OPERATIONS_LIMIT: Final = 10_000
-_IN_PATCH: Final = "json patch "
-"""How the texts begin that tell what strict decoding finds in the patch itself."""
-_OPERATION_FIELDS: Final = {"op": "string", "path": "string", "from": "string", "value": ""}
+    @abstractmethod
+    def error_value(self, original: JsonObject) -> str:
+        """Return the "Invalid value" that is reported if the patched object cannot be decoded."""
 
-
-def kind_of(request: Request, resource: Resource) -> str:
-    """The kind of patch that a request has. Raises a `StatusError` (415) for one that the resource does not take."""
-    kind = request.content_type.partition(";")[0]
-    if kind not in resource.patch_types:
-        raise unsupported(resource.patch_types)
-    return kind
-
-
-def patch_of(endpoint: Endpoint, request: Request, kind: str, options: WriteOptions) -> AnyPatch:
-    """The patch that a request asks for. What is wrong with its text is told only when it is applied, after the look for the object."""
-    kube = endpoint.resource.kube
-    read, converted = _reader(endpoint, kind), kind == STRATEGIC_PATCH
-
-    def shown_anew(view: JsonObject) -> str:
-        return read(request, options).shown(view)
-
-    def apply(view: JsonObject) -> JsonObject:
-        reading = read(request, options)
-        problems = reading.problems
-        patched = reading.run(deep_copy(view))
-        if reading.repeated is not None and problems:
-            problems += reading.repeated(patched)
+    def _parse_body(self, error_prefix: str) -> Json:
         try:
-            problems += endpoint.redecode(patched, options, converted=converted)
-        except Undecodable as error:
-            why = error.in_converter if converted else str(error)
-            raise _invalid_patch(shown_anew(view), why, kube) from error
-        if problems and options.field_validation == STRICT:
-            raise _invalid_patch(shown_anew(view), fieldvalidation.strict_text(problems), kube)
-        request.warnings += fieldvalidation.warnings_of(problems)
+            patch, self.strict_errors = bodies.parse_value(self._request, strict=self._strict)
+        except bodies.BodyError as error:
+            raise bad_request(f"{error_prefix}{error}") from error
+        return patch
+
+    def _parse_map(self, error_prefix: str) -> JsonObject | None:
+        patch = self._parse_body(error_prefix)
+        if patch is None or isinstance(patch, dict):
+            return patch
+        raise bad_request(error_prefix + bodies.not_a_map(patch))
+
+
+class _MergePatcher(Patcher):
+    """JSON merge patch (RFC 7386)."""
+
+    @override
+    def apply(self, original: JsonObject) -> JsonObject:
+        return merge_patch.apply_patch(deep_copy(original), self._parse())
+
+    @override
+    def error_value(self, original: JsonObject) -> str:
+        return raw_json.render_merge_patched(
+            self._request.body, self._parse(), original, typed=bool(self._codec.go_type)
+        )
+
+    def _parse(self) -> JsonObject:
+        try:
+            if (patch := self._parse_map("error decoding patch: ")) is not None:
+                return patch
+        except StatusError:
+            if self._strict:  # Only field validation reports the details.
+                raise
+        raise bad_request("Invalid JSON Patch")
+
+
+class _JsonPatcher(Patcher):
+    """JSON Patch (RFC 6902)."""
+
+    @override
+    def apply(self, original: JsonObject) -> JsonObject:
+        operations = self._parse()
+        patched = self._run(operations, original)
+        if self._strict:
+            duplicates = self.strict_errors
+            self.strict_errors = [f"json patch {error}" for error in (*duplicates, *_unknown_members(operations))]
+            if duplicates:
+                self.strict_errors += duplicate_fields.find_duplicates(patched, operations, duplicates)
         return patched
 
-    return apply
-
-
-def unsupported(types: Sequence[str]) -> StatusError:
-    message = "the body of the request was in an unknown format - accepted media types include: " + ", ".join(types)
-    return StatusError(failure(415, "UnsupportedMediaType", message))
-
-
-def _read_merge(request: Request, options: WriteOptions, *, typed: bool) -> _Reading:
-    try:
-        value, problems = _decode(request, options)
-    except StatusError as refusal:
-        raise (bad_request(_NO_MERGE) if options.field_validation == IGNORE else refusal) from refusal
-    if value is None:
-        raise bad_request(_NO_MERGE)
-    if type(value) is not dict:
-        if options.field_validation == IGNORE:
-            raise bad_request(_NO_MERGE)
-        raise bad_request(
-            f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go value of type map[string]interface {{}}"
+    @override
+    def error_value(self, original: JsonObject) -> str:
+        operations = self._parse()
+        patched = self._run(operations, original)
+        return raw_json.render_json_patched(
+            self._request.body, operations, deep_copy(original), patched, typed=bool(self._codec.go_type)
         )
-    shown = partial(raw_json.render_merge_patched, request.body, value, typed=typed)
-    return _Reading(partial(_merged, value), problems, shown)
 
-
-def _merged(patch: JsonObject, view: JsonObject) -> JsonObject:
-    return merge_patch.apply_patch(view, patch)
-
-
-def _read_operations(request: Request, options: WriteOptions, *, kube: KubeVersion, typed: bool) -> _Reading:
-    operations, problems = (
-        _plain_operations(request) if options.field_validation == IGNORE else _strict_operations(request, options)
-    )
-    if len(operations) > _OPERATIONS_LIMIT:
-        told = f"The allowed maximum operations in a JSON patch is {_OPERATIONS_LIMIT}, got {len(operations)}"
-        raise StatusError(failure(413, "RequestEntityTooLarge", f"Request entity too large: {told}"))
-
-    def run(view: JsonObject) -> JsonObject:
-        given = [operation or {} for operation in operations]
+    def _parse(self) -> list[JsonObject]:
+        patch = self._parse_body("error decoding patch: " if self._strict else "")
+        if self._strict and (type_error := next(_operation_type_errors(patch), None)):
+            raise bad_request(f"error decoding patch: {type_error}")
         try:
-            raw_json.check_tests(request.body, given, deep_copy(view))
-            return json_patch.apply_patch(deep_copy(view), given, kube)
+            operations = json_patch.decode_patch(patch)
+        except InvalidPatch as error:
+            raise bad_request(str(error)) from error
+        if len(operations) > _MAX_OPERATIONS:
+            message = f"The allowed maximum operations in a JSON patch is {_MAX_OPERATIONS}, got {len(operations)}"
+            raise StatusError(failure(413, "RequestEntityTooLarge", f"Request entity too large: {message}"))
+        return [operation or {} for operation in operations]
+
+    def _run(self, operations: list[JsonObject], original: JsonObject) -> JsonObject:
+        try:
+            if any(operation.get("op") == "test" for operation in operations):
+                raw_json.check_tests(self._request.body, operations, deep_copy(original))
+            return json_patch.apply_patch(deep_copy(original), operations, self._kube)
         except PatchFailed as error:
             message = "the server rejected our request due to an error in our request"
             raise StatusError(failure(422, "Invalid", message, {})) from error
 
-    def shown(view: JsonObject) -> str:
-        return raw_json.render_json_patched(request.body, operations, deep_copy(view), run(view), typed=typed)
 
-    duplicates = [problem.removeprefix(_IN_PATCH) for problem in problems]
-    return _Reading(
-        run, problems, shown, lambda patched: duplicate_fields.find_duplicates(patched, operations, duplicates)
-    )
+def _operation_type_errors(patch: Json) -> Iterator[str]:
+    if not isinstance(patch, list | None):
+        yield bodies.cannot_unmarshal(patch, "value", "[]handlers.jsonPatchOp")
+        return
+    for operation in patch or ():
+        if isinstance(operation, dict):
+            for name in _STRING_MEMBERS:
+                if not isinstance(operation.get(name), str | None):
+                    yield bodies.cannot_unmarshal(operation[name], f"struct field jsonPatchOp.{name}", "string")
+        elif operation is not None:
+            yield bodies.cannot_unmarshal(operation, "value", "handlers.jsonPatchOp")
 
 
-def _read_strategic(keys: MergeKeys, request: Request, options: WriteOptions) -> _Reading:
-    try:
-        value, problems = patch_value(request, strict=options.field_validation != IGNORE)
-    except JsonError as error:
-        raise bad_request(str(error)) from error
-    if value is not None and type(value) is not dict:
-        raise bad_request(f"json: cannot unmarshal {json_sort(value)} into Go value of type map[string]interface {{}}")
-    patch: JsonObject = {}
+def _unknown_members(operations: list[JsonObject]) -> Iterator[str]:
+    for index, operation in enumerate(operations):
+        yield from (
+            f'unknown field "[{index}].{name}"' for name in operation if name not in (*_STRING_MEMBERS, "value")
+        )
 
-    def run(view: JsonObject) -> JsonObject:
-        patch.clear()
-        patch.update(deep_copy(value or {}))
+
+class _StrategicPatcher(Patcher):
+    """Strategic merge patch, which only built-in kinds support."""
+
+    uses_converter = True
+
+    @override
+    def apply(self, original: JsonObject) -> JsonObject:
+        patched = self._merge(original, self._parse_map("") or {})
+        return patched | {"kind": self._codec.kind, "apiVersion": self._codec.api_version}
+
+    @override
+    def error_value(self, original: JsonObject) -> str:
+        patch = self._parse_map("") or {}
+        self._merge(original, patch)  # Merging removes the directives from the patch, and the message shows that.
+        return fmt.format_value(patch)
+
+    def _merge(self, original: JsonObject, patch: JsonObject) -> JsonObject:
         try:
-            merged = strategic_merge.apply_patch(view, patch, keys)
+            return strategic_merge.apply_patch(
+                deep_copy(original), patch, merge_keys(find_kind(self._codec.api_version, self._codec.kind), self._kube)
+            )
         except MalformedPatch as error:
             raise bad_request(str(error)) from error
         except BadPatch as error:
             raise unknown(str(error)) from error
-        for name in ("kind", "apiVersion"):  # what comes of it is of the type that it was, whatever the patch says
-            merged.pop(name, None)
-            if name in view:
-                merged[name] = view[name]
-        return merged
-
-    def shown(view: JsonObject) -> str:
-        run(view)
-        return fmt.format_value(patch)
-
-    return _Reading(run, problems, shown)
 
 
-def _decode(request: Request, options: WriteOptions) -> tuple[Json, list[str]]:
-    try:
-        return patch_value(request, strict=options.field_validation != IGNORE)
-    except JsonError as error:
-        raise bad_request(f"error decoding patch: {error}") from error
-
-
-def _plain_operations(request: Request) -> tuple[list[JsonObject], list[str]]:
-    """The operations of a patch that nobody wants to know more of; refused in the words of the library that applies them."""
-    try:
-        return json_patch.decode_patch(patch_value(request, strict=False)[0]), []
-    except (JsonError, InvalidPatch) as error:
-        raise bad_request(str(error)) from error
-
-
-def _strict_operations(request: Request, options: WriteOptions) -> tuple[list[JsonObject], list[str]]:
-    """The operations of a patch, and what is given twice or not known in it."""
-    value, problems = _decode(request, options)
-    operations: list[JsonObject] = value if value is not None else []
-    _check_operations(operations)
-    return operations, [_IN_PATCH + problem for problem in problems] + _unknown_parts(operations)
-
-
-def _check_operations(operations: Json) -> None:
-    """Operations are objects whose parts, but for the value, are strings."""
-    if type(operations) is not list:
-        raise _no_operations(operations, "value", "[]handlers.jsonPatchOp")
-    for operation in operations:
-        if operation is not None and type(operation) is not dict:
-            raise _no_operations(operation, "value", "handlers.jsonPatchOp")
-        for name in ("op", "path", "from"):
-            part = (operation or {}).get(name)
-            if part is not None and not isinstance(part, str):
-                raise _no_operations(part, f"struct field jsonPatchOp.{name}", "string")
-
-
-def _no_operations(value: Json, into: str, kind: str) -> StatusError:
-    return bad_request(f"error decoding patch: json: cannot unmarshal {json_sort(value)} into Go {into} of type {kind}")
-
-
-def _unknown_parts(operations: list[JsonObject]) -> list[str]:
-    return [
-        f'{_IN_PATCH}unknown field "[{index}].{name}"'
-        for index, operation in enumerate(operations)
-        for name in operation or ()
-        if name not in _OPERATION_FIELDS
-    ]
-
-
-def _invalid_patch(shown: str, why: str, kube: KubeVersion) -> StatusError:
-    return invalid(GroupResource("", ""), "", [errors.invalid("patch", shown, why)], kube)
-
-
-def _reader(endpoint: Endpoint, kind: str) -> Callable[[Request, WriteOptions], _Reading]:
-    """How patches of that kind are read."""
-    if kind == STRATEGIC_PATCH:
-        return partial(_read_strategic, endpoint.resource.merge_keys)
-    typed = endpoint.is_struct or endpoint.resource.typed
-    if kind == JSON_PATCH:
-        return partial(_read_operations, kube=endpoint.resource.kube, typed=typed)
-    return partial(_read_merge, typed=typed)
+PATCHERS: Final[Mapping[str, type[Patcher]]] = {
+    JSON_PATCH: _JsonPatcher,
+    MERGE_PATCH: _MergePatcher,
+    STRATEGIC_PATCH: _StrategicPatcher,
+}

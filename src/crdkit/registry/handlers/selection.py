@@ -36,7 +36,7 @@ class Selection:
         if not self._field_names:
             return True
         if self._fields_in_key:
-            namespace, name = self._resource.split_key(entry.key)
+            namespace, name = self._resource.info.split_key(entry.key)
             values = {"metadata.namespace": namespace, "metadata.name": name}
         else:
             obj = await self._resource.read(entry)

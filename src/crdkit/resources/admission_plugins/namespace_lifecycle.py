@@ -1,52 +1,47 @@
-"""Which namespaces take new objects: those that are there and not being deleted."""
+"""The NamespaceLifecycle admission plugin."""
 
 from __future__ import annotations
 
-from typing import Final
+from typing_extensions import override
 
 from crdkit.gocompat import json
 from crdkit.meta.status import GroupResource, StatusError, forbidden, not_found
-from crdkit.registry.resource import Resource
+from crdkit.meta.types import JsonObject
+from crdkit.registry.admission import AdmissionPlugin
+from crdkit.registry.context import WriteContext
+from crdkit.registry.info import ResourceInfo
 from crdkit.scheme.kinds import NAMESPACE
-from crdkit.storage.cache import Cache
 from crdkit.storage.types import Precondition
 
-PREFIX: Final = NAMESPACE.prefix
-_ABOUT: Final = GroupResource("", "namespaces")
-_MOST_NAMESPACES: Final = 10_000
-"""So many are known to be open; beyond, all are read again."""
 
+class NamespaceLifecycle(AdmissionPlugin):
+    """Rejects new objects in namespaces that are missing or terminating."""
 
-class NamespaceLifecycle:
-    """Looks namespaces up in the cache. Whether one is being deleted is read once per stored state of it."""
-
-    def __init__(self, cache: Cache) -> None:
-        self._cache = cache
-        self._open: dict[str, Precondition] = {}
-        """The state in which a namespace was found open, by its name."""
-
-    def admit(self, resource: Resource, namespace: str, name: str) -> list[Precondition]:
-        """Let an object be created in a namespace, and give what must still stand when it is. Raises a `StatusError` (404, 403)."""
-        entry = self._cache.get(PREFIX + namespace)
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is not None or not ctx.info.namespaced:
+            return
+        namespace = ctx.request.namespace
+        entry = self.cluster.cache.get(NAMESPACE.prefix + namespace)
         if entry is None:
-            self._open.pop(namespace, None)
-            raise not_found(_ABOUT, namespace)
-        known = self._open.get(namespace)
-        if known is None or known.revision != entry.revision:
-            if json.decode(entry.value).get("status", {}).get("phase") == "Terminating":
-                raise self._terminating(resource, namespace, name)
-            if len(self._open) >= _MOST_NAMESPACES:
-                self._open.clear()
-            known = self._open[namespace] = Precondition(entry.key, entry.revision)
-        return [known]
+            raise not_found(GroupResource("", "namespaces"), namespace)
+        if b"Terminating" in entry.value and json.decode(entry.value).get("status", {}).get("phase") == "Terminating":
+            name = new["metadata"].get("name") or new["metadata"].get("generateName") or ""
+            raise _terminating(ctx.info, namespace, name)
+        ctx.preconditions.append(Precondition(entry.key, entry.revision))
 
-    def _terminating(self, resource: Resource, namespace: str, name: str) -> StatusError:
-        why = f"namespace {namespace} is being terminated"
-        refusal = forbidden(
-            resource.group_resource,
-            name,
-            f"unable to create new content in namespace {namespace} because it is being terminated",
-        )
-        cause = {"reason": "NamespaceTerminating", "message": why, "field": "metadata.namespace"}
-        refusal.status["details"]["causes"] = [cause]
-        return refusal
+
+def _terminating(info: ResourceInfo, namespace: str, name: str) -> StatusError:
+    error = forbidden(
+        info.group_resource,
+        name,
+        f"unable to create new content in namespace {namespace} because it is being terminated",
+    )
+    error.status["details"]["causes"] = [
+        {
+            "reason": "NamespaceTerminating",
+            "message": f"namespace {namespace} is being terminated",
+            "field": "metadata.namespace",
+        }
+    ]
+    return error

@@ -15,7 +15,6 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
-from crdkit.resources.admissionregistration.strategy import configuring
 from crdkit.resources.builtin.conditions import check_conditions
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
@@ -44,15 +43,6 @@ def default_policy(obj: JsonObject) -> None:
 def default_binding(obj: JsonObject) -> None:
     if (constraints := obj["spec"].get("matchResources")) is not None:
         matching.default_resources(constraints)
-
-
-def drop_status(obj: JsonObject) -> None:
-    """Of a new policy the server itself tells the status."""
-    obj["status"] = {}
-
-
-def keep_status(new: JsonObject, old: JsonObject) -> None:
-    new["status"] = old["status"]
 
 
 class _Options:
@@ -327,18 +317,3 @@ def _check_actions(actions: list[str], at: FieldPath) -> Iterator[FieldError]:
         yield errors.invalid(at, shown, f"{why} serves no purpose)")
     if not actions:
         yield errors.required(at, "at least one validation action is required")
-
-
-VALIDATING_POLICY: Final = configuring(
-    default=default_policy,
-    prepare_create=drop_status,
-    prepare_update=keep_status,
-    check=check_validating,
-    check_change=check_validating_change,
-    change_is_whole=True,
-)
-VALIDATING_BINDING: Final = configuring(default=default_binding, check=check_validating_binding)
-MUTATING_POLICY: Final = configuring(
-    default=default_policy, check=check_mutating, check_change=check_mutating_change, change_is_whole=True
-)
-MUTATING_BINDING: Final = configuring(default=default_binding, check=check_mutating_binding)

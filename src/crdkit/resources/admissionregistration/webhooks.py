@@ -14,7 +14,6 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
-from crdkit.resources.admissionregistration.strategy import configuring
 
 REVIEW_VERSIONS: Final = ("v1", "v1beta1")
 _QUIET: Final = ("None", "NoneOnDryRun")
@@ -172,9 +171,3 @@ def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> I
         seen.add(version)
     if not lenient.unknown_versions and not _knows(versions):
         yield errors.invalid(at, fmt.strings(versions), f"must include at least one of {known}")
-
-
-VALIDATING: Final = configuring(
-    default=default_validating, check=check, check_change=check_change, change_is_whole=True
-)
-MUTATING: Final = configuring(default=default_mutating, check=check, check_change=check_change, change_is_whole=True)

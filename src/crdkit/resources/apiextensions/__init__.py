@@ -1,0 +1,1 @@
+"""CustomResourceDefinitions as a resource, and the index of the custom resources that they define."""

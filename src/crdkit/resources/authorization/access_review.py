@@ -1,117 +1,131 @@
-"""Reviews (authentication.k8s.io/v1, authorization.k8s.io/v1): questions that are answered and forgotten."""
+"""SubjectAccessReview and its self and local variants (authorization.k8s.io/v1), as used by ``kubectl auth can-i``."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Final
 
+from typing_extensions import override
+
+from crdkit.auth.access_control import AccessControl
+from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
+from crdkit.auth.user import User
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.fields import internal_struct
+from crdkit.resources.builtin.strategy import ReviewStrategy
 
-_SPEC: Final = ROOT / "spec"
-
-
-def check_self_access(review: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a SelfSubjectAccessReview."""
-    yield from _check_question(review["spec"], "nonResourceAttributes")
-    yield from _check_metadata(review, kube)
+_RESOURCE_ATTRIBUTES: Final = ROOT / "spec" / "resourceAttributes"
 
 
-def check_access(review: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a SubjectAccessReview."""
-    yield from _check_subject(review["spec"])
-    yield from _check_metadata(review, kube)
+class SelfSubjectAccessReviewStrategy(ReviewStrategy):
+    """Checks whether the requesting user may perform an action."""
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from _validate_attributes(obj["spec"])
+        yield from _validate_empty_metadata(obj["metadata"])
+
+    @override
+    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+        return _with_decision(obj, user, access)
 
 
-def check_local_access(review: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a LocalSubjectAccessReview: it is about resources in its own namespace."""
-    spec, own = review["spec"], review["metadata"].get("namespace", "")
-    yield from _check_subject(spec)
-    yield from _check_metadata(
-        {"metadata": {name: value for name, value in review["metadata"].items() if name != "namespace"}}, kube
-    )
-    resource = spec.get("resourceAttributes")
-    if resource is not None and resource.get("namespace", "") != own:
-        yield errors.invalid(
-            _SPEC / "resourceAttributes" / "namespace", resource.get("namespace", ""), "must match metadata.namespace"
-        )
-    if spec.get("nonResourceAttributes") is not None:
-        yield errors.invalid(
-            _SPEC / "nonResourceAttributes",
-            _path_value(spec["nonResourceAttributes"]),
-            "disallowed on this kind of request",
-        )
+class SubjectAccessReviewStrategy(ReviewStrategy):
+    """Checks whether the user named in the spec may perform an action."""
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from _validate_attributes(obj["spec"])
+        if not obj["spec"].get("user") and not obj["spec"].get("groups"):
+            yield errors.invalid("spec.user", "", "at least one of user or group must be specified")
+        yield from _validate_empty_metadata(obj["metadata"])
+
+    @override
+    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+        spec = obj["spec"]
+        extra = {name: tuple(values or ()) for name, values in spec.get("extra", {}).items()}
+        subject = User(spec.get("user", ""), tuple(spec.get("groups", ())), spec.get("uid", ""), extra)
+        return _with_decision(obj, subject, access)
 
 
-def _check_subject(spec: JsonObject) -> Iterator[FieldError]:
-    yield from _check_question(spec, "nonResourceAttributes")
-    if not spec.get("user") and not spec.get("groups"):
-        yield errors.invalid(_SPEC / "user", "", "at least one of user or group must be specified")
+class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
+    """A SubjectAccessReview that is limited to resources in its own namespace."""
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from super().validate_object(obj)
+        spec = obj["spec"]
+        namespace = spec.get("resourceAttributes", {}).get("namespace", "")
+        if "resourceAttributes" in spec and namespace != obj["metadata"].get("namespace", ""):
+            yield errors.invalid(_RESOURCE_ATTRIBUTES / "namespace", namespace, "must match metadata.namespace")
+        if "nonResourceAttributes" in spec:
+            yield _invalid_non_resource_attributes(spec, "disallowed on this kind of request")
 
 
-def _check_question(spec: JsonObject, other: str) -> Iterator[FieldError]:
-    """Either a resource or a path is asked about."""
-    resource, path = spec.get("resourceAttributes"), spec.get(other)
-    if resource is not None and path is not None:
-        yield errors.invalid(
-            _SPEC / other, _path_value(path), "cannot be specified in combination with resourceAttributes"
-        )
-    if resource is None and path is None:
-        yield errors.invalid(
-            _SPEC / "resourceAttributes",
-            _nothing(),
-            "exactly one of nonResourceAttributes or resourceAttributes must be specified",
-        )
-    if resource is not None:
-        for name in ("fieldSelector", "labelSelector"):
-            if (selector := resource.get(name)) is not None:
-                yield from _check_selector(selector, _SPEC / "resourceAttributes" / name)
+def _with_decision(review: JsonObject, user: User, access: AccessControl) -> JsonObject:
+    decision = access.authorizer.authorize(user, _request_attributes(review["spec"]))
+    review["status"] = {"allowed": decision.allowed}
+    if decision.reason:
+        review["status"]["reason"] = decision.reason
+    return review
 
 
-def _check_selector(selector: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    raw, requirements = selector.get("rawSelector", ""), selector.get("requirements") or ()
+def _request_attributes(spec: JsonObject) -> RequestAttributes:
+    if (attributes := spec.get("nonResourceAttributes")) is not None:
+        return NonResourceAttributes(attributes.get("verb", ""), attributes.get("path", ""))
+    fields = ("verb", "group", "resource", "namespace", "name", "subresource", "version")
+    return ResourceAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
+
+
+def _validate_attributes(spec: JsonObject) -> Iterator[FieldError]:
+    if "resourceAttributes" not in spec:
+        if "nonResourceAttributes" not in spec:
+            message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+            yield errors.invalid(_RESOURCE_ATTRIBUTES, fmt.Typed(None, '"null"'), message)
+        return
+    if "nonResourceAttributes" in spec:
+        yield _invalid_non_resource_attributes(spec, "cannot be specified in combination with resourceAttributes")
+    for name in ("fieldSelector", "labelSelector"):
+        if (selector := spec["resourceAttributes"].get(name)) is not None:
+            yield from _validate_selector(selector, _RESOURCE_ATTRIBUTES / name)
+
+
+def _validate_selector(selector: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    raw, requirements = selector.get("rawSelector", ""), selector.get("requirements", ())
     if raw and requirements:
-        yield errors.invalid(at / "rawSelector", raw, "may not specified at the same time as requirements")
+        yield errors.invalid(path / "rawSelector", raw, "may not specified at the same time as requirements")
     if not raw and not requirements:
-        yield errors.required(at / "requirements", f"when {at} is specified, requirements or rawSelector is required")
+        yield errors.required(
+            path / "requirements", f"when {path} is specified, requirements or rawSelector is required"
+        )
     for index, requirement in enumerate(requirements):
-        yield from _check_requirement(requirement, (at / "requirements").index(index))
+        yield from _validate_requirement(requirement, (path / "requirements").index(index))
 
 
-def _check_requirement(requirement: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    key, operator, values = requirement["key"], requirement["operator"], requirement.get("values") or ()
-    if not key:
-        yield errors.required(at / "key", "must be specified")
+def _validate_requirement(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    operator, values = requirement["operator"], requirement.get("values")
+    if not requirement["key"]:
+        yield errors.required(path / "key", "must be specified")
     if operator in ("In", "NotIn"):
         if not values:
-            yield errors.required(at / "values", "must be specified when `operator` is 'In' or 'NotIn'")
-    elif operator in ("Exists", "DoesNotExist"):
-        if values:
-            yield errors.forbidden(at / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
-    else:
-        yield errors.invalid(at / "operator", operator, "not a valid selector operator")
+            yield errors.required(path / "values", "must be specified when `operator` is 'In' or 'NotIn'")
+    elif operator not in ("Exists", "DoesNotExist"):
+        yield errors.invalid(path / "operator", operator, "not a valid selector operator")
+    elif values:
+        yield errors.forbidden(path / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
 
 
-def _check_metadata(review: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """A review is no object: it has no metadata, but managed fields are overlooked."""
-    del kube
-    if set(review["metadata"]) - {"managedFields", "creationTimestamp"}:
-        yield errors.invalid("metadata", _metadata_value(review["metadata"]), "must be empty")
+def _validate_empty_metadata(metadata: JsonObject) -> Iterator[FieldError]:
+    if specified := {name: value for name, value in metadata.items() if name not in ("managedFields", "namespace")}:
+        value = fmt.Typed(specified, f"v1.ObjectMeta{{Name:{fmt.quote(metadata.get('name', ''))}}}")
+        yield errors.invalid("metadata", value, "must be empty")
 
 
-def _path_value(path: JsonObject) -> fmt.Typed:
-    fields = {"Path": path.get("path", ""), "Verb": path.get("verb", "")}
-    shown = ", ".join(f"{name}:{fmt.quote(value)}" for name, value in fields.items())
-    return fmt.Typed(fmt.Ordered(fields), f"authorization.NonResourceAttributes{{{shown}}}")
-
-
-def _nothing() -> fmt.Typed:
-    return fmt.Typed(None, '"null"')
-
-
-def _metadata_value(metadata: JsonObject) -> fmt.Typed:
-    return fmt.Typed(metadata, f"v1.ObjectMeta{{Name:{fmt.quote(metadata.get('name', ''))}}}")
+def _invalid_non_resource_attributes(spec: JsonObject, message: str) -> FieldError:
+    go_names = {"path": "Path", "verb": "Verb"}
+    value = internal_struct("authorization.NonResourceAttributes", spec["nonResourceAttributes"], go_names)
+    return errors.invalid("spec.nonResourceAttributes", value, message)

@@ -1,83 +1,63 @@
-"""All built-in kinds that are served, as resources."""
+"""The table of per-kind modules. A module is imported when its kind is first used."""
 
 from __future__ import annotations
 
+import pkgutil
+from collections.abc import Mapping
 from typing import Final
 
-from crdkit.auth.access_control import AccessControl
-from crdkit.meta.version import KubeVersion
-from crdkit.registry.eventresource import EventResource
-from crdkit.registry.migrationresource import MigrationResource
-from crdkit.registry.namespaces import NamespaceResource
-from crdkit.registry.plainresource import PlainResource
-from crdkit.registry.policyresource import PolicyResource, ValidatingPolicyResource
-from crdkit.registry.rbacresource import RbacResource
-from crdkit.registry.resource import Resource
-from crdkit.registry.reviewresource import review_resources
-from crdkit.resources.admissionregistration import policies, webhooks
-from crdkit.resources.admissionregistration.param_authorization import ParamRights, find_nothing
-from crdkit.resources.apiextensions.custom_resource_definition import CRDResource
-from crdkit.resources.builtin.strategy import Behaviour
-from crdkit.resources.coordination import lease
-from crdkit.resources.core import config_map, event, secret, service_account
-from crdkit.resources.rbac import role
-from crdkit.scheme import kinds
+from crdkit.resources.builtin.strategy import BuiltinStrategy
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.scheme.runtime_config import RuntimeConfig
 
-_PLAIN: Final[tuple[tuple[BuiltinKind, Behaviour], ...]] = (
-    (kinds.CONFIG_MAP, config_map.CONFIG_MAP),
-    (kinds.EVENT, event.CORE_EVENT),
-    (kinds.SECRET, secret.SECRET),
-    (kinds.SERVICE_ACCOUNT, service_account.SERVICE_ACCOUNT),
-    (kinds.LEASE, lease.LEASE),
-    (kinds.MUTATING_WEBHOOKS, webhooks.MUTATING),
-    (kinds.VALIDATING_WEBHOOKS, webhooks.VALIDATING),
-)
-RBAC: Final[tuple[tuple[BuiltinKind, Behaviour], ...]] = (
-    (kinds.CLUSTER_ROLE_BINDING, role.CLUSTER_ROLE_BINDING),
-    (kinds.CLUSTER_ROLE, role.CLUSTER_ROLE),
-    (kinds.ROLE_BINDING, role.ROLE_BINDING),
-    (kinds.ROLE, role.ROLE),
-)
+STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
+    "v1": {
+        "ConfigMap": "core.config_map",
+        "Event": "core.event",
+        "Namespace": "core.namespace",
+        "Secret": "core.secret",
+        "ServiceAccount": "core.service_account",
+    },
+    "admissionregistration.k8s.io/v1": {
+        "MutatingAdmissionPolicy": "admissionregistration.strategies",
+        "MutatingAdmissionPolicyBinding": "admissionregistration.strategies",
+        "MutatingWebhookConfiguration": "admissionregistration.strategies",
+        "ValidatingAdmissionPolicy": "admissionregistration.strategies",
+        "ValidatingAdmissionPolicyBinding": "admissionregistration.strategies",
+        "ValidatingWebhookConfiguration": "admissionregistration.strategies",
+    },
+    "apiextensions.k8s.io/v1": {
+        "CustomResourceDefinition": "apiextensions.custom_resource_definition",
+    },
+    "authentication.k8s.io/v1": {
+        "SelfSubjectReview": "authentication.reviews",
+        "TokenReview": "authentication.reviews",
+    },
+    "authorization.k8s.io/v1": {
+        "LocalSubjectAccessReview": "authorization.access_review",
+        "SelfSubjectAccessReview": "authorization.access_review",
+        "SelfSubjectRulesReview": "authorization.rules_review",
+        "SubjectAccessReview": "authorization.access_review",
+    },
+    "coordination.k8s.io/v1": {
+        "Lease": "coordination.lease",
+    },
+    "events.k8s.io/v1": {
+        "Event": "events.event",
+    },
+    "rbac.authorization.k8s.io/v1": {
+        "ClusterRole": "rbac.role",
+        "ClusterRoleBinding": "rbac.role_binding",
+        "Role": "rbac.role",
+        "RoleBinding": "rbac.role_binding",
+    },
+    "storagemigration.k8s.io/v1beta1": {
+        "StorageVersionMigration": "storagemigration.storage_version_migration",
+    },
+}
+"""By apiVersion and kind, the module of `crdkit.resources` that defines the class ``<Kind>Strategy``."""
 
 
-def builtin_resources(
-    kube: KubeVersion,
-    access_control: AccessControl,
-    apis: RuntimeConfig,
-    *,
-    controllers: bool,
-    rights: ParamRights | None = None,
-) -> list[Resource]:
-    """The built-in resources of a server of that version, which asks the access_control where it has to.
-
-    Without ``controllers`` nobody migrates, so migrations are only served to whoever asks for them. ``rights`` are asked who may
-    refer to what parameters; without them everybody may.
-    """
-    migrates = kinds.MIGRATION in kinds.kinds(kube) and apis.is_enabled(kinds.MIGRATION, default=controllers)
-    return [
-        CRDResource(kube),
-        NamespaceResource(kube),
-        EventResource(kube),
-        *(PlainResource(kind, behaviour, kube) for kind, behaviour in _PLAIN if kind in kinds.kinds(kube)),
-        *(RbacResource(kind, behaviour, kube, access_control.escalation) for kind, behaviour in RBAC),
-        *_policy_resources(kube, rights),
-        *([MigrationResource(kube)] if migrates else []),
-        *review_resources(kube, access_control),
-    ]
-
-
-def _policy_resources(kube: KubeVersion, rights: ParamRights | None) -> list[Resource]:
-    policy = rights.check_policy if rights else find_nothing
-    binding = rights.check_validating_binding if rights else find_nothing
-    mutating_binding = rights.check_mutating_binding if rights else find_nothing
-    plain = (
-        (kinds.VALIDATING_POLICY_BINDING, policies.VALIDATING_BINDING, binding),
-        (kinds.MUTATING_POLICY, policies.MUTATING_POLICY, policy),
-        (kinds.MUTATING_POLICY_BINDING, policies.MUTATING_BINDING, mutating_binding),
-    )
-    found = [
-        PolicyResource(kind, behaviour, kube, judge) for kind, behaviour, judge in plain if kind in kinds.kinds(kube)
-    ]
-    return [*found, ValidatingPolicyResource(kube, policy)]
+def strategy_class(kind: BuiltinKind) -> type[BuiltinStrategy]:
+    """Import the strategy of a kind. A kind without a module gets type and metadata checks only."""
+    module = STRATEGIES.get(kind.api_version, {}).get(kind.kind)
+    return pkgutil.resolve_name(f"crdkit.resources.{module}:{kind.kind}Strategy") if module else BuiltinStrategy

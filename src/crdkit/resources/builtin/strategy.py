@@ -1,107 +1,243 @@
-"""What is particular to a built-in kind: its fields, what is filled in, and what may be stored.
-
-Objects passed in belong to the caller: defaults and preparations change them in place.
-"""
+"""The base strategies of built-in kinds and their subresources. ``docs/adding-a-kind.md`` shows how to extend them."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import field
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
+from typing_extensions import override
+
+from crdkit.auth.access_control import AccessControl
+from crdkit.auth.user import User
 from crdkit.meta import names, objectmeta
 from crdkit.meta.errors import FieldError
-from crdkit.meta.objectmeta import NameCheck
-from crdkit.meta.paths import ROOT
-from crdkit.meta.records import record
+from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-
-Check = Callable[[JsonObject, KubeVersion], Iterable[FieldError]]
-ChangeCheck = Callable[[JsonObject, JsonObject, KubeVersion], Iterable[FieldError]]
-"""Gets the new object, and the old one."""
-
-
-def leave(obj: JsonObject) -> None:
-    """Change nothing."""
-
-
-def leave_change(new: JsonObject, old: JsonObject) -> None:
-    """Change nothing."""
-
-
-def accept(obj: JsonObject, kube: KubeVersion) -> Iterable[FieldError]:
-    """Find nothing wrong."""
-    del obj, kube
-    return ()
-
-
-def accept_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterable[FieldError]:
-    """Find nothing wrong."""
-    del new, old, kube
-    return ()
-
-
-def tell_nothing(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> list[str]:
-    """Have no warnings."""
-    del obj, old, kube
-    return []
+from crdkit.meta.values import deep_copy
+from crdkit.registry.context import WriteContext
+from crdkit.registry.delete_options import DeleteOptions
+from crdkit.registry.handlers.action import ActionHandler
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.metadata import METADATA_PATH, reset_metadata
+from crdkit.registry.resource import Resource
+from crdkit.registry.store import Store
+from crdkit.registry.strategy import Strategy, copy_field, equal_except
+from crdkit.scheme.decoding import decode, normalize
+from crdkit.scheme.kinds import BuiltinKind
 
 
 class MetadataRules(NamedTuple):
-    """How a kind's own validation looks at metadata: what it finds that all kinds are asked about is told once more."""
+    """The metadata checks that a kind runs besides the registry's. Clients see an error once per check that finds it."""
 
-    as_change: bool = True
-    """Whether the metadata of a changed object is judged as a change."""
-    as_new: bool = False
-    """Whether it is judged as that of a new object."""
+    update_checks: bool = True
+    """Whether an update's metadata is compared with the old metadata."""
+    create_checks_on_update: bool = False
+    """Whether an update's metadata is also validated like a new object's."""
     standard_finalizers: bool = False
-    """Whether finalizers have a domain or are known."""
-
-    def check_new(
-        self, metadata: JsonObject, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion
-    ) -> list[FieldError]:
-        found = objectmeta.check_create(metadata, _METADATA, namespaced=namespaced, name_check=name_check, kube=kube)
-        return found + self._check_finalizers(metadata)
-
-    def check_change(self, new: JsonObject, old: JsonObject, kube: KubeVersion) -> list[FieldError]:
-        return objectmeta.check_update(new, old, _METADATA, kube=kube) + self._check_finalizers(new)
-
-    def _check_finalizers(self, metadata: JsonObject) -> list[FieldError]:
-        finalizers = metadata.get("finalizers") if self.standard_finalizers else None
-        return list(objectmeta.check_standard_finalizers(finalizers, _METADATA / "finalizers")) if finalizers else []
+    """Whether finalizers must be domain-qualified or defined by Kubernetes."""
 
 
-_METADATA: Final = ROOT / "metadata"
-CHANGE_RULES: Final = MetadataRules()
-CORE_RULES: Final = MetadataRules(as_new=True, standard_finalizers=True)
-"""Those of the core group's kinds, and of others that use its rules."""
-NEW_RULES: Final = MetadataRules(as_change=False, as_new=True)
-"""Those of kinds whose changed objects are judged like new ones."""
+CORE_METADATA_RULES: Final = MetadataRules(create_checks_on_update=True, standard_finalizers=True)
+"""The rules of most kinds that share the core group's validation code."""
 
 
-@record(kw_only=True)
-class Behaviour:
-    """A kind's own rules. Those that all kinds share are the registry's."""
+class BuiltinStrategy(Strategy):
+    """The rules of a built-in kind. On its own it validates metadata and keeps spec and status apart.
 
-    name_check: NameCheck = names.dns1123_subdomain
-    metadata: MetadataRules = CHANGE_RULES
-    default: Callable[[JsonObject], None] = leave
-    """Fills in what a decoded object leaves open; run on patched objects too."""
-    prepare_create: Callable[[JsonObject], None] = leave
-    prepare_update: Callable[[JsonObject, JsonObject], None] = leave_change
-    check: Check = accept
-    """What is wrong with an object beside its metadata, on create and on update."""
-    check_change: ChangeCheck = accept_change
-    """What is wrong with a change, told before what ``check`` finds."""
-    change_is_whole: bool = False
-    """Whether ``check_change`` looks at the whole object, as an update may keep what ``check`` would not let in."""
-    warnings: Callable[[JsonObject, JsonObject | None, KubeVersion], list[str]] = tell_nothing
-    selectable: Mapping[str, Callable[[JsonObject], str]] = field(default_factory=dict)
-    """Fields that field selectors may name beside name and namespace."""
-    counts_generations: bool = False
-    unconditional_update: bool = True
-    creates_on_update: bool = False
-    """Whether a PUT of what is not there creates it."""
-    answers_deleted: bool = False
-    """Whether a deletion is answered with the object, not with a Status."""
+    Objects are decoded by `crdkit.scheme` before any hook sees them, so their fields have the right types.
+    """
+
+    allow_unconditional_update = True
+    metadata_rules = MetadataRules()
+    tracks_generation = False
+    keeps_status_on_create = False
+    status_resets_metadata = False
+    """Whether a write to /status ignores changes to metadata."""
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info)
+        self.kind = kind
+        self.has_status = any(subresource.name == "status" for subresource in kind.subresources)
+
+    # Hooks for the main resource
+
+    def set_defaults(self, obj: JsonObject) -> None:
+        """Apply defaults in place. Runs after every decode and patch, so it must be idempotent."""
+
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        """Set or clear the fields of a new object that the server controls. The status is already reset."""
+
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        """Set or restore the fields of an update that the server controls. The old status is already copied."""
+
+    def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
+        """Return whether an update increments the generation, if the kind tracks one."""
+        return not equal_except(new, old, "metadata", "status")
+
+    def validate_name(self, name: str) -> list[str]:
+        """Return the reasons why a name is invalid."""
+        return names.dns1123_subdomain(name)
+
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        """Validate a new object, apart from its metadata."""
+        return ()
+
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        """Validate an update, apart from its metadata."""
+        return self.validate_object(new)
+
+    # Hooks for subresources and versions
+
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        """Adjust a write to /status. The old spec is already copied."""
+
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        """Validate a write to /status, apart from its metadata."""
+        return ()
+
+    def scale_selector(self, obj: JsonObject) -> str:
+        """Return the label selector string that /scale reports."""
+        return ""
+
+    def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
+        """Return the strategies of the subresources that update the object. /status has a default."""
+        return {}
+
+    def actions(self) -> Mapping[str, ActionHandler]:
+        """Return the handlers of POST requests that store no body, by subresource. "" is the resource itself."""
+        return {}
+
+    def to_storage(self, obj: JsonObject) -> JsonObject:
+        """Convert an object to the storage version, if that differs, without modifying it."""
+        return obj
+
+    def from_storage(self, obj: JsonObject) -> JsonObject:
+        """Convert an object from the storage version, if that differs, without modifying it."""
+        return obj
+
+    # The pipeline stages, in terms of the hooks
+
+    @override
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is None:
+            if self.has_status and not self.keeps_status_on_create:
+                copy_field(new, normalize(self.kind.type_name, {}, kube=self.kube), "status")
+            if self.tracks_generation:
+                new["metadata"]["generation"] = 1
+            self.prepare_for_create(new)
+            return
+        if self.has_status:
+            new["status"] = deep_copy(old.get("status", {}))
+        self.prepare_for_update(new, old)
+        if self.tracks_generation and self.changes_generation(new, old):
+            new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        if old is None:
+            return [*self.validate_metadata(new), *self.validate_object(new)]
+        repeated = self.validate_metadata(new) if self.metadata_rules.create_checks_on_update else ()
+        return [*self.validate_metadata_update(new, old), *repeated, *self.validate_update(new, old)]
+
+    def validate_metadata(self, obj: JsonObject) -> Iterator[FieldError]:
+        """Validate an object's metadata as that of a new object."""
+        yield from objectmeta.check_create(
+            obj["metadata"],
+            METADATA_PATH,
+            namespaced=self.info.namespaced,
+            name_check=self.validate_name,
+            kube=self.kube,
+        )
+        yield from self._validate_finalizers(obj)
+
+    def validate_metadata_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        """Validate an object's metadata against the old object's, if `metadata_rules` ask for it."""
+        if self.metadata_rules.update_checks:
+            yield from objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
+            yield from self._validate_finalizers(new)
+
+    def _validate_finalizers(self, obj: JsonObject) -> Iterator[FieldError]:
+        if self.metadata_rules.standard_finalizers and (finalizers := obj["metadata"].get("finalizers")):
+            yield from objectmeta.check_standard_finalizers(finalizers, METADATA_PATH / "finalizers")
+
+
+class SubresourceStrategy(Strategy):
+    """The base for subresources that receive the whole object and update a part of it."""
+
+    reset_fields: tuple[str, ...] = ("status",)
+    """The top-level fields whose changes the subresource ignores, and which its writers therefore do not own."""
+
+    def __init__(self, parent: BuiltinStrategy) -> None:
+        super().__init__(parent.info)
+        self.parent = parent
+        self.allow_unconditional_update = parent.allow_unconditional_update
+
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        """Adjust an update whose `reset_fields` are already restored."""
+
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        """Validate an update, apart from its metadata."""
+        return ()
+
+    @override
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        assert old is not None
+        for name in self.reset_fields:
+            if name == "metadata":
+                reset_metadata(new, old)
+            else:
+                copy_field(new, old, name)
+        self.prepare_for_update(new, old)
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        assert old is not None
+        return [*self.parent.validate_metadata_update(new, old), *self.validate_update(new, old)]
+
+
+class StatusStrategy(SubresourceStrategy):
+    """The /status subresource, which calls the status hooks of the kind's strategy."""
+
+    def __init__(self, parent: BuiltinStrategy) -> None:
+        super().__init__(parent)
+        self.reset_fields = ("spec", "metadata") if parent.status_resets_metadata else ("spec",)
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        self.parent.prepare_for_status_update(new, old)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return self.parent.validate_status_update(new, old)
+
+
+class ReviewStrategy(BuiltinStrategy, ABC):
+    """The base for kinds such as TokenReview, which are evaluated instead of stored."""
+
+    @abstractmethod
+    def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
+        """Return the response to a valid review that ``user`` has sent. Raises `StatusError`."""
+
+    @override
+    def actions(self) -> Mapping[str, ActionHandler]:
+        return {"": self._create}
+
+    async def _create(self, store: Store, resource: Resource, ctx: WriteContext, obj: JsonObject) -> JsonObject:
+        await ctx.run(self._check, obj)
+        result = self.review(obj, ctx.request.user, store.cluster.access_control)
+        result |= {"kind": self.info.kind, "apiVersion": self.info.api_version}
+        response: JsonObject = (await ctx.run(decode, self.kind.type_name, result, kube=self.kube)).value
+        return response
+
+    def _check(self, obj: JsonObject) -> None:
+        if field_errors := list(self.validate_object(obj)):
+            raise invalid(GroupResource(self.info.group, ""), "", field_errors, self.kube)
+
+
+def check_storage_preconditions(info: ResourceInfo, metadata: JsonObject, options: DeleteOptions) -> None:
+    """Check a deletion's preconditions with the wording used for Namespaces and CRDs. Raises `StatusError` (409)."""
+    if mismatch := options.failed_precondition(metadata):
+        name, expected, actual = mismatch
+        message = f"Precondition failed: {name} in precondition: {expected}, {name} in object meta: {actual}"
+        raise conflict(info.group_resource, metadata["name"], message)

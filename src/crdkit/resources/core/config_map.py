@@ -1,65 +1,69 @@
-"""ConfigMaps (core/v1): text and bytes under keys that can be names of files."""
+"""ConfigMap (v1), and the rules that it shares with Secret."""
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
+
+from typing_extensions import override
 
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
-SIZE_LIMIT: Final = 1024 * 1024
-"""Bytes that the values of a ConfigMap or a Secret may have together."""
-IMMUTABLE: Final = "field is immutable when `immutable` is set"
-
-
-def default(obj: JsonObject) -> None:
-    """No bytes are stored for null."""
-    if binary := obj.get("binaryData"):
-        obj["binaryData"] = {key: value or "" for key, value in binary.items()}
+MAX_DATA_BYTES: Final = 1024 * 1024
+"""The limit on the total size of the values of a ConfigMap or Secret."""
 
 
-def check(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    data, binary = obj.get("data") or {}, obj.get("binaryData") or {}
-    for field, values, other in (("data", data, binary), ("binaryData", binary, data)):
-        for key in values:
-            at = ROOT / field
-            yield from (errors.invalid(at.key(key), key, message) for message in names.config_key(key))
-            if key in other and field == "data":
-                yield errors.invalid(at.key(key), key, "duplicate of key present in binaryData")
-    size = sum(text_size(value) for value in data.values()) + sum(bytes_size(value) for value in binary.values())
-    if size > SIZE_LIMIT:
-        yield errors.too_long("[]", SIZE_LIMIT, kube)
+class ConfigMapStrategy(BuiltinStrategy):
+    """The rules of ConfigMaps."""
+
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        if binary := obj.get("binaryData"):
+            obj["binaryData"] = {key: value or "" for key, value in binary.items()}
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        data, binary = obj.get("data", {}), obj.get("binaryData", {})
+        for field in ("data", "binaryData"):
+            for key in obj.get(field, ()):
+                path = (ROOT / field).key(key)
+                yield from (errors.invalid(path, key, message) for message in names.config_key(key))
+                if field == "data" and key in binary:
+                    yield errors.invalid(path, key, "duplicate of key present in binaryData")
+        size = sum(len(value.encode("utf-8", "surrogatepass")) for value in data.values()) + decoded_size(binary)
+        if size > MAX_DATA_BYTES:
+            yield errors.too_long("[]", MAX_DATA_BYTES, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from validate_immutable_data(new, old, "data", "binaryData")
+        yield from self.validate_object(new)
+
+    @override
+    def table(self) -> Table:
+        keys = column(
+            "Data", "The number of keys.", lambda obj: len(obj.get("data", ())) + len(obj.get("binaryData", ()))
+        )
+        return build_table(NAME_COLUMN, keys, AGE_COLUMN)
 
 
-def check_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    del kube
-    yield from check_immutable(new, old, ("data", "binaryData"))
+def validate_immutable_data(new: JsonObject, old: JsonObject, *fields: str) -> Iterator[FieldError]:
+    """Reject changes to ``fields``, and to ``immutable`` itself, once ``immutable`` is true."""
+    if old.get("immutable"):
+        for field in ("immutable", *fields):
+            if new.get(field) != old.get(field):
+                yield errors.forbidden(field, "field is immutable when `immutable` is set")
 
 
-def check_immutable(new: JsonObject, old: JsonObject, fields: tuple[str, ...]) -> Iterator[FieldError]:
-    """What has been made immutable stays so."""
-    if not old.get("immutable"):
-        return
-    if not new.get("immutable"):
-        yield errors.forbidden("immutable", IMMUTABLE)
-    for field in fields:
-        if (new.get(field) or {}) != (old.get(field) or {}):
-            yield errors.forbidden(field, IMMUTABLE)
-
-
-def text_size(text: str) -> int:
-    return len(text) if text.isascii() else len(text.encode("utf-8", "surrogatepass"))
-
-
-def bytes_size(text: str) -> int:
-    """How many bytes a text in base64 stands for."""
-    return len(base64.b64decode(text)) if text else 0
-
-
-CONFIG_MAP: Final = Behaviour(metadata=CORE_RULES, default=default, check=check, check_change=check_change)
+def decoded_size(data: Mapping[str, str]) -> int:
+    """Return the total number of bytes in a map of base64 values."""
+    return sum(len(base64.b64decode(value)) for value in data.values())

@@ -1,13 +1,127 @@
-"""The fields of Namespaces (core/v1), and those that a cluster has from the start."""
+"""Namespace (v1), with its /status and /finalize subresources."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from typing import Final
 
-INITIAL: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
-NAME_LABEL: Final = "kubernetes.io/metadata.name"
-"""Every namespace has its name as a label, so that selectors can choose it."""
+from typing_extensions import override
+
+from crdkit.meta import errors, names, objectmeta, time
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.status import forbidden
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.delete_options import DeleteOptions
+from crdkit.registry.strategy import FieldGetter, copy_field
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.strategy import (
+    CORE_METADATA_RULES,
+    BuiltinStrategy,
+    SubresourceStrategy,
+    check_storage_preconditions,
+)
+
 FINALIZER: Final = "kubernetes"
-"""In ``spec.finalizers``: keeps a namespace that is being deleted until what it holds is gone."""
+"""The entry in ``spec.finalizers`` that the namespace controller removes once the namespace is empty."""
 ACTIVE: Final = "Active"
 TERMINATING: Final = "Terminating"
+
+_PROTECTED: Final = ("default", "kube-system", "kube-public")
+_FINALIZERS: Final = ROOT / "spec" / "finalizers"
+
+
+class NamespaceStrategy(BuiltinStrategy):
+    """The rules of Namespaces. One is removed only when its metadata and its spec have no finalizers left."""
+
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        if name := obj["metadata"].get("name"):
+            obj["metadata"].setdefault("labels", {})["kubernetes.io/metadata.name"] = name
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        self.set_defaults(obj)  # The name may have been generated since.
+        obj["status"]["phase"] = ACTIVE
+        if FINALIZER not in obj["spec"].setdefault("finalizers", []):
+            obj["spec"]["finalizers"].append(FINALIZER)
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        copy_field(new, old, "spec")
+
+    @override
+    def validate_name(self, name: str) -> list[str]:
+        return names.dns1123_label(name)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        for finalizer in obj["spec"].get("finalizers", ()):
+            yield from _validate_finalizer(finalizer, _FINALIZERS, self.kube)
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        new["status"].setdefault("phase", ACTIVE)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        expected, state = (TERMINATING, "not empty") if new["metadata"].get("deletionTimestamp") else (ACTIVE, "empty")
+        if (phase := new["status"]["phase"]) != expected:
+            yield errors.invalid("status.Phase", phase, f"may only be '{expected}' if `deletionTimestamp` is {state}")
+
+    @override
+    def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
+        return {"finalize": _FinalizeStrategy(self)}
+
+    @override
+    def check_delete_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
+        check_storage_preconditions(self.info, metadata, options)
+
+    @override
+    def check_delete_allowed(self, name: str) -> None:
+        if name in _PROTECTED:
+            raise forbidden(self.info.group_resource, name, "this namespace may not be deleted")
+
+    @override
+    def begin_deletion(self, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
+        meta = obj["metadata"]
+        if meta.get("deletionTimestamp"):
+            return obj if obj["spec"].get("finalizers") else None
+        meta["deletionTimestamp"] = time.now()
+        obj["status"]["phase"] = TERMINATING
+        if finalizers := self.deletion_finalizers(meta.pop("finalizers", []), options):
+            meta["finalizers"] = finalizers
+        return obj
+
+    @override
+    def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
+        return super().should_delete_during_update(new, old) and not new["spec"].get("finalizers")
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {"status.phase": string_field("status.phase")}
+
+    @override
+    def table(self) -> Table:
+        phase = column("Status", "The status of the namespace", string_field("status.phase"))
+        return build_table(NAME_COLUMN, phase, AGE_COLUMN)
+
+
+class _FinalizeStrategy(SubresourceStrategy):
+    """The only way to change ``spec.finalizers``."""
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        for index, finalizer in enumerate(new["spec"].get("finalizers", ())):
+            yield from _validate_finalizer(finalizer, _FINALIZERS.index(index), self.kube)
+
+
+def _validate_finalizer(finalizer: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    yield from (errors.invalid(path, finalizer, message) for message in names.label_key(finalizer, kube))
+    if not objectmeta.is_standard_finalizer(finalizer):
+        yield errors.invalid(path, finalizer, objectmeta.NO_STANDARD_FINALIZER)

@@ -1,40 +1,51 @@
-"""ServiceAccounts (core/v1): names that programs in the cluster go by."""
+"""ServiceAccount (v1)."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final
 
+from typing_extensions import override
+
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
-_MOUNTABLE: Final = "kubernetes.io/enforce-mountable-secrets"
-
-
-def keep_names_of_secrets(obj: JsonObject) -> None:
-    """Of a reference to a secret nothing but the name counts."""
-    if secrets := obj.get("secrets"):
-        obj["secrets"] = [{"name": secret["name"]} if secret.get("name") else {} for secret in secrets]
+_ENFORCE_MOUNTABLE: Final = "kubernetes.io/enforce-mountable-secrets"
 
 
-def _is_limited(account: JsonObject) -> bool:
-    return _MOUNTABLE in (account["metadata"].get("annotations") or {})
+class ServiceAccountStrategy(BuiltinStrategy):
+    """The rules of ServiceAccounts. References to Secrets keep only their name."""
+
+    metadata_rules = CORE_METADATA_RULES
+    return_deleted_object = True
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        if secrets := obj.get("secrets"):
+            obj["secrets"] = [{"name": secret["name"]} if secret.get("name") else {} for secret in secrets]
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        self.prepare_for_create(new)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        if _enforces_mountable_secrets(new) and not (old and _enforces_mountable_secrets(old)):
+            yield (
+                f"metadata.annotations[{_ENFORCE_MOUNTABLE}]: deprecated in v1.32+; "
+                "prefer separate namespaces to isolate access to mounted secrets"
+            )
+
+    @override
+    def table(self) -> Table:
+        if self.kube.has(Feature.NO_SERVICE_ACCOUNT_SECRETS_COLUMN):
+            return build_table(NAME_COLUMN, AGE_COLUMN)
+        secrets = column("Secrets", "The number of referenced Secrets.", lambda obj: len(obj.get("secrets", ())))
+        return build_table(NAME_COLUMN, secrets, AGE_COLUMN)
 
 
-def warnings(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> list[str]:
-    """The annotation that limits what may be mounted is told of when it is new."""
-    del kube
-    if not _is_limited(new) or (old is not None and _is_limited(old)):
-        return []
-    return [
-        f"metadata.annotations[{_MOUNTABLE}]: deprecated in v1.32+; prefer separate namespaces to isolate access to mounted secrets"
-    ]
-
-
-SERVICE_ACCOUNT: Final = Behaviour(
-    metadata=CORE_RULES,
-    prepare_create=keep_names_of_secrets,
-    prepare_update=lambda new, _: keep_names_of_secrets(new),
-    warnings=warnings,
-    answers_deleted=True,
-)
+def _enforces_mountable_secrets(account: JsonObject) -> bool:
+    return _ENFORCE_MOUNTABLE in account["metadata"].get("annotations", ())

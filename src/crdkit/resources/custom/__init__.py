@@ -1,0 +1,1 @@
+"""Custom resources, served according to their CRD."""

@@ -1,157 +1,93 @@
-"""Stored objects that are read by way of a converter: each once, however many want it at the same time, and many at once."""
+"""Batches the conversion webhook calls that reads need, and shares them between concurrent readers."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
-from typing import Any, Final, TypeVar
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.meta.status import StatusError
-from crdkit.registry.encoding.serialization import Parts, Serialization, SerializationCache
+from crdkit.registry.encoding.serialization import Encoded, Serialization, SerializationCache
 from crdkit.storage.types import Entry
 
-AT_ONCE: Final = 32
-"""So many calls at once are made for one reader."""
+MAX_CONCURRENT_CALLS: Final = 32
+"""The number of webhook calls that one list request may have in flight."""
 
-T = TypeVar("T")
-Read = Callable[[Sequence[Entry]], Awaitable[list[Parts]]]
-"""Reads entries as they are answered in a version, in one go. Raises a `StatusError`."""
+_EntryId: TypeAlias = tuple[str, int]
 
 
-class _Reading:
-    """A reading on its way, of so many entries, as others see it who want one of them."""
-
-    __slots__ = ("_error", "_found", "_waiting", "size")
-
-    def __init__(self, size: int) -> None:
-        self.size = size
-        self._found: dict[str, Serialization] | None = None
-        self._error: BaseException | None = None
-        self._waiting: asyncio.Event | None = None
-
-    async def found(self) -> dict[str, Serialization]:
-        """What is read, by keys. Raises what the reading raises."""
-        while self._found is None:
-            if self._error is not None:
-                raise self._error
-            if self._waiting is None:
-                self._waiting = asyncio.Event()
-            await self._waiting.wait()
-        return self._found
-
-    def end(self, outcome: dict[str, Serialization] | BaseException) -> None:
-        if isinstance(outcome, BaseException):
-            self._error = outcome
-        else:
-            self._found = outcome
-        if self._waiting is not None:
-            self._waiting.set()
+class _Call(NamedTuple):
+    task: asyncio.Task[dict[_EntryId, Serialization] | StatusError]
+    size: int
 
 
-class SharedReading:
-    """Reads entries for all who want them; what is read is remembered in ``renderings``.
+class ConversionBatcher:
+    """Converts each stored entry once, however many readers want it, and adds the result to ``cache``.
 
-    A reading that has begun is finished even if nobody waits for it any more: it is as good for the next. One that fails fails for those
-    who wait for it, and is tried again by the next.
+    A call runs to completion even if its readers go away. A failure is not cached.
     """
 
-    def __init__(self, read: Read, serializations: SerializationCache, *, batch_size: int) -> None:
-        self._read, self._renderings, self._batch_size = read, serializations, batch_size
-        self._running: dict[tuple[str, int], _Reading] = {}
+    def __init__(
+        self,
+        serialize: Callable[[Sequence[Entry]], Awaitable[list[Encoded]]],
+        cache: SerializationCache,
+        batch_size: int,
+    ) -> None:
+        self._serialize, self._cache, self._batch_size = serialize, cache, batch_size
+        self._in_flight: dict[_EntryId, _Call] = {}
 
-    async def one(self, entry: Entry) -> Serialization:
-        """One entry. Raises a `StatusError`."""
-        if (known := self._renderings.find(entry)) is not None:
-            return known
-        if (running := self._running.get((entry.key, entry.revision))) is not None:
-            return await self._joined(entry, running)
-        return (await _whatever_happens(self._run([entry], self._begin([entry]))))[entry.key]
+    async def convert(self, entry: Entry) -> Serialization:
+        """Return the served form of one entry. Raises `StatusError`."""
+        return (await self._convert_batch([entry]))[entry.key]
 
-    async def all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
-        """Many entries, by their keys. Raises a `StatusError`: the first in the order of the entries."""
-        size = self._batch_size
-        batches = deque([entries[at : at + size] for at in range(0, len(entries), size)])
-        found: dict[str, Serialization] = {}
-        failures: dict[str, StatusError] = {}
+    async def convert_all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
+        """Return the served forms of entries by key. Raises the `StatusError` of the first entry that fails."""
+        starts = deque(range(0, len(entries), self._batch_size))
+        results: dict[str, Serialization] = {}
+        failures: dict[int, StatusError] = {}
 
-        async def work() -> None:
-            while batches:
-                batch = batches.popleft()
+        async def worker() -> None:
+            while starts and not failures:
+                start = starts.popleft()
                 try:
-                    found.update(await self._batch(batch))
-                except StatusError as refusal:
-                    failures[batch[0].key] = refusal
-                    batches.clear()
+                    results.update(await self._convert_batch(entries[start : start + self._batch_size]))
+                except StatusError as error:
+                    failures[start] = error
 
-        async def work_together() -> None:
-            workers = []
-            for _ in range(min(AT_ONCE, len(batches))):
-                workers.append(asyncio.create_task(work()))
-                if size > 1:
-                    await asyncio.sleep(0)  # so that the first call is sent before the next is made ready
-            await asyncio.gather(*workers)
+        await asyncio.gather(*(worker() for _ in range(min(MAX_CONCURRENT_CALLS, len(starts)))))
+        if failures:
+            raise failures[min(failures)]
+        return results
 
+    async def _convert_batch(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
+        results = {entry.key: cached for entry in entries if (cached := self._cache.get(entry))}
+        missing = [entry for entry in entries if not self._cache.get(entry)]
+        own_call = None
+        if unclaimed := [entry for entry in missing if _id(entry) not in self._in_flight]:
+            own_call = _Call(asyncio.create_task(self._call(unclaimed)), len(unclaimed))
+            self._in_flight |= dict.fromkeys(map(_id, unclaimed), own_call)
+        for entry, call in [(entry, self._in_flight[_id(entry)]) for entry in missing]:
+            outcome = await asyncio.shield(call.task)
+            if not isinstance(outcome, StatusError):
+                results[entry.key] = outcome[_id(entry)]
+            elif call is own_call or call.size == 1:
+                raise outcome
+            else:  # Another reader's batch may have failed because of a different object.
+                results[entry.key] = await self.convert(entry)
+        return results
+
+    async def _call(self, entries: Sequence[Entry]) -> dict[_EntryId, Serialization] | StatusError:
+        """Convert entries. A failure is returned instead of raised, because no reader may be left to retrieve it."""
         try:
-            await _whatever_happens(work_together())
+            served = await self._serialize(entries)
+        except StatusError as error:
+            return error
         finally:
-            batches.clear()
-        for entry in entries:
-            if entry.key in failures:
-                raise failures[entry.key]
-        return found
-
-    async def _batch(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
-        found: dict[str, Serialization] = {}
-        joined: list[tuple[Entry, _Reading]] = []
-        new: list[Entry] = []
-        for entry in entries:
-            if (known := self._renderings.find(entry)) is not None:
-                found[entry.key] = known
-            elif (running := self._running.get((entry.key, entry.revision))) is not None:
-                joined.append((entry, running))
-            else:
-                new.append(entry)
-        if new:
-            found.update(await self._run(new, self._begin(new)))
-        for entry, running in joined:
-            found[entry.key] = await self._joined(entry, running)
-        return found
-
-    async def _joined(self, entry: Entry, running: _Reading) -> Serialization:
-        """An entry of a reading that another began. What fails there may be the fault of its neighbours: then it is read by itself."""
-        try:
-            return (await running.found())[entry.key]
-        except StatusError:
-            if running.size == 1:
-                raise
-        return await self.one(entry)
-
-    def _begin(self, entries: Sequence[Entry]) -> _Reading:
-        """Announce a reading, which must be run at once."""
-        reading = _Reading(len(entries))
-        for entry in entries:
-            self._running[entry.key, entry.revision] = reading
-        return reading
-
-    async def _run(self, entries: Sequence[Entry], reading: _Reading) -> dict[str, Serialization]:
-        try:
-            parts = await self._read(entries)
-            keep = self._renderings.keep
-            found = {entry.key: keep(entry, read) for entry, read in zip(entries, parts, strict=True)}
-        except BaseException as error:
-            self._forget(entries)
-            reading.end(error)
-            raise
-        self._forget(entries)
-        reading.end(found)
-        return found
-
-    def _forget(self, entries: Sequence[Entry]) -> None:
-        for entry in entries:
-            self._running.pop((entry.key, entry.revision), None)
+            for entry in entries:
+                self._in_flight.pop(_id(entry), None)
+        return {_id(entry): self._cache.add(entry, encoded) for entry, encoded in zip(entries, served, strict=True)}
 
 
-async def _whatever_happens(deed: Coroutine[Any, Any, T]) -> T:
-    """Do something to its end, even if whoever waits for it leaves."""
-    return await asyncio.shield(asyncio.create_task(deed))
+def _id(entry: Entry) -> _EntryId:
+    return entry.key, entry.revision

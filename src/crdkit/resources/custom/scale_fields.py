@@ -1,10 +1,9 @@
-"""The fields of custom objects that the scale subresource reads and writes: counts of replicas and a label selector."""
+"""Reads, writes and validates the fields of a custom resource that its CRD maps to /scale."""
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Iterator, Sequence
+from typing import Final, TypeVar
 
 from crdkit.crd.model import Scale
 from crdkit.gocompat import fmt
@@ -12,103 +11,90 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import Json, JsonObject
 
-INT32_MAX: Final = (1 << 31) - 1
+_INT32_MAX: Final = (1 << 31) - 1
+_GO_TYPES: Final = {
+    bool: "bool",
+    str: "string",
+    int: "int64",
+    float: "float64",
+    dict: "map[string]interface {}",
+    list: "[]interface {}",
+}
+T = TypeVar("T", int, str)
 
 
 class AccessError(ValueError):
-    """A field is not of the type it is read as; ``str()`` is the real server's text."""
+    """A field on a scale path has the wrong type. The message is kube-apiserver's."""
 
 
-@functools.lru_cache(maxsize=1024)
-def parts(path: str) -> tuple[str, ...]:
-    """The names on a path such as ``.spec.replicas``."""
-    return tuple(path.removeprefix(".").split("."))
+def get_int(obj: JsonObject, path: str) -> int | None:
+    """Return the integer at a path such as ``.spec.replicas``, or None if it is absent. Raises `AccessError`."""
+    return _get(obj, path, int)
 
 
-def find(obj: JsonObject, path: str) -> tuple[bool, Json]:
-    """Whether there is a value at a path, and the value. Raises `AccessError` where the path leads through no object."""
-    value: Json = obj
-    names = parts(path)
-    for position, name in enumerate(names):
-        if value is None and position:
-            return False, None
-        if type(value) is not dict:
-            raise _wrong(names[: position + 1], value, "map[string]interface{}")
-        if name not in value:
-            return False, None
-        value = value[name]
-    return True, value
+def get_selector(obj: JsonObject, paths: Scale) -> str:
+    """Return an object's label selector string, which may be empty. Raises `AccessError`."""
+    return (paths.label_selector_path and _get(obj, paths.label_selector_path, str)) or ""
 
 
-def integer(obj: JsonObject, path: str) -> tuple[bool, int]:
-    """Whether there is a number at a path, and the number; 0 if there is none."""
-    found, value = find(obj, path)
-    if not found:
-        return False, 0
-    if not isinstance(value, int) or isinstance(value, bool):
-        raise _wrong(parts(path), value, "int64")
-    return True, value
-
-
-def text(obj: JsonObject, path: str) -> str:
-    found, value = find(obj, path)
-    if not found:
-        return ""
-    if not isinstance(value, str):
-        raise _wrong(parts(path), value, "string")
-    return value
-
-
-def put(obj: JsonObject, path: str, value: Json) -> JsonObject:
-    """The object with the value at a path, objects on the way made as needed; what is changed is copied, all else shared."""
-    result = dict(obj)
-    names, place = parts(path), result
-    for position, name in enumerate(names[:-1]):
-        below = place.get(name)
-        if name in place and type(below) is not dict:
-            msg = f"value cannot be set because .{'.'.join(names[: position + 1])} is not a map[string]interface{{}}"
-            raise AccessError(msg)
-        place[name] = dict(below) if type(below) is dict else {}
-        place = place[name]
-    place[names[-1]] = value
+def with_value(obj: JsonObject, path: str, value: Json) -> JsonObject:
+    """Return an object with a value set, copying or creating only the maps on the path. Raises `AccessError`."""
+    *parents, leaf = _split(path)
+    result = current = dict(obj)
+    for depth, name in enumerate(parents, 1):
+        child = current.get(name, {})
+        if type(child) is not dict:
+            raise AccessError(
+                f"value cannot be set because .{'.'.join(parents[:depth])} is not a map[string]interface{{}}"
+            )
+        current[name] = dict(child)
+        current = current[name]
+    current[leaf] = value
     return result
 
 
-def _wrong(names: Sequence[str], value: Json, wanted: str) -> AccessError:
-    return AccessError(
-        f".{'.'.join(names)} accessor error: {fmt.format_value(value)} is of the type {_go_type(value)}, expected {wanted}"
-    )
-
-
-def _go_type(value: Json) -> str:
-    if isinstance(value, bool):
-        return "bool"
-    names = {str: "string", int: "int64", float: "float64", dict: "map[string]interface {}", list: "[]interface {}"}
-    return names.get(type(value), "<nil>")
-
-
-def check_all(obj: JsonObject, scale: Scale) -> list[FieldError]:
-    """What is wrong with the fields of an object that its scale reads."""
-    return [*_check_count(obj, scale.spec_path), *check_status(obj, scale)]
-
-
-def check_status(obj: JsonObject, scale: Scale) -> list[FieldError]:
-    found = _check_count(obj, scale.status_path)
-    if scale.label_selector_path is not None:
-        try:
-            text(obj, scale.label_selector_path)
-        except AccessError as error:
-            found.append(errors.invalid(scale.label_selector_path, "", str(error)))
-    return found
-
-
-def _check_count(obj: JsonObject, path: str) -> list[FieldError]:
+def validate_replicas(obj: JsonObject, path: str) -> Iterator[FieldError]:
+    """Validate that the value at a path, if any, is a non-negative int32."""
     try:
-        count = integer(obj, path)[1]
+        replicas = get_int(obj, path) or 0
     except AccessError as error:
-        return [errors.invalid(path, 0, str(error))]
-    if count < 0:
-        return [errors.invalid(path, count, "should be a non-negative integer")]
-    if count > INT32_MAX:
-        return [errors.invalid(path, count, f"should be less than or equal to {INT32_MAX}")]
-    return []
+        yield errors.invalid(path, 0, str(error))
+        return
+    if replicas < 0:
+        yield errors.invalid(path, replicas, "should be a non-negative integer")
+    elif replicas > _INT32_MAX:
+        yield errors.invalid(path, replicas, f"should be less than or equal to {_INT32_MAX}")
+
+
+def validate_status(obj: JsonObject, paths: Scale) -> Iterator[FieldError]:
+    """Validate the actual replicas and the label selector."""
+    yield from validate_replicas(obj, paths.status_path)
+    try:
+        get_selector(obj, paths)
+    except AccessError as error:
+        yield errors.invalid(paths.label_selector_path or "", "", str(error))
+
+
+def _split(path: str) -> list[str]:
+    return path.removeprefix(".").split(".")
+
+
+def _get(obj: JsonObject, path: str, expected: type[T]) -> T | None:
+    value: Json = obj
+    names = _split(path)
+    for depth, name in enumerate(names, 1):
+        if value is not None and type(value) is not dict:
+            raise _type_error(names[:depth], value, "map[string]interface{}")
+        if value is None or name not in value:
+            return None
+        value = value[name]
+    if type(value) is not expected:
+        raise _type_error(names, value, _GO_TYPES[expected])
+    return expected(value)
+
+
+def _type_error(names: Sequence[str], value: Json, expected: str) -> AccessError:
+    actual = _GO_TYPES.get(type(value), "<nil>")
+    return AccessError(
+        f".{'.'.join(names)} accessor error: {fmt.format_value(value)} is of the type {actual}, expected {expected}"
+    )

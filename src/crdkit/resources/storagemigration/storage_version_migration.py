@@ -1,4 +1,4 @@
-"""StorageVersionMigrations (storagemigration.k8s.io/v1beta1): having a resource's objects written anew in their storage version."""
+"""StorageVersionMigration (storagemigration.k8s.io): a request to rewrite objects in their storage version."""
 
 from __future__ import annotations
 
@@ -6,74 +6,84 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from typing_extensions import override
+
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
+from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.registry.tables.builder import build_table, column, object_name
+from crdkit.registry.tables.table import NAME, Table
 from crdkit.resources.builtin.conditions import check_conditions
-from crdkit.resources.builtin.strategy import CORE_RULES, Behaviour
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 RUNNING: Final = "Running"
 SUCCEEDED: Final = "Succeeded"
 FAILED: Final = "Failed"
 
-_SPEC: Final = ROOT / "spec"
-_STATUS: Final = ROOT / "status"
-_REVISION: Final = re.compile(r"[1-9][0-9]*")
-_CONDITION_ORDER: Final = ("type", "status", "observedGeneration", "lastTransitionTime", "reason", "message")
+_CONDITIONS: Final = ROOT / "status" / "conditions"
+_RESOURCE_VERSION: Final = re.compile(r"[1-9][0-9]*+")
 
 
-def is_true(migration: JsonObject, kind: str) -> bool:
-    """Whether a migration's condition of that type is true."""
-    conditions = (migration.get("status") or {}).get("conditions") or ()
-    return any(condition["type"] == kind and condition["status"] == "True" for condition in conditions)
+class StorageVersionMigrationStrategy(BuiltinStrategy):
+    """The rules of StorageVersionMigrations."""
 
+    metadata_rules = CORE_METADATA_RULES
+    allow_unconditional_update = False
+    status_resets_metadata = True
 
-def state_of(migration: JsonObject) -> str:
-    """What kubectl shows of a migration: its last condition that is true."""
-    conditions = (migration.get("status") or {}).get("conditions") or ()
-    return next(
-        (str(condition["type"]) for condition in reversed(conditions) if condition["status"] == "True"), "Unknown"
-    )
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        group, resource = obj["spec"]["resource"]["group"], obj["spec"]["resource"]["resource"]
+        if not resource:
+            yield errors.required("spec.resource.resource", "resource is required to be set")
+        else:
+            for message in names.dns1035_label(resource):
+                yield errors.invalid("spec.resource.resource", resource, message)
+        if group:
+            for message in names.dns1123_subdomain(group):
+                yield errors.invalid("spec.resource.group", group, message)
 
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        if new["spec"] != old["spec"]:
+            yield errors.invalid("spec", {"Resource": new["spec"]["resource"]}, "field is immutable")
 
-def check(migration: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    del kube
-    at, resource = _SPEC / "resource", migration["spec"]["resource"]
-    if not resource["resource"]:
-        yield errors.required(at / "resource", "resource is required to be set")
-    else:
-        yield from (
-            errors.invalid(at / "resource", resource["resource"], fault)
-            for fault in names.dns1035_label(resource["resource"])
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        conditions, version = new["status"].get("conditions"), new["status"].get("resourceVersion", "")
+        if version and not _RESOURCE_VERSION.fullmatch(version):
+            yield errors.invalid("status.resourceVersion", version, f"resource version is not well formed: {version}")
+        yield from check_conditions(conditions or [], _CONDITIONS, self.kube)
+        if old["status"].get("resourceVersion", "") not in ("", version):
+            yield errors.invalid("status.resourceVersion", version, "field is immutable")
+        for message in _contradictions(new, old):
+            yield errors.invalid(_CONDITIONS, conditions and [fmt.Ordered(item) for item in conditions], message)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            column("Name", NAME.description, object_name),
+            column("Resource", "GroupResource to migrate", lambda obj: str(GroupResource(**obj["spec"]["resource"]))),
+            column("Status", "Status of the migration", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
         )
-    if group := resource["group"]:
-        yield from (errors.invalid(at / "group", group, fault) for fault in names.dns1123_subdomain(group))
 
 
-def check_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from check(new, kube)
-    if new["spec"] != old["spec"]:
-        yield errors.invalid(_SPEC, {"Resource": new["spec"]["resource"]}, "field is immutable")
+def is_true(migration: JsonObject, condition_type: str) -> bool:
+    """Return whether a migration has a true condition of the given type."""
+    return condition_type in _true_conditions(migration)
 
 
-def check_status(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a changed status."""
-    status, before = new["status"], old["status"]
-    conditions, at = status.get("conditions"), _STATUS / "conditions"
-    revision = status.get("resourceVersion", "")
-    if revision and not _REVISION.fullmatch(revision):
-        yield errors.invalid(_STATUS / "resourceVersion", revision, f"resource version is not well formed: {revision}")
-    yield from check_conditions(conditions or [], at, kube)
-    if before.get("resourceVersion", "") not in ("", revision):
-        yield errors.invalid(_STATUS / "resourceVersion", revision, "field is immutable")
-    yield from (errors.invalid(at, _in_order(conditions), fault) for fault in _contradictions(new, old))
+def _true_conditions(migration: JsonObject) -> list[str]:
+    conditions = migration.get("status", {}).get("conditions") or ()
+    return [condition["type"] for condition in conditions if condition["status"] == "True"]
 
 
 def _contradictions(new: JsonObject, old: JsonObject) -> Iterator[str]:
-    succeeded, failed, running = (is_true(new, kind) for kind in (SUCCEEDED, FAILED, RUNNING))
+    succeeded, failed, running = (is_true(new, condition_type) for condition_type in (SUCCEEDED, FAILED, RUNNING))
     if succeeded and failed:
         yield "Both success and failed conditions cannot be true at the same time"
     if succeeded and running:
@@ -84,31 +94,3 @@ def _contradictions(new: JsonObject, old: JsonObject) -> Iterator[str]:
         yield "Success condition cannot be set to false once it is true"
     if is_true(old, FAILED) and not failed:
         yield "Failed condition cannot be set to false once it is true"
-
-
-def _in_order(conditions: list[JsonObject] | None) -> list[fmt.Ordered] | None:
-    if conditions is None:
-        return None
-    return [
-        fmt.Ordered({field: condition[field] for field in _CONDITION_ORDER if field in condition})
-        for condition in conditions
-    ]
-
-
-def _begin(migration: JsonObject) -> None:
-    migration["status"] = {}
-
-
-def _keep_status(new: JsonObject, old: JsonObject) -> None:
-    new["status"] = old["status"]
-
-
-MIGRATION: Final = Behaviour(
-    metadata=CORE_RULES,
-    prepare_create=_begin,
-    prepare_update=_keep_status,
-    check=check,
-    check_change=check_change,
-    change_is_whole=True,
-    unconditional_update=False,
-)

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from functools import partial
 
 from crdkit.meta.status import StatusError
-from crdkit.registry.encoding import bodies
 from crdkit.registry.request import Request, WatchResponse
 from crdkit.resources.registry import Registry
 from crdkit.server.endpoints import negotiation, rendering
@@ -82,8 +81,6 @@ class Dispatcher:
                 await self._registry.check_options(api_request)  # some errors in the options take precedence
                 raise
         api_request.body = await request.read_body()
-        if verb in ("create", "update", "patch"):
-            await bodies.parse_in_thread(api_request)
 
     def _start_watch(self, watch: WatchResponse, media: Media) -> HttpResponse:
         content_type = negotiation.stream_type(media)

@@ -9,7 +9,6 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.status import GroupResource, PlainTextError, StatusError, bad_request, failure, not_found
-from crdkit.resources.custom.resource import CustomResource
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.endpoints import negotiation
@@ -90,9 +89,9 @@ class Router:
         if not info.group or not info.path.startswith("/apis/"):
             raise self.not_found(info.path)
         resource = self._registry.find(info.group, info.version, info.resource)
-        if resource is None or not _matches_scope(info, namespaced=resource.namespaced):
+        if resource is None or not _matches_scope(info, namespaced=resource.info.namespaced):
             raise self.not_found(info.path)
-        if isinstance(resource, CustomResource) and (warning := resource.served.deprecation_warning):
+        if warning := resource.main.strategy.deprecation_warning():
             request.warnings.append(warning)
         group_resource = GroupResource(info.group, info.resource)
         if resource.endpoint(info.subresource) is None:

@@ -113,8 +113,8 @@ def _deprecated_apis(registry: Registry, series: Iterable[RequestLabels]) -> Met
 def _stored_objects(registry: Registry) -> Metric:
     names: dict[str, str] = {}  # by storage prefix, which several resources may share
     for resource in registry.builtin():
-        if resource.prefix:
-            names.setdefault(resource.prefix, str(resource.group_resource))
+        if resource.info.prefix:
+            names.setdefault(resource.info.prefix, str(resource.info.group_resource))
     for crd in registry.crds.served():
         names.setdefault(f"/registry/{crd.group}/{crd.spec_names.plural}/", crd.name)
     family = GaugeMetricFamily("apiserver_storage_objects", "Number of stored objects.", labels=("resource",))

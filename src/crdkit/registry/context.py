@@ -1,0 +1,77 @@
+"""The state that the stages of one write share."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Coroutine
+from dataclasses import field
+from typing import Any, ParamSpec, Protocol, TypeVar
+
+from crdkit.auth.access_control import AccessControl
+from crdkit.meta.offload import BudgetExceeded, run_by_size, run_coroutine_in_thread
+from crdkit.meta.records import record
+from crdkit.registry.encoding.applied_values import AppliedValues
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.options import WriteOptions
+from crdkit.registry.request import Request, Response, WatchResponse
+from crdkit.storage.cache import Cache
+from crdkit.storage.types import Precondition
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class Cluster(Protocol):
+    """The rest of the API server, as strategies and admission plugins see it."""
+
+    cache: Cache
+    access_control: AccessControl
+
+    def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
+        """Return the resource that serves a kind, or None if it is not served."""
+
+    async def handle(self, request: Request) -> Response | WatchResponse:
+        """Run a request of the server's own, like kube-apiserver's loopback client. Raises `StatusError`."""
+
+
+@record(frozen=False)
+class WriteContext:
+    """One attempt to write one object. A retry after a conflict gets a new context."""
+
+    info: ResourceInfo
+    request: Request
+    options: WriteOptions
+    cluster: Cluster | None = None
+    """None during offline validation."""
+    use_thread: bool = False
+    """Whether CPU-bound stages run in a worker thread, so that they do not delay other clients."""
+    preconditions: list[Precondition] = field(default_factory=list)
+    """Other keys, such as the namespace, that must be unchanged when the write commits."""
+    on_finish: list[Callable[[], Awaitable[None]]] = field(default_factory=list)
+    """Callbacks for the end of the attempt. They run whether or not it succeeded."""
+    committed: bool = False
+    """Whether the new object has been stored. Stays false for dry runs and no-op updates."""
+    applied: AppliedValues | None = None
+    """Set by server-side apply only."""
+    has_generate_name: bool = False
+    generated_name: bool = False
+    """Whether the name was actually generated, so that a collision can be retried."""
+    canonical: bool = True
+    """Cleared by a stage that may leave the object in need of pruning or defaulting when it is read back."""
+
+    @property
+    def on_event_loop(self) -> bool:
+        """Whether a slow stage would delay other clients. Such a stage may raise `BudgetExceeded` to get a thread."""
+        return self.cluster is not None and not self.use_thread
+
+    async def run(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+        """Run a CPU-bound stage, in a worker thread if the object is large or the stage asks for one."""
+        if not self.use_thread:
+            try:
+                return function(*args, **kwargs)
+            except BudgetExceeded:
+                self.use_thread = True
+        return await run_by_size(len(self.request.body), function, *args, **kwargs)
+
+    def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
+        """Run a stage that awaits nothing except a conversion webhook, which needs the event loop."""
+        return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage

@@ -1,0 +1,120 @@
+"""The interface that turns what clients and webhooks send into the objects that strategies see."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from functools import cached_property
+
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.status import StatusError
+from crdkit.meta.types import JsonObject
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.applied_values import AppliedValues
+from crdkit.registry.options import IGNORE, STRICT, WriteOptions
+from crdkit.registry.request import Request
+from crdkit.scheme.decode_errors import DecodeError, converter_message
+
+
+class ObjectDecodeError(Exception):
+    """A JSON object cannot be decoded as the expected kind."""
+
+    @property
+    def converter_message(self) -> str:
+        """The message that kube-apiserver gives when it converts a map to a struct instead of parsing JSON."""
+        return converter_message(self.__cause__) if isinstance(self.__cause__, DecodeError) else str(self)
+
+
+class Codec(ABC):
+    """Knows the schema of the kind that an endpoint accepts: decodes, prunes, defaults and merges its objects."""
+
+    kind: str
+    api_version: str
+    go_type = ""
+    """The Go type that error messages name. Empty for unstructured objects."""
+    type_name = ""
+    """The type's name in `crdkit.scheme`. Empty for unstructured objects."""
+
+    @abstractmethod
+    def decode(self, request: Request, options: WriteOptions) -> JsonObject:
+        """Decode, prune and default a request body, adding warnings to the request. Raises `StatusError` (400)."""
+
+    @abstractmethod
+    def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
+        """Prune and default a parsed object in place and return its strict decoding errors.
+
+        ``converted`` selects the wording of kube-apiserver's map-to-struct converter. Raises `ObjectDecodeError`.
+        """
+
+    def decode_applied(self, obj: JsonObject) -> AppliedValues:
+        """Default the result of a server-side apply in place. Raises `ObjectDecodeError`."""
+        self.decode_object(obj)
+        return AppliedValues()
+
+    @cached_property
+    def field_manager(self) -> FieldManager:
+        """Maintains managedFields for writes through this codec's endpoint."""
+        return self.create_field_manager()
+
+    @abstractmethod
+    def create_field_manager(self) -> FieldManager:
+        """Create the value of `field_manager`."""
+
+    @abstractmethod
+    def merge_type(self, api_version: str) -> Type | None:
+        """Return the schema that apply configurations are merged by, or None for an unknown version."""
+
+    def to_external(self, obj: JsonObject) -> JsonObject:
+        """Return a decoded object as clients and webhooks see it."""
+        return obj
+
+    # Objects that a mutating webhook or policy has changed
+
+    def default_mutated(self, obj: JsonObject) -> JsonObject:
+        """Default an object after each admission patch, possibly in place. Raises `ObjectDecodeError`."""
+        self.decode_object(obj)
+        return self.to_external(obj)
+
+    def convert_mutated(self, obj: JsonObject) -> JsonObject:
+        """Convert a mutated view back to this codec's kind. Raises `ConversionFailed`."""
+        return obj
+
+    def from_external(self, obj: JsonObject) -> JsonObject:
+        """Return the final result of mutating admission in decoded form, possibly in place."""
+        return obj
+
+    def prune_mutated(self, obj: JsonObject) -> None:
+        """Remove the unknown fields that admission added, once validating admission has seen them."""
+        del obj  # Typed objects lose them in `default_mutated` already.
+
+    def report_strict_errors(
+        self, strict_errors: Sequence[str], body: bodies.Body, request: Request, options: WriteOptions
+    ) -> None:
+        """Ignore, warn about or reject unknown and duplicate fields, as ``fieldValidation`` requests."""
+        if message := apply_field_validation(strict_errors, request, options):
+            raise self.body_error(body, message)
+
+    def body_error(self, body: bodies.Body, message: str) -> StatusError:
+        """Return the error for a body that parses but cannot be decoded as this kind."""
+        return bodies.cannot_be_handled(body.kind, body.api_version, self.kind, message)
+
+
+def apply_field_validation(strict_errors: Sequence[str], request: Request, options: WriteOptions) -> str | None:
+    """Return the message to reject a request with under ``Strict``. Under ``Warn``, add warnings to it instead."""
+    if not strict_errors or options.field_validation == IGNORE:
+        return None
+    if options.field_validation == STRICT:
+        return "strict decoding error: " + ", ".join(strict_errors)
+    for error in strict_errors:
+        is_yaml = error.startswith(bodies.YAML_ERRORS_HEADER)
+        request.warnings += [line.strip() for line in error.split("\n")[1:]] if is_yaml else [error]
+    return None
+
+
+def type_of(obj: JsonObject) -> tuple[str, str]:
+    """Return the kind and apiVersion of a parsed object, each empty if absent. Raises `ObjectDecodeError`."""
+    try:
+        return bodies.type_meta(obj)
+    except bodies.BodyError as error:
+        raise ObjectDecodeError(str(error)) from error

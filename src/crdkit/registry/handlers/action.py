@@ -1,0 +1,51 @@
+"""POST endpoints that perform an action instead of storing their body, such as access reviews."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import TypeAlias
+
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
+from crdkit.registry.admission import RequestAdmission
+from crdkit.registry.context import WriteContext
+from crdkit.registry.encoding.codec import Codec
+from crdkit.registry.handlers.create import decode_new_object
+from crdkit.registry.limits import needs_thread
+from crdkit.registry.metadata import with_null_creation_timestamp
+from crdkit.registry.options import write_options
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint, Resource
+from crdkit.registry.store import Store
+from crdkit.registry.strategy import Strategy
+
+ActionHandler: TypeAlias = Callable[[Store, Resource, WriteContext, JsonObject], Awaitable[JsonObject]]
+"""Performs an action, given the decoded and admitted body, and returns the response object. Raises `StatusError`."""
+
+
+class ActionEndpoint(Endpoint):
+    """An endpoint whose create verb calls ``handler``."""
+
+    has_own_kind = True
+
+    def __init__(
+        self, resource: Resource, codec: Codec, strategy: Strategy, subresource: str, handler: ActionHandler
+    ) -> None:
+        super().__init__(resource, codec, strategy, subresource)
+        self.handler = handler
+
+
+async def perform_action(store: Store, endpoint: ActionEndpoint, request: Request) -> Response:
+    """Decode and admit the request body, then run the endpoint's handler. Raises `StatusError`."""
+    options = write_options(request, store.kube)
+    ctx = WriteContext(endpoint.resource.info, request, options, store.cluster, needs_thread(request))
+    body = await decode_new_object(ctx, endpoint)
+    # Reviews are exempt from admission, so that a broken webhook cannot disable authorization checks.
+    if endpoint.subresource:
+        admission = RequestAdmission(store.admission, ctx, endpoint, None)
+        body = await admission.mutate(body)
+        await admission.validate(body)
+    result = await endpoint.handler(store, endpoint.resource, ctx, body)
+    return Response(
+        201, json.encode(result if result["kind"] == "Status" else with_null_creation_timestamp(result, store.kube))
+    )

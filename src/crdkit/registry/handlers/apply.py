@@ -1,0 +1,62 @@
+"""Server-side apply (https://kubernetes.io/docs/reference/using-api/server-side-apply/)."""
+
+from __future__ import annotations
+
+from crdkit.managedfields.manager import without_managed_fields
+from crdkit.meta.status import bad_request, conflict, unknown
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy, deep_equal
+from crdkit.registry import field_management, metadata
+from crdkit.registry.context import WriteContext
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.applied_values import AppliedValues
+from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, apply_field_validation
+from crdkit.registry.options import IGNORE
+from crdkit.registry.resource import Endpoint
+
+
+async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> JsonObject:
+    """Return the defaulted view that results from applying the request body to ``old``. Raises `StatusError`."""
+    request = ctx.request
+    config, duplicates = await ctx.run(_parse_configuration, ctx)
+    live = old and await ctx.run(endpoint.view_for_update, old)
+    view = await field_management.apply_configuration(ctx, endpoint, config, live)
+    try:
+        view, ctx.applied = await ctx.run(_decode, endpoint.codec, view, live)
+    except ObjectDecodeError as error:
+        description = endpoint.codec.field_manager.describe(config)
+        raise unknown(
+            f"failed to convert new object ({description}) to proper version: "
+            f"unable to convert unstructured object to {description.partition('; ')[2]}: {error.converter_message}"
+        ) from error
+    if apply_field_validation(duplicates, request, ctx.options):
+        raise bad_request(f"error strict decoding YAML: error converting YAML to JSON: {duplicates[0]}")
+    meta = metadata.metadata_of(view)
+    if old is None and (uid := meta.get("uid")):
+        message = f"uid mismatch: the provided object specified uid {uid}, and no existing object was found"
+        raise conflict(ctx.info.group_resource, request.name, message)
+    metadata.ensure_matches_url(meta, ctx.info, request)
+    return view
+
+
+def _parse_configuration(ctx: WriteContext) -> tuple[JsonObject, list[str]]:
+    try:
+        config, duplicates = bodies.parse_value(ctx.request, strict=ctx.options.field_validation != IGNORE)
+    except bodies.BodyError as error:
+        raise bad_request(f"error decoding YAML: error converting YAML to JSON: {error}") from error
+    if config is not None and type(config) is not dict:
+        raise bad_request(
+            f"error decoding YAML: error unmarshaling JSON: while decoding JSON: {bodies.not_a_map(config)}"
+        )
+    return config or {}, duplicates
+
+
+def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
+    """Default a merged view. Like kube-apiserver, leave it alone if the apply changed only managedFields."""
+    if live is not None:
+        if deep_equal(without_managed_fields(merged), without_managed_fields(live)):
+            return merged, AppliedValues()
+        managed_fields = merged["metadata"].get("managedFields")
+        merged = deep_copy(without_managed_fields(merged))  # Defaulting must not modify the old object.
+        metadata.set_managed_fields(merged, managed_fields)
+    return merged, codec.decode_applied(merged)

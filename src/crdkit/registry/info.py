@@ -1,0 +1,54 @@
+"""The names and storage keys of a served resource."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.meta.records import record
+from crdkit.meta.status import GroupResource
+from crdkit.meta.version import KubeVersion
+
+ALL_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
+
+
+@record(kw_only=True)
+class ResourceInfo:
+    """Static facts about one version of a resource."""
+
+    kube: KubeVersion
+    group: str
+    version: str
+    plural: str
+    kind: str
+    list_kind: str
+    namespaced: bool
+    prefix: str
+    """The storage key prefix, such as ``/registry/secrets/``. Empty for kinds that are not stored."""
+    stored_api_version: str
+    verbs: tuple[str, ...] = ALL_VERBS
+    go_package: str = ""
+    """The package of kube-apiserver's internal type, which some errors name. Empty for custom resources."""
+
+    @property
+    def api_version(self) -> str:
+        """The apiVersion of the served objects."""
+        return f"{self.group}/{self.version}" if self.group else self.version
+
+    @property
+    def group_resource(self) -> GroupResource:
+        """The resource as error messages name it."""
+        return GroupResource(self.group, self.plural)
+
+    @property
+    def typed(self) -> bool:
+        """Whether kube-apiserver holds the objects as Go structs instead of unstructured maps."""
+        return bool(self.go_package)
+
+    def key(self, namespace: str, name: str) -> str:
+        """Return the storage key of an object."""
+        return f"{self.prefix}{namespace}/{name}" if self.namespaced else self.prefix + name
+
+    def split_key(self, key: str) -> tuple[str, str]:
+        """Return the namespace and name in a storage key."""
+        namespace, _, name = key[len(self.prefix) :].rpartition("/")
+        return namespace, name

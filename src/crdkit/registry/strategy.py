@@ -1,0 +1,130 @@
+"""The rules that a kind contributes to the generic registry, modelled on Kubernetes' REST strategies."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TypeAlias
+
+from crdkit.meta.errors import FieldError
+from crdkit.meta.status import GroupResource, conflict
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
+from crdkit.registry.context import Cluster, WriteContext
+from crdkit.registry.delete_options import DeleteOptions, with_propagation_finalizer
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
+from crdkit.registry.tables.table import Table
+
+FieldGetter: TypeAlias = Callable[[JsonObject], str]
+
+
+class Strategy:
+    """The rules of a resource or of one of its subresources. A strategy sees decoded objects, never bytes.
+
+    In every method, ``old`` is None on create and must not be modified.
+    """
+
+    allow_create_on_update = False
+    """Whether a PUT creates a missing object."""
+    allow_unconditional_update = False
+    """Whether an update may omit resourceVersion."""
+    return_deleted_object = False
+    """Whether DELETE responds with the object instead of a Status."""
+
+    def __init__(self, info: ResourceInfo) -> None:
+        self.info = info
+        self.kube = info.kube
+
+    # Reads
+
+    def table(self) -> Table:
+        """Return the columns that ``kubectl get`` shows."""
+        return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
+
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        """Return the fields that field selectors may use besides the name and namespace."""
+        return {}
+
+    def deprecation_warning(self) -> str | None:
+        """Return the warning that accompanies every response for this resource, if it is deprecated."""
+        return None
+
+    # Writes, in the order in which the pipeline calls them
+
+    def check_create_allowed(self, ctx: WriteContext, name: str) -> None:
+        """Raise `StatusError` if the resource accepts no new objects at the moment."""
+
+    async def authorize(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        """Raise `StatusError` if the object's content requires permissions that the requesting user lacks."""
+
+    async def begin_write(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        """Reserve what the object needs from the cluster, and register its release in ``ctx.on_finish``."""
+
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        """Reset the fields of ``new`` that clients cannot set through this endpoint, and set its generation."""
+
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        """Return the validation errors of a prepared object. May run in a worker thread."""
+        return []
+
+    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        """Return the errors of an otherwise valid object that depend on other objects. Runs on the event loop."""
+        return []
+
+    def error_group_kind(self, obj: JsonObject) -> GroupResource:
+        """Return the group and kind that a validation failure names."""
+        return GroupResource((obj.get("apiVersion") or "").rpartition("/")[0], obj.get("kind") or "")
+
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        """Return the warnings for a valid object."""
+        return ()
+
+    # Deletion
+
+    def check_delete_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
+        """Raise `StatusError` (409) unless the object has the UID and resourceVersion that the client specified."""
+        if mismatch := options.failed_precondition(metadata):
+            name, expected, actual = mismatch
+            cause = "deleted and then recreated" if name == "UID" else "modified"
+            raise conflict(
+                GroupResource(self.info.group, self.info.kind),
+                metadata["name"],
+                f"the {name} in the precondition ({expected}) does not match the {name} in record ({actual}). "
+                f"The object might have been {cause}",
+            )
+
+    def check_delete_allowed(self, name: str) -> None:
+        """Raise `StatusError` if the named object may never be deleted."""
+
+    def begin_deletion(self, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
+        """Return the object to store instead of deleting it, for kinds with a termination phase of their own."""
+        return None
+
+    def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
+        """Return the finalizers of an object being deleted, including the one for the propagation policy."""
+        return with_propagation_finalizer(finalizers, options)
+
+    def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
+        """Return whether an update removes the last thing that kept a terminating object alive."""
+        return (
+            old["metadata"].get("deletionTimestamp") is not None
+            and not old["metadata"].get("deletionGracePeriodSeconds")
+            and not new["metadata"].get("finalizers")
+        )
+
+    async def after_delete(self, cluster: Cluster, obj: JsonObject) -> None:
+        """Release what an object held, once it has been removed from storage."""
+
+
+def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:
+    """Give ``target`` the value that ``source`` has for a field, removing the field if ``source`` lacks it."""
+    if name in source:
+        target[name] = source[name]
+    else:
+        target.pop(name, None)
+
+
+def equal_except(first: JsonObject, second: JsonObject, *ignored: str) -> bool:
+    """Return whether two objects are strictly equal apart from the ``ignored`` top-level fields."""
+    blanks = dict.fromkeys(ignored)
+    return deep_equal(first | blanks, second | blanks)

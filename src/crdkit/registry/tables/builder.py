@@ -1,0 +1,36 @@
+"""Builds the tables of built-in kinds from columns paired with cell functions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final, TypeAlias
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.registry.tables.printer_columns import age
+from crdkit.registry.tables.table import AGE, CREATED_DESCRIPTION, NAME, Column, Table
+
+Cell: TypeAlias = Callable[[JsonObject], Json]
+TableColumn: TypeAlias = tuple[Column, Cell]
+
+
+def object_name(obj: JsonObject) -> Json:
+    """Return the cell with an object's name."""
+    return obj["metadata"].get("name", "")
+
+
+NAME_COLUMN: Final[TableColumn] = (NAME, object_name)
+AGE_COLUMN: Final[TableColumn] = (AGE, age)
+CREATED_AT_COLUMN: Final[TableColumn] = (
+    Column("Created At", "date", "", CREATED_DESCRIPTION),
+    lambda obj: obj["metadata"].get("creationTimestamp"),
+)
+
+
+def column(name: str, description: str, cell: Cell, *, cell_type: str = "string", wide: bool = False) -> TableColumn:
+    """Define a column. kubectl shows a ``wide`` column only with ``-o wide``."""
+    return Column(name, cell_type, "", description, int(wide)), cell
+
+
+def build_table(*columns: TableColumn) -> Table:
+    """Return the table that has the given columns."""
+    return Table([definition for definition, _ in columns], lambda obj: [cell(obj) for _, cell in columns])

@@ -1,0 +1,178 @@
+"""The strategies of webhook configurations, admission policies and their bindings (admissionregistration.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from typing_extensions import override
+
+from crdkit.meta.errors import FieldError
+from crdkit.meta.offload import BudgetExceeded
+from crdkit.meta.types import JsonObject
+from crdkit.registry.context import WriteContext
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.admissionregistration import policies, reserved, webhooks
+from crdkit.resources.admissionregistration.param_authorization import authorize_param_kind, authorize_param_ref
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY, BuiltinKind
+
+
+class _ConfigurationStrategy(BuiltinStrategy):
+    metadata_rules = MetadataRules(update_checks=False, create_checks_on_update=True)
+    allow_unconditional_update = False
+    tracks_generation = True
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        if ctx.on_event_loop:
+            raise BudgetExceeded  # Validation compiles CEL expressions.
+        return super().validate(ctx, new, old)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        return reserved.warnings(new, old, self.kube)
+
+
+class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
+    """The rules of ValidatingWebhookConfigurations."""
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        webhooks.default_validating(obj)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return webhooks.check(obj, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return webhooks.check_change(new, old, self.kube)
+
+    @override
+    def table(self) -> Table:
+        count = column(
+            "Webhooks", "The number of webhooks.", lambda obj: len(obj.get("webhooks", ())), cell_type="integer"
+        )
+        return build_table(NAME_COLUMN, count, AGE_COLUMN)
+
+
+class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
+    """The rules of MutatingWebhookConfigurations, which add a reinvocation policy."""
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        webhooks.default_mutating(obj)
+
+
+class _PolicyStrategy(_ConfigurationStrategy):
+    counted_field: str
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        policies.default_policy(obj)
+
+    @override
+    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        old_spec = old["spec"] if old else {}
+        return authorize_param_kind(ctx.cluster, ctx.request.user, new["spec"], old_spec) if ctx.cluster else []
+
+    @override
+    def table(self) -> Table:
+        field = self.counted_field
+        return build_table(
+            NAME_COLUMN,
+            column(
+                field.capitalize(),
+                f"The number of {field}.",
+                lambda obj: len(obj["spec"].get(field, ())),
+                cell_type="integer",
+            ),
+            column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell),
+            AGE_COLUMN,
+        )
+
+
+class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
+    """The rules of ValidatingAdmissionPolicies."""
+
+    counted_field = "validations"
+    status_resets_metadata = True
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return policies.check_validating(obj, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return policies.check_validating_change(new, old, self.kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return policies.check_status(new["status"], self.kube)
+
+
+class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
+    """The rules of MutatingAdmissionPolicies."""
+
+    counted_field = "mutations"
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return policies.check_mutating(obj, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return policies.check_mutating_change(new, old, self.kube)
+
+
+class _BindingStrategy(_ConfigurationStrategy):
+    policy_kind: BuiltinKind
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        policies.default_binding(obj)
+
+    @override
+    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        return authorize_param_ref(ctx.cluster, ctx.request.user, new["spec"], self.policy_kind) if ctx.cluster else []
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("PolicyName", "The policy that is bound.", string_field("spec.policyName")),
+            column("ParamRef", "The namespace and name of the parameter.", _param_ref_cell),
+            AGE_COLUMN,
+        )
+
+
+class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
+    """The rules of ValidatingAdmissionPolicyBindings."""
+
+    policy_kind = VALIDATING_POLICY
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return policies.check_validating_binding(obj, self.kube)
+
+
+class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
+    """The rules of MutatingAdmissionPolicyBindings."""
+
+    policy_kind = MUTATING_POLICY
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return policies.check_mutating_binding(obj, self.kube)
+
+
+def _param_kind_cell(policy: JsonObject) -> str:
+    kind = policy["spec"].get("paramKind")
+    return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"
+
+
+def _param_ref_cell(binding: JsonObject) -> str:
+    ref = binding["spec"].get("paramRef")
+    return "<unset>" if ref is None else f"{ref.get('namespace') or '*'}/{ref.get('name', '')}"

@@ -1,0 +1,131 @@
+"""Decodes and stores CRDs.
+
+Unlike other built-in kinds, a decoded CRD keeps its empty lists and maps, because validation distinguishes them from
+absent ones. They are dropped (*normalized*) for storage and for clients.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.crd import decoding, defaulting
+from crdkit.gocompat import json
+from crdkit.gocompat.lru import LRUCache
+from crdkit.meta.offload import is_large, run_in_thread_if
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.context import WriteContext
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.codec import Codec
+from crdkit.registry.encoding.serialization import Encoded, Serialization
+from crdkit.resources.builtin.codec import BuiltinCodec
+from crdkit.resources.builtin.resource import BuiltinResource
+from crdkit.scheme.decoding import Decoded
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
+from crdkit.storage.types import Entry
+
+_CACHED_BYTES: Final = 2 * 1024 * 1024
+
+
+def decode_crd(raw: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Decode and default a parsed CRD. Raises `DecodeError`."""
+    crd: JsonObject = decoding.decode(raw, kube=kube).value
+    defaulting.set_defaults(crd)
+    return crd
+
+
+class CRDResource(BuiltinResource):
+    """The customresourcedefinitions resource.
+
+    CRDs are large, and every create is followed by several reads and status updates, so recent ones are kept decoded.
+    """
+
+    def __init__(self, kube: KubeVersion) -> None:
+        # kube-apiserver stores v1beta1, but it reads v1 as well.
+        super().__init__(replace(CUSTOM_RESOURCE_DEFINITION, stored_as=""), kube)
+        self._recent: LRUCache[str, tuple[bytes, JsonObject]] = LRUCache(_CACHED_BYTES)
+
+    def decode_shared(self, entry: Entry) -> JsonObject:
+        """Return the CRD in a storage entry. The result is shared and must not be modified."""
+        recent = self._recent.get(entry.key)
+        if recent is not None and recent[0] == entry.value:
+            return recent[1]
+        return decode_crd(json.decode(entry.value), self.info.kube)
+
+    def normalize(self, crd: JsonObject) -> JsonObject:
+        """Return a CRD as it is stored and served. A spec that came from `decode_shared` is reused as it is."""
+        recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
+        if recent is not None and recent[1]["spec"] is crd["spec"]:
+            return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
+        return decoding.normalize(crd, kube=self.info.kube)
+
+    @override
+    def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:
+        return _CRDCodec(self, subresource, reset_fields)
+
+    @override
+    async def decode(self, value: bytes) -> JsonObject:
+        return self.normalize(decode_crd(json.decode(value), self.info.kube))
+
+    @override
+    async def serialize(self, entry: Entry) -> Serialization:
+        crd = await run_in_thread_if(is_large(entry.value), lambda: self.normalize(self.decode_shared(entry)))
+        return self.serializations.add(entry, self.serializations.encode(crd))
+
+    @override
+    async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
+        crd: JsonObject = await run_in_thread_if(is_large(entry.value), lambda: deep_copy(self.decode_shared(entry)))
+        crd["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
+        return crd
+
+    @override
+    async def encode(self, obj: JsonObject) -> Encoded:
+        crd = self.normalize(obj)
+        encoded = self.serializations.encode(crd)
+        crd["metadata"].pop("resourceVersion", None)
+        defaulting.set_defaults(crd)
+        self._recent.put(self.info.key("", crd["metadata"]["name"]), (encoded.data, crd), len(encoded.data))
+        return encoded
+
+    @override
+    def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:
+        return ctx.request.verb == "create"  # An update can clear fields that reading defaults again.
+
+    @override
+    def forget(self, key: str) -> None:
+        super().forget(key)
+        self._recent.discard(key)
+
+
+class _CRDCodec(BuiltinCodec):
+    def __init__(self, resource: CRDResource, subresource: str, reset_fields: Sequence[str]) -> None:
+        super().__init__(
+            resource.builtin_kind, resource.info.kube, subresource, reset_fields, resource.strategy.set_defaults
+        )
+        self._resource = resource
+
+    @override
+    def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
+        return decoding.decode(value, kube=self.kube, duplicates=duplicates)
+
+    @override
+    def has_version(self, api_version: str) -> bool:
+        return api_version.rpartition("/")[0] == self._resource.info.group
+
+    @override
+    def wrong_kind_message(self, kind: str, api_version: str) -> str:
+        return bodies.not_registered(kind, api_version, "k8s.io/apiextensions-apiserver/pkg/apiserver/apiserver.go:55")
+
+    @override
+    def to_external(self, obj: JsonObject) -> JsonObject:
+        return self._resource.normalize(obj)
+
+    @override
+    def from_external(self, obj: JsonObject) -> JsonObject:
+        self.decode_object(obj)
+        return obj

@@ -1,0 +1,112 @@
+"""Decodes built-in kinds by their Go types in `crdkit.scheme`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from typing_extensions import override
+
+from crdkit.managedfields import kinds as field_managers
+from crdkit.managedfields import type_converter
+from crdkit.managedfields.manager import FieldManager
+from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.encoding import bodies
+from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, type_of
+from crdkit.registry.options import IGNORE, WriteOptions
+from crdkit.registry.request import Request
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import Decoded, decode, normalize
+from crdkit.scheme.kinds import BuiltinKind, is_registered
+
+
+def internal_package(group: str) -> str:
+    """Return the Go package of a group's internal types, which some error messages name."""
+    return "core" if group in ("", "events.k8s.io") else group.partition(".")[0]
+
+
+class BuiltinCodec(Codec):
+    """The codec of one endpoint of a built-in kind. Writers do not own the top-level ``reset_fields``."""
+
+    def __init__(
+        self,
+        kind: BuiltinKind,
+        kube: KubeVersion,
+        subresource: str = "",
+        reset_fields: Sequence[str] = (),
+        set_defaults: Callable[[JsonObject], None] = lambda _: None,
+    ) -> None:
+        self.kind, self.api_version, self.type_name = kind.kind, kind.api_version, kind.type_name
+        self.go_type = f"{internal_package(kind.group)}.{kind.kind}"
+        self.kube = kube
+        self._builtin_kind = kind
+        self._subresource = subresource
+        self._reset_fields = reset_fields
+        self._set_defaults = set_defaults
+
+    @override
+    def decode(self, request: Request, options: WriteOptions) -> JsonObject:
+        strict = options.field_validation != IGNORE and request.content_type != bodies.PROTOBUF
+        try:
+            body = bodies.parse_object(request, self.kube, strict=strict, default_type=(self.kind, self.api_version))
+        except bodies.BodyError as error:
+            raise bodies.status_error(error, request, self.kind) from error
+        if body.kind != self.kind or not (body.api_version == self.api_version or self.has_version(body.api_version)):
+            raise self.body_error(body, self.wrong_kind_message(body.kind, body.api_version))
+        try:
+            obj, decoded = self._decode_and_default(body.value, body.duplicates)
+        except ObjectDecodeError as error:
+            raise self.body_error(body, str(error)) from error
+        if body.api_version != self.api_version:
+            raise bodies.wrong_version(body.api_version, self.api_version)
+        if strict:
+            self.report_strict_errors(decoded.strict_errors, body, request, options)
+        return obj
+
+    @override
+    def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
+        kind, api_version = type_of(obj)
+        kind, api_version = kind or self.kind, api_version or self.api_version
+        if (kind, api_version) != (self.kind, self.api_version):
+            raise ObjectDecodeError(self.wrong_kind_message(kind, api_version))
+        result, decoded = self._decode_and_default(obj, ())
+        obj.clear()
+        obj.update(result)
+        return decoded.converter_errors if converted else decoded.strict_errors
+
+    @override
+    def create_field_manager(self) -> FieldManager:
+        empty = normalize(self.type_name, {}, kube=self.kube)
+        return field_managers.builtin(
+            self._builtin_kind, self.kube, subresource=self._subresource, reset=self._reset_fields, empty=empty
+        )
+
+    @override
+    def merge_type(self, api_version: str) -> Type | None:
+        return type_converter.from_builtin(self._builtin_kind.openapi_name, self.kube)
+
+    def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
+        """Decode a parsed object into the kind's Go type. Raises `DecodeError`."""
+        return decode(self.type_name, value, kube=self.kube, duplicates=duplicates)
+
+    def has_version(self, api_version: str) -> bool:
+        """Return whether the kind also exists in another apiVersion."""
+        return is_registered(api_version, self.kind, self.kube)
+
+    def wrong_kind_message(self, kind: str, api_version: str) -> str:
+        """Return the message for an object of another kind."""
+        if is_registered(api_version, kind, self.kube):
+            return f"converting ({api_version.rpartition('/')[2]}.{kind}) to ({self.go_type}): unknown conversion"
+        return bodies.not_registered(kind, api_version, "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30")
+
+    def _decode_and_default(self, value: JsonObject, duplicates: Sequence[str]) -> tuple[JsonObject, Decoded]:
+        try:
+            decoded = self.decode_fields(value, duplicates)
+        except DecodeError as error:
+            raise ObjectDecodeError(str(error)) from error
+        obj = {"kind": self.kind, "apiVersion": self.api_version, **decoded.value}
+        if (value.get("metadata") or {}).get("managedFields") == []:
+            obj["metadata"]["managedFields"] = []  # An empty list asks for a reset, so it must survive decoding.
+        self._set_defaults(obj)
+        return obj, decoded

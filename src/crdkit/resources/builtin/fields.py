@@ -1,0 +1,28 @@
+"""Helpers for showing the fields of built-in objects in selectors, tables and errors."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from crdkit.gocompat import fmt
+from crdkit.meta.types import JsonObject
+from crdkit.registry.strategy import FieldGetter
+
+
+def string_field(path: str) -> FieldGetter:
+    """Return a function that reads the string at a dotted path such as ``status.phase``, or "" if it is absent."""
+    *parents, leaf = path.split(".")
+
+    def get(obj: JsonObject) -> str:
+        for name in parents:
+            obj = obj.get(name) or {}
+        return obj.get(leaf) or ""
+
+    return get
+
+
+def internal_struct(go_type: str, value: JsonObject, go_names: Mapping[str, str]) -> fmt.Typed:
+    """Return the error value for a struct of strings, which kube-apiserver shows with its Go field names."""
+    fields = {go_name: value.get(name, "") for name, go_name in go_names.items()}
+    literal = ", ".join(f"{go_name}:{fmt.quote(string)}" for go_name, string in fields.items())
+    return fmt.Typed(fmt.Ordered(fields), f"{go_type}{{{literal}}}")

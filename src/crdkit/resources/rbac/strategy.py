@@ -1,0 +1,47 @@
+"""The rules that roles and bindings share."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.auth.escalation import EscalationChecker
+from crdkit.meta import names
+from crdkit.meta.types import JsonObject
+from crdkit.registry.context import WriteContext
+from crdkit.registry.request import Request
+from crdkit.registry.strategy import equal_except
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+_GARBAGE_COLLECTION_FIELDS: Final = ("finalizers", "ownerReferences", "managedFields", "resourceVersion")
+
+
+class RbacStrategy(BuiltinStrategy, ABC):
+    """The base for kinds that grant permissions. Users cannot grant what they do not hold themselves."""
+
+    metadata_rules = CORE_METADATA_RULES
+    allow_create_on_update = True
+
+    @abstractmethod
+    async def check_escalation(
+        self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
+    ) -> None:
+        """Raise `StatusError` (403) if writing ``new`` would escalate the requesting user's privileges."""
+
+    @override
+    async def authorize(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        checker = ctx.cluster.access_control.escalation if ctx.cluster else None
+        if checker is not None and not (old and _is_garbage_collection(new, old)):
+            await self.check_escalation(checker, ctx.request, new, old)
+
+    @override
+    def validate_name(self, name: str) -> list[str]:
+        return names.path_segment(name)
+
+
+def _is_garbage_collection(new: JsonObject, old: JsonObject) -> bool:
+    """Return whether an update changes only the fields that the garbage collector writes."""
+    same_metadata = equal_except(new["metadata"], old["metadata"], *_GARBAGE_COLLECTION_FIELDS)
+    return same_metadata and equal_except(new, old, "metadata")
