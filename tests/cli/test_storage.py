@@ -1,0 +1,75 @@
+"""Restarts, Event expiry and recovery from corruption, through the command line."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import urllib.request
+
+import pytest
+
+from tests.cli.test_serve import TIMEOUT, serving
+from tests.server.conftest import KITES, kite, kite_crd
+
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+EVENTS = "/api/v1/namespaces/default/events"
+
+
+def call(address, path, body=None):
+    """Send a GET, or a POST with a body, and return the first line of the response as JSON."""
+    headers = {"Authorization": f"Bearer {address['token']}", "Content-Type": "application/json"}
+    request = urllib.request.Request(address["url"] + path, body and json.dumps(body).encode(), headers)
+    with urllib.request.urlopen(request, timeout=TIMEOUT) as response:
+        return json.loads(response.readline())
+
+
+def run(directory, *arguments):
+    command = [sys.executable, "-m", "crdkit", *arguments, "--data-dir", str(directory)]
+    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT)
+
+
+def test_watch_from_before_a_memory_restart_is_expired(tmp_path):
+    with serving(tmp_path, "--http", "--memory") as (process, address):
+        version = call(address, CRDS, kite_crd())["metadata"]["resourceVersion"]
+        process.kill()
+    with serving(tmp_path, "--http", "--memory") as (_, address):
+        event = call(address, f"{CRDS}?watch=1&resourceVersion={version}")
+    assert (event["type"], event["object"]["code"]) == ("ERROR", 410)
+
+
+@pytest.mark.parametrize("store", ["memory", "sqlite", "etcd"])
+def test_events_expire_without_controllers(tmp_path, store, request):
+    options = ["--memory"] if store == "memory" else []
+    if store == "etcd":
+        options = ["--etcd-endpoints", request.getfixturevalue("etcd").endpoint, "--etcd-prefix", "/event-ttl"]
+    with serving(tmp_path, "--http", "--no-controllers", "--event-ttl", "100ms", *options) as (_, address):
+        created = call(address, EVENTS, {"metadata": {"name": "a"}, "involvedObject": {"namespace": "default"}})
+        event = call(address, f"{EVENTS}?watch=1&resourceVersion={created['metadata']['resourceVersion']}")
+    assert (event["type"], event["object"]["metadata"]["name"]) == ("DELETED", "a")
+
+
+@pytest.mark.parametrize("ttl", ["60", "-1h"])
+def test_invalid_event_ttl(tmp_path, ttl):
+    result = run(tmp_path, "serve", "--http", "--port", "0", f"--event-ttl={ttl}")
+    assert result.returncode == 2
+    assert "expected a duration" in result.stderr
+
+
+def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
+    with serving(tmp_path, "--http") as (_, address):
+        call(address, CRDS, kite_crd())
+        call(address, KITES, kite("a"))
+    database = tmp_path / "store" / "state.db"
+    database.write_bytes(database.read_bytes().replace(b'"KiteList"', b"\"KiteList'"))
+    key = "/registry/apiextensions.k8s.io/customresourcedefinitions/kites.example.com"
+
+    failed = run(tmp_path, "serve", "--http", "--port", "0")
+    assert failed.returncode == 1
+    assert failed.stderr.startswith(f"Error: the stored value of {key} is corrupt")
+    assert run(tmp_path, "repair", "--dry-run").returncode == 1
+    assert run(tmp_path, "repair").stdout.startswith(f"Removed {key};")
+
+    with serving(tmp_path, "--http") as (_, address):
+        call(address, CRDS, kite_crd())
+        assert call(address, f"{KITES}/a")["spec"] == {"lines": 2}
