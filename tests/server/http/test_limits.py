@@ -50,6 +50,11 @@ def test_too_many_headers_return_431(client: Client) -> None:
     assert client.read_head()[0] == 431
 
 
+def test_large_headers_return_431(client: Client) -> None:
+    client.request("GET /version", "x: " + "y" * protocol.MAX_HEADER_BYTES)
+    assert client.read_head()[0] == 431
+
+
 def test_large_trailer_returns_431(client: Client) -> None:
     client.request(f"POST {CONFIG_MAPS}", "Transfer-Encoding: chunked")
     client.send(b"0\r\nx: %b\r\n\r\n" % (b"y" * 20_000))
@@ -108,7 +113,7 @@ def test_idle_connections_retain_no_request_data(connect: Connect) -> None:
     tracemalloc.start()
     try:
         for number, client in enumerate(clients):
-            filler = str(number) * 60_000
+            filler = str(number) * 45_000
             headers = [f"{name}: {filler}" for name in ("Accept", "User-Agent", "Audit-Id", "Content-Type")]
             client.request(f"POST /{filler}", *headers, *["ab:"] * 2000, body=filler.encode())
             assert client.read_response()[0] == 404

@@ -19,8 +19,8 @@ from uvicorn.config import Config
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 from uvicorn.server import ServerState
 
-MAX_HEADER_BYTES: Final = 1024 * 1024
-"""The limit on the request line and headers together, as in kube-apiserver."""
+MAX_HEADER_BYTES: Final = 256 * 1024
+"""Lower than kube-apiserver's 1 MiB, because error messages quote headers and that must not stall other clients."""
 MAX_HEADER_FIELDS: Final = 4096
 MAX_URL_BYTES: Final = 65_535
 """The longest URL that httptools can parse."""
@@ -60,7 +60,7 @@ class HttpProtocol(HttpToolsProtocol):
         self._replaying = False
         self._keep_alive = True
         self._unknown_method = ""
-        self._trailer_bytes = 0
+        self._field_bytes = 0
         self._budget = MAX_HEADER_BYTES
         """How many more bytes other than body content the client may send. Enforced after each read."""
 
@@ -172,12 +172,12 @@ class HttpProtocol(HttpToolsProtocol):
 
     @override
     def on_header(self, name: bytes, value: bytes) -> None:
-        if self._in_headers:
-            super().on_header(name, value)
-        else:  # trailers are dropped: they must not add credentials behind a proxy's back
-            self._trailer_bytes += len(name) + len(value)
-        if len(self.headers) > MAX_HEADER_FIELDS or self._trailer_bytes > MAX_TRAILER_BYTES:
+        self._field_bytes += len(name) + len(value)
+        limit = MAX_HEADER_BYTES if self._in_headers else MAX_TRAILER_BYTES
+        if self._field_bytes > limit or len(self.headers) >= MAX_HEADER_FIELDS:
             raise _ProtocolError(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+        if self._in_headers:  # trailers are dropped, so they cannot add credentials that a proxy did not see
+            super().on_header(name, value)
 
     @override
     def on_headers_complete(self) -> None:
@@ -191,7 +191,7 @@ class HttpProtocol(HttpToolsProtocol):
             self.scope["method"], self._unknown_method = self._unknown_method, ""
         self._pending.append(self.cycle)
         self.used, self._in_headers, self._in_body = True, False, True
-        self._budget = MAX_CHUNK_OVERHEAD
+        self._budget, self._field_bytes = MAX_CHUNK_OVERHEAD, 0
         # If the response comes before the end of the body, stay open: closing would reset a client that is still
         # sending. The exception is a client that waits for "100 Continue", since it may never send the body.
         self._keep_alive &= self.cycle.keep_alive and self.parser.should_keep_alive()
@@ -208,7 +208,7 @@ class HttpProtocol(HttpToolsProtocol):
             return
         super().on_message_complete()
         self._in_body = False
-        self._budget, self._trailer_bytes = MAX_HEADER_BYTES, 0
+        self._budget, self._field_bytes = MAX_HEADER_BYTES, 0
         self.cycle.keep_alive = self._keep_alive
         if not self.busy:
             self._release_request()
