@@ -7,7 +7,6 @@ absent ones. They are dropped (*normalized*) for storage and for clients.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final
 
 from typing_extensions import override
@@ -46,8 +45,7 @@ class CRDResource(BuiltinResource):
     """
 
     def __init__(self, kube: KubeVersion) -> None:
-        # kube-apiserver stores v1beta1, but it reads v1 as well.
-        super().__init__(replace(CUSTOM_RESOURCE_DEFINITION, stored_as=""), kube)
+        super().__init__(CUSTOM_RESOURCE_DEFINITION, kube)
         self._recent: LRUCache[str, tuple[bytes, JsonObject]] = LRUCache(_CACHED_BYTES)
 
     def decode_shared(self, entry: Entry) -> JsonObject:

@@ -22,7 +22,7 @@ from crdkit.resources.builtin.scale import BuiltinScaleEndpoint
 from crdkit.resources.builtin.strategies import strategy_class
 from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.scheme.decoding import normalize
-from crdkit.scheme.kinds import BuiltinKind, Subresource, find_kind
+from crdkit.scheme.kinds import BuiltinKind, Subresource, all_kinds
 
 
 class BuiltinResource(Resource):
@@ -31,6 +31,10 @@ class BuiltinResource(Resource):
     patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion) -> None:
+        # Where kube-apiserver stores a version that it does not serve, we store the served one, which it can read too.
+        self._stored_kind = next(
+            (row for row in all_kinds(kube) if row.kind == kind.kind and row.api_version == kind.stored_as), kind
+        )
         super().__init__(
             ResourceInfo(
                 kube=kube,
@@ -41,7 +45,7 @@ class BuiltinResource(Resource):
                 list_kind=kind.list_kind,
                 namespaced=kind.namespaced,
                 prefix=kind.prefix,
-                stored_api_version=kind.stored_as or kind.api_version,
+                stored_api_version=self._stored_kind.api_version,
                 verbs=kind.verbs,
                 go_package=internal_package(kind.group),
             )
@@ -53,10 +57,6 @@ class BuiltinResource(Resource):
         """The strategy of the main resource."""
         return strategy_class(self.builtin_kind)(self.info, self.builtin_kind)
 
-    @cached_property
-    def _stored_type(self) -> str:
-        return find_kind(self.info.stored_api_version, self.info.kind, self.info.kube).type_name
-
     @override
     async def decode(self, value: bytes) -> JsonObject:
         return self.strategy.from_storage(json.decode(value))
@@ -65,7 +65,7 @@ class BuiltinResource(Resource):
     async def encode(self, obj: JsonObject) -> Encoded:
         stored = self.strategy.to_storage(obj)
         # Strategies may add fields in any order and leave empty ones behind.
-        content = normalize(self._stored_type, stored | {"metadata": {}}, kube=self.info.kube)
+        content = normalize(self._stored_kind.type_name, stored | {"metadata": {}}, kube=self.info.kube)
         return self.serializations.encode(content | {"metadata": stored["metadata"]})
 
     @override
