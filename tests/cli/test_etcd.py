@@ -42,7 +42,7 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         assert told.endswith(f" objects are in {tmp_path / 'backup'}.\n")
         code, told = crdkit("restore", str(tmp_path / "backup"), *where)
         assert code == 1
-        assert told.startswith("Error: there are ")
+        assert told.startswith("Error: the store already contains ")
         assert told.endswith(" objects: --replace lets them go\n")
         assert crdkit("restore", str(tmp_path / "backup"), "--replace", *where)[0] == 0
         assert namespaces(one) == namespaces(two)
