@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from crdkit.auth.access_control import AccessControl
+from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.resources.registry import Registry
@@ -100,7 +101,7 @@ async def admission_api(
     registry = Registry(
         cache, kube, controllers=False, access_control=access_control, conversion=ConverterFactory(hooks)
     )
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     api = AdmissionApi(registry, hooks)
     await api.define(versions=versions)
     yield api

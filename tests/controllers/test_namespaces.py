@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.controllers.namespaces import NamespaceController, Remains, conditions, with_conditions
+from crdkit.controllers.namespaces import NamespaceController, RemainingContent, conditions, with_conditions
 from crdkit.resources.registry import Registry
 from tests.registry.conftest import Api, kiln, kube, registry, until
 
@@ -38,7 +38,7 @@ async def populate(api: Api, namespace: str) -> None:
 
 
 def test_conditions_report_remaining_content() -> None:
-    remains = Remains(Counter({"crates.example.com": 2, "configmaps.": 1}), Counter({"example.com/hold": 2}))
+    remains = RemainingContent(Counter({"crates.example.com": 2, "configmaps.": 1}), Counter({"example.com/hold": 2}))
     reported = {kind: (state, message) for kind, state, _, message in conditions(remains)}
     assert reported["NamespaceContentRemaining"] == (
         "True",
@@ -52,8 +52,8 @@ def test_conditions_report_remaining_content() -> None:
 
 
 def test_a_condition_keeps_the_time_of_its_last_change() -> None:
-    first = with_conditions({}, Remains(), "then")
-    second = with_conditions(first, Remains(Counter({"crates.example.com": 1})), "now")
+    first = with_conditions({}, RemainingContent(), "then")
+    second = with_conditions(first, RemainingContent(Counter({"crates.example.com": 1})), "now")
     times = {condition["type"]: condition["lastTransitionTime"] for condition in second["status"]["conditions"]}
     assert (times["NamespaceContentRemaining"], times["NamespaceFinalizersRemaining"]) == ("now", "then")
 

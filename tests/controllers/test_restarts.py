@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.controllers.manager import ControllerManager
+from crdkit.controllers.manager import ControllerManager, CRDControllers
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
@@ -30,7 +30,7 @@ async def running(store: Path, *, controllers: bool = True) -> AsyncIterator[Api
     cache = Cache(await SqliteDriver.open(store))
     await cache.start()
     registry = Registry(cache, V1_36)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     manager = ControllerManager(registry, grace=0)
     if controllers:
         await manager.start()

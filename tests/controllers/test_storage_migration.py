@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.controllers.storage_migration import StorageMigration, ended, is_open, started
+from crdkit.controllers.manager import CRDControllers
+from crdkit.controllers.storage_migration import StorageMigrationController, is_pending, mark_finished, mark_running
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
@@ -17,7 +18,7 @@ from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.conversion.doubles import FakeWebhook, conversion
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, until
 
 Json = Any
 MIGRATIONS = ("storagemigration.k8s.io", "v1beta1", "storageversionmigrations")
@@ -39,8 +40,8 @@ def webhook() -> FakeWebhook:
 async def migrating(cache: Cache, webhook: FakeWebhook) -> AsyncIterator[Api]:
     """Run a registry and the migration controller on an existing cache."""
     registry = Registry(cache, V1_36, conversion=ConverterFactory(webhook))
-    await registry.start()
-    controller = StorageMigration(registry, patience=0.05, visible=0.01)
+    await registry.start(CRDControllers(registry))
+    controller = StorageMigrationController(registry, discovery_timeout=0.05, min_duration=0.01)
     await controller.start()
     yield Api(registry)
     await controller.stop()
@@ -129,8 +130,7 @@ async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webho
     await switch(api)
     webhook.held["a"] = asyncio.Event()
     await create_migration(api)
-    while not webhook.asked:  # noqa: ASYNC110
-        await asyncio.sleep(0.001)
+    await until(lambda: webhook.asked)
     assert await crd_migration_status(api) == (["v1beta1", "v1"], "Migration m is running", 2)
     await switch(api, "v1beta1")
     webhook.held["a"].set()
@@ -164,8 +164,7 @@ async def test_migration_resumes_after_a_restart():
         await switch(api)
         webhook.held["b"] = asyncio.Event()
         await create_migration(api)
-        while webhook.converted[-1:] != ["b"]:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+        await until(lambda: webhook.converted[-1:] == ["b"])
         assert [item["type"] for item in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
             "Running"
         ]
@@ -173,7 +172,7 @@ async def test_migration_resumes_after_a_restart():
     async with migrating(cache, webhook) as api:
         assert await outcome(api) == [COMPLETED, SUCCEEDED]
         assert (await crd_migration_status(api))[0] == ["v1"]
-    assert [name for name in webhook.converted if name == "a"] == ["a"], "what is written anew stays so"
+    assert [name for name in webhook.converted if name == "a"] == ["a"], "a migrated object is not converted again"
     assert all(entry.value.startswith(b'{"apiVersion":"example.com/v1"') for entry in cache.list(KEY).entries)
     await cache.close()
 
@@ -215,7 +214,7 @@ async def test_resources_without_a_crd(api, group, resource, outcomes):
 
 async def test_deleted_migration_does_not_block_the_next(api):
     await create_migration(api)
-    await asyncio.sleep(0.01)
+    await until(lambda: b"Running" in api.registry.cache.get(StorageMigrationController.prefix + "m").value)
     assert (await api.ask("delete", "m", of=MIGRATIONS)).code == 200
     await create_migration(api, "next")
     assert await outcome(api, "next") == [COMPLETED, failed("resource does not exist in discovery")]
@@ -223,11 +222,11 @@ async def test_deleted_migration_does_not_block_the_next(api):
 
 def test_pending_migrations():
     new = {"metadata": {}, "status": {}}
-    assert is_open(new)
-    assert is_open(started(new, "now"))
-    assert not is_open(ended(started(new, "now"), "later", None))
-    assert not is_open(ended(new, "later", "why"))
-    assert not is_open({"metadata": {"deletionTimestamp": "now"}, "status": {}})
+    assert is_pending(new)
+    assert is_pending(mark_running(new, "now"))
+    assert not is_pending(mark_finished(mark_running(new, "now"), "later", None))
+    assert not is_pending(mark_finished(new, "later", "why"))
+    assert not is_pending({"metadata": {"deletionTimestamp": "now"}, "status": {}})
 
 
 @pytest.mark.parametrize(
@@ -290,7 +289,7 @@ async def test_status_validation(webhook, given, causes):
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     api = Api(registry)
     await create_migration(api)
     response = await status(api, **given)

@@ -1,4 +1,4 @@
-"""Keys that are due are looked at: each in one hand at a time, again where it failed, and by nobody when there are none."""
+"""Deduplication, concurrency, delays and retries in the work queue."""
 
 from __future__ import annotations
 
@@ -8,112 +8,102 @@ from collections import Counter
 import pytest
 
 from crdkit.controllers import work_queue
-from crdkit.controllers.work_queue import Work
+from crdkit.controllers.work_queue import WorkQueue
 from crdkit.storage.errors import Unavailable
+from crdkit.storage.fencing import fence, fenced
+from crdkit.storage.types import ABSENT, Precondition
 from tests.registry.conftest import until
 
 
-class Looks:
-    """Counts looks, which last until they are let go."""
+class Reconciler:
+    """Counts calls, which block until released and then raise the queued errors."""
 
-    def __init__(self) -> None:
-        self.counted: Counter[str] = Counter()
-        self.open = asyncio.Event()
-        self.under_way = self.most = 0
+    def __init__(self):
+        self.calls = Counter()
+        self.release = asyncio.Event()
+        self.errors = []
 
-    async def __call__(self, key: str) -> None:
-        self.counted[key] += 1
-        self.under_way += 1
-        self.most = max(self.most, self.under_way)
-        await self.open.wait()
-        self.under_way -= 1
-
-
-async def test_each_key_is_looked_at_once_and_then_nobody_works() -> None:
-    looks = Looks()
-    looks.open.set()
-    due = Work(looks, name="work", workers=3)
-    due.open()
-    due.add(f"/{number}" for number in range(100))
-    await until(lambda: not len(due))
-    await until(lambda: not due._workers)
-    assert set(looks.counted.values()) == {1}
-    assert len(looks.counted) == 100
-    due.add(("/late",))
-    await until(lambda: looks.counted["/late"] == 1)
-    await due.close()
+    async def __call__(self, key):
+        self.calls[key] += 1
+        self.preconditions = fenced(())
+        await self.release.wait()
+        if self.errors:
+            raise self.errors.pop()
 
 
-async def test_no_more_than_so_many_at_a_time() -> None:
-    looks = Looks()
-    due = Work(looks, name="work", workers=3)
-    due.open()
-    due.add(f"/{number}" for number in range(10))
-    await until(lambda: looks.under_way == 3)
-    looks.open.set()
-    await until(lambda: not len(due))
-    assert looks.most == 3
-    await due.close()
+@pytest.fixture
+def reconciler():
+    return Reconciler()
 
 
-async def test_a_key_added_while_it_is_looked_at_is_looked_at_again() -> None:
-    looks = Looks()
-    due = Work(looks, name="work", workers=3)
-    due.open()
-    due.add(("/a",))
-    await until(lambda: looks.under_way == 1)
-    due.add(("/a",))
-    due.add(("/a", "/b"))
-    await until(lambda: looks.under_way == 2)
-    assert looks.counted == {"/a": 1, "/b": 1}
-    looks.open.set()
-    await until(lambda: not len(due))
-    assert looks.counted == {"/a": 2, "/b": 1}
-    await due.close()
+@pytest.fixture
+async def queue(reconciler):
+    queue = WorkQueue(reconciler, name="test", workers=3)
+    yield queue
+    await queue.stop()
 
 
-async def test_nothing_happens_before_it_is_opened() -> None:
-    looks = Looks()
-    due = Work(looks, name="work", workers=3)
-    due.add(("/a",))
-    await asyncio.sleep(0)
-    assert not due._workers
-    due.open()
-    await until(lambda: looks.under_way == 1)
-    await due.close()
+async def test_each_key_is_processed_once_by_a_limited_number_of_workers(queue, reconciler):
+    queue.add(*"abcdeabcde")
+    await queue.drain()
+    assert not reconciler.calls
+    queue.start()
+    await until(lambda: reconciler.calls)
+    assert reconciler.calls == Counter("abc")
+    reconciler.release.set()
+    await queue.drain()
+    assert (reconciler.calls, len(queue)) == (Counter("abcde"), 0)
 
 
-@pytest.mark.parametrize(
-    ("error", "traced"), [(ValueError("not yet"), [True, False]), (Unavailable("not yet"), [False, False])]
-)
-async def test_what_failed_is_looked_at_again(
-    error: Exception, traced: list[bool], monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
-) -> None:
-    monkeypatch.setattr(work_queue, "FIRST_PAUSE", 0.001)
-    seen: list[str] = []
-
-    async def look(key: str) -> None:
-        seen.append(key)
-        if len(seen) < 3:
-            raise error
-
-    due = Work(look, name="work", workers=3)
-    due.open()
-    due.add(("/a",))
-    await until(lambda: len(seen) == 3)
-    await until(lambda: not len(due))
-    pauses = [record.getMessage() for record in caplog.records]
-    assert pauses == [f"/a is looked at again in {pause} seconds: not yet" for pause in ("0.001", "0.002")]
-    assert [bool(record.exc_info) for record in caplog.records] == traced
-    assert not due._failures
-    await due.close()
+async def test_key_added_during_processing_is_processed_once_more(queue, reconciler):
+    queue.start()
+    queue.add("a")
+    await until(lambda: reconciler.calls)
+    queue.add("a", "a", "b")
+    await until(lambda: reconciler.calls["b"])
+    assert reconciler.calls["a"] == 1
+    reconciler.release.set()
+    await queue.drain()
+    assert reconciler.calls == Counter("aab")
 
 
-async def test_closing_ends_what_is_under_way() -> None:
-    looks = Looks()
-    due = Work(looks, name="work", workers=3)
-    due.open()
-    due.add(("/a", "/b"))
-    await until(lambda: looks.under_way == 2)
-    await due.close()
-    assert not due._workers
+async def test_adding_a_key_cancels_its_delay(queue, reconciler):
+    reconciler.release.set()
+    queue.start()
+    queue.add_after("a", 3600)
+    await queue.drain()
+    assert (reconciler.calls["a"], len(queue)) == (0, 1)
+    queue.add("a")
+    await queue.drain()
+    assert (reconciler.calls["a"], len(queue)) == (1, 0)
+
+
+@pytest.mark.parametrize(("error", "has_traceback"), [(ValueError("not yet"), True), (Unavailable("not yet"), False)])
+async def test_failures_are_retried_with_backoff(queue, reconciler, error, has_traceback, monkeypatch, caplog):
+    monkeypatch.setattr(work_queue, "INITIAL_BACKOFF", 0.001)
+    reconciler.errors = [error, error]
+    reconciler.release.set()
+    queue.start()
+    queue.add("a")
+    await until(lambda: not len(queue))
+    assert caplog.messages == [f"test: retrying a in {delay} seconds: not yet" for delay in (0.001, 0.002)]
+    assert [bool(record.exc_info) for record in caplog.records] == [has_traceback, False]
+    assert not queue._backoff
+
+
+async def test_workers_inherit_the_fence_of_start(queue, reconciler):
+    leadership = Precondition("/leader", ABSENT)
+    with fence(leadership):
+        queue.start()
+    queue.add("a")
+    await until(lambda: reconciler.calls)
+    assert reconciler.preconditions == (leadership,)
+
+
+async def test_stop_cancels_running_and_delayed_work(queue, reconciler):
+    queue.start()
+    queue.add("a")
+    queue.add_after("b", 3600)
+    await until(lambda: reconciler.calls)
+    await queue.stop()
+    assert not len(queue)

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
@@ -167,7 +168,7 @@ async def running(kube: KubeVersion) -> AsyncIterator[Registry]:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube, controllers=False)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     yield registry
     await registry.stop()
     await cache.close()

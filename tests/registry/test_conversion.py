@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
@@ -50,7 +51,7 @@ async def serving(strategies: ConverterFactory) -> AsyncIterator[Api]:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36, controllers=False, conversion=strategies)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     yield Api(registry)
     await registry.stop()
     await cache.close()

@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33, V1_36
@@ -274,26 +275,21 @@ async def test_what_was_left_undone_is_taken_up_at_the_start() -> None:
     first = Registry(cache, V1_36)
     first.crds.start()
     api = Api(first)
-    first._chores.settle = _nothing  # type: ignore[method-assign]
     await api.ask("create", body=definition(), of=DEFINITIONS)
     assert (await api.ask("list")).code == 404
     await first.stop()
     second = Registry(cache, V1_36)
-    await second.start()
+    await second.start(CRDControllers(second))
     assert (await Api(second).ask("list")).code == 200
     await second.stop()
     await cache.close()
-
-
-async def _nothing() -> None:
-    return
 
 
 async def test_a_message_of_a_newer_client_is_read_without_what_is_unknown() -> None:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_33, controllers=False)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     newer = {**definition(), "status": {"observedGeneration": 0, "conditions": []}}
     message = {"type": "application/vnd.kubernetes.protobuf", "query": "fieldValidation=Strict", "of": DEFINITIONS}
     created = await Api(registry).ask("create", body=envelope.encode(newer), **message)

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
@@ -30,7 +31,7 @@ async def running(store: Path) -> AsyncIterator[Api]:
     cache = Cache(await SqliteDriver.open(store))
     await cache.start()
     registry = Registry(cache, V1_36)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     yield Api(registry)
     await registry.stop()
     await cache.close()

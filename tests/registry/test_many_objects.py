@@ -6,6 +6,7 @@ import statistics
 import time
 from collections.abc import Awaitable, Callable
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
@@ -25,7 +26,7 @@ async def filled(count: int) -> Api:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36, controllers=False)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     api = Api(registry)
     await api.define()
     await api.ask("create", body=kiln("first", spec={"heat": 1}))

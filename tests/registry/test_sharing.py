@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.resources.stored_values import StoredValueDecoder
@@ -38,7 +39,7 @@ async def apis(etcd: Etcd, request: pytest.FixtureRequest) -> AsyncIterator[list
         cache = Cache(driver)
         await cache.start()
         registries.append(Registry(cache, V1_36, controllers=False))
-    await asyncio.gather(*(registry.start() for registry in registries))
+    await asyncio.gather(*(registry.start(CRDControllers(registry)) for registry in registries))
     yield [Shared(registry) for registry in registries]
     for registry in registries:
         await registry.stop()

@@ -63,9 +63,9 @@ def live(server: Server) -> Counter[str]:
     """How many there are of all that is made for definitions, and of what is filed under them."""
     gc.collect()
     found = Counter(cls.__name__ for obj in gc.get_objects() for cls in WATCHED if isinstance(obj, cls))
-    registry = server._server.registry
+    registry: Any = server._server.registry
     found["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
-    found["cleanups"] = len(registry._chores._cleanups) + len(registry._chores._dirty)
+    found["cleanups"] = sum(len(controller.queue) for controller in registry._crd_controllers.controllers)
     found["stored"] = len(registry.cache)
     return found
 
@@ -110,8 +110,10 @@ def test_nothing_is_left_of_definitions_that_were_created_and_deleted() -> None:
             use(server, number)
         server.request("GET", "/openapi/v2")
         after = live(server)
-        collector = next(one for one in server._server._controllers._all if type(one).__name__ == "GarbageCollector")
-        assert (len(collector._index), len(collector._awaiting), len(collector._work)) == (0, 0, 0)
+        collector: Any = next(
+            one for one in server._server._controllers.controllers if type(one).__name__ == "GarbageCollector"
+        )
+        assert (len(collector._index), len(collector._waitlist), len(collector.queue)) == (0, 0, 0)
         series = server.request("GET", "/metrics").body.count("_request_total{")
     assert after == before
     assert 0 < series < SWEEP_EVERY + 100

@@ -479,23 +479,6 @@ async def test_leadership_passes_to_another_server(settings: EtcdSettings) -> No
         await cache.close()
 
 
-async def test_what_a_callback_begins_is_fenced_too(caches: list[Cache]) -> None:
-    here, there = caches
-    outcomes: asyncio.Queue[BaseException | None] = asyncio.Queue()
-    tasks: list[asyncio.Task[Revision]] = []
-
-    def begin(event: Event) -> None:
-        if event.key == "/registry/asked":
-            task = asyncio.create_task(here.put("/registry/done", b"", expected=ABSENT))
-            task.add_done_callback(lambda done: outcomes.put_nowait(done.exception()))
-            tasks.append(task)
-
-    with fence(Precondition("/registry/key", Revision(1))):
-        here.subscribe("", begin)
-    await there.put("/registry/asked", b"", expected=ABSENT)
-    assert isinstance(await outcomes.get(), FenceLost)
-
-
 # Endpoints
 
 

@@ -1,0 +1,1 @@
+"""Controllers: background reconciliation of CRDs, namespaces, owner references, roles and migrations."""

@@ -1,41 +1,51 @@
-"""All controllers together: what runs beside the registry unless a server is told to do without."""
+"""The two sets of controllers: the API server's own, and those of kube-controller-manager."""
 
 from __future__ import annotations
 
-from typing import Protocol
-
-from crdkit.controllers import namespaces
+from crdkit.controllers.controller import Controller
+from crdkit.controllers.crd_finalizer import CRDFinalizer
+from crdkit.controllers.crd_status import CRDStatusController
 from crdkit.controllers.garbage_collection.collector import GarbageCollector
-from crdkit.controllers.namespaces import NamespaceController
-from crdkit.controllers.role_aggregation import RoleAggregation
-from crdkit.controllers.storage_migration import StorageMigration
+from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS, NamespaceController
+from crdkit.controllers.role_aggregation import RoleAggregationController
+from crdkit.controllers.storage_migration import StorageMigrationController
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import MIGRATION
 
 
-class Controller(Protocol):
-    """Does what follows from writes, from its start until it is stopped."""
-
-    async def start(self) -> None: ...
-    async def stop(self) -> None: ...
-
-
-class ControllerManager:
-    """Started after the registry, stopped before it. ``grace`` is how long a deleted namespace is left as it is."""
-
-    def __init__(self, registry: Registry, *, grace: float = namespaces.DELETION_GRACE_SECONDS) -> None:
-        self._all: list[Controller] = [
-            NamespaceController(registry, grace=grace),
-            RoleAggregation(registry),
-            GarbageCollector(registry),
-        ]
-        if registry.find(MIGRATION.group, MIGRATION.version, MIGRATION.plural) is not None:
-            self._all.append(StorageMigration(registry))
+class _ControllerSet:
+    def __init__(self, *controllers: Controller) -> None:
+        self.controllers = list(controllers)
 
     async def start(self) -> None:
-        for controller in self._all:
+        """Start every controller."""
+        for controller in self.controllers:
             await controller.start()
 
     async def stop(self) -> None:
-        for controller in self._all:
+        """Stop every controller."""
+        for controller in self.controllers:
             await controller.stop()
+
+
+class CRDControllers(_ControllerSet):
+    """The CRD naming, establishing and finalizer controllers. Every server runs them, through `Registry.start`."""
+
+    def __init__(self, registry: Registry) -> None:
+        self._status = CRDStatusController(registry)
+        super().__init__(self._status, CRDFinalizer(registry))
+
+    async def sync(self) -> None:
+        """Wait until the status of every CRD is up to date, so that a new CRD is served once its creation returns."""
+        await self._status.sync()
+
+
+class ControllerManager(_ControllerSet):
+    """The controllers that ``--no-controllers`` disables. ``grace`` is the delay before emptying a namespace."""
+
+    def __init__(self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS) -> None:
+        super().__init__(
+            NamespaceController(registry, grace=grace), RoleAggregationController(registry), GarbageCollector(registry)
+        )
+        if MIGRATION in registry.kinds():
+            self.controllers.append(StorageMigrationController(registry))

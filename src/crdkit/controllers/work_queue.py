@@ -1,11 +1,12 @@
-"""What controllers have to look at: keys, each in one hand at a time, looked at again where that failed."""
+"""A deduplicating work queue. One worker handles a key at a time; failures are retried with exponential backoff."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 from collections import OrderedDict
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable
+from contextvars import Context, copy_context
 from typing import Final
 
 from crdkit.meta.status import StatusError
@@ -13,96 +14,100 @@ from crdkit.storage.errors import StorageError
 
 logger = logging.getLogger(__name__)
 
-FIRST_PAUSE: Final = 0.25
-LONGEST_PAUSE: Final = 1000.0
-"""Seconds before a key is looked at again: each failure doubles them, up to the longest (as client-go's work queues do)."""
+INITIAL_BACKOFF: Final = 0.25
+MAX_BACKOFF: Final = 1000.0
+MAX_STORAGE_BACKOFF: Final = 5.0
+"""Seconds. Lower than `MAX_BACKOFF`, so that controllers resume soon after a storage outage."""
 
 
-class Work:
-    """Keys that are due, and a few tasks that look at them. Without keys there are no tasks.
+class WorkQueue:
+    """Calls ``reconcile`` for each added key, in up to ``workers`` tasks that only exist while there is work."""
 
-    A key that is added while it is looked at is looked at once more. Nothing happens before `open`.
-    """
-
-    def __init__(self, look: Callable[[str], Awaitable[None]], *, name: str, workers: int) -> None:
-        self._look, self._name = look, name
-        self._most = workers
-        self._due: OrderedDict[str, None] = OrderedDict()
-        self._busy: set[str] = set()
-        self._again: set[str] = set()
-        self._failures: dict[str, int] = {}
+    def __init__(self, reconcile: Callable[[str], Awaitable[None]], *, name: str, workers: int) -> None:
+        self._reconcile, self._name, self._max_workers = reconcile, name, workers
+        self._ready: OrderedDict[str, None] = OrderedDict()
+        self._processing: set[str] = set()
+        self._dirty: set[str] = set()
+        self._backoff: dict[str, float] = {}
         self._timers: dict[str, asyncio.TimerHandle] = {}
         self._workers: set[asyncio.Task[None]] = set()
-        self._is_open = False
+        self._context: Context | None = None
 
     def __len__(self) -> int:
-        """How many keys are due, under way, or waiting for another attempt."""
-        return len(self._due) + len(self._busy) + len(self._timers)
+        """Return the number of keys that are ready, being processed or delayed."""
+        return len(self._ready) + len(self._processing) + len(self._timers)
 
-    def open(self) -> None:
-        self._is_open = True
-        self._employ()
+    def start(self) -> None:
+        """Start processing. Workers inherit this caller's context, and so its storage fence, whoever adds a key."""
+        self._context = copy_context()
+        self._spawn_workers()
 
-    async def close(self) -> None:
-        self._is_open = False
-        for timer in self._timers.values():
+    async def stop(self) -> None:
+        """Cancel all running and delayed work."""
+        self._context = None
+        for worker in self._workers:
+            worker.cancel()
+        await asyncio.gather(*self._workers, return_exceptions=True)
+        self._workers.clear()
+        for key in list(self._timers):
+            self._cancel_timer(key)
+
+    def add(self, *keys: str) -> None:
+        """Queue keys now, cancelling any delay. A key that is being processed is processed once more afterwards."""
+        for key in keys:
+            self._cancel_timer(key)
+            if key in self._processing:
+                self._dirty.add(key)
+            else:
+                self._ready[key] = None
+        self._spawn_workers()
+
+    def add_after(self, key: str, seconds: float) -> None:
+        """Queue a key after a delay, replacing any earlier delay."""
+        self._cancel_timer(key)
+        self._timers[key] = asyncio.get_running_loop().call_later(seconds, self.add, key)
+
+    async def drain(self) -> None:
+        """Wait until no key is ready or being processed. Delayed keys, including failed ones, are not waited for."""
+        while self._workers:
+            await asyncio.wait(self._workers)
+
+    def _cancel_timer(self, key: str) -> None:
+        if timer := self._timers.pop(key, None):
             timer.cancel()
-        self._timers.clear()
-        tasks = list(self._workers)
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
 
-    def add(self, keys: Iterable[str]) -> None:
-        """Have keys looked at; many cost little more than one."""
-        due = dict.fromkeys(keys)
-        for key in due.keys() & self._busy:
-            self._again.add(key)
-            del due[key]
-        for key in due.keys() & self._timers.keys():
-            self._timers.pop(key).cancel()
-        self._due.update(due)
-        self._employ()
-
-    def _employ(self) -> None:
-        """Have as many workers as there are keys for them, those that are busy not counted."""
-        while self._is_open and len(self._workers) < min(self._most, len(self._busy) + len(self._due)):
-            task = asyncio.create_task(self._work(), name=self._name)
-            self._workers.add(task)
+    def _spawn_workers(self) -> None:
+        needed = min(self._max_workers, len(self._processing) + len(self._ready))
+        while self._context is not None and len(self._workers) < needed:
+            self._workers.add(asyncio.create_task(self._work(), name=self._name, context=self._context.copy()))
 
     async def _work(self) -> None:
         task = asyncio.current_task()
         assert task is not None
         try:
-            while self._due:
-                key, _ = self._due.popitem(last=False)
-                await self._attempt(key)
-                await asyncio.sleep(0)  # most looks find nothing to do, and others want to run
+            while self._ready:
+                await self._process(self._ready.popitem(last=False)[0])
+                await asyncio.sleep(0)  # a reconcile with nothing to do never yields
         finally:
-            self._workers.discard(task)  # at once: who adds a key from now on needs another worker
+            self._workers.discard(task)  # not in a done callback: the next add must already spawn a worker
 
-    async def _attempt(self, key: str) -> None:
-        self._busy.add(key)
+    async def _process(self, key: str) -> None:
+        self._processing.add(key)
         try:
-            await self._look(key)
-            self._failures.pop(key, None)
-        except Exception as error:  # noqa: BLE001 (whatever it was, the key is looked at again)
+            await self._reconcile(key)
+            self._backoff.pop(key, None)
+        except Exception as error:  # noqa: BLE001 (logged and retried)
             self._retry(key, error)
         finally:
-            self._busy.discard(key)
-        if key in self._again:
-            self._again.discard(key)
-            self.add((key,))
+            self._processing.discard(key)
+        if key in self._dirty:
+            self._dirty.discard(key)
+            self.add(key)
 
     def _retry(self, key: str, error: Exception) -> None:
-        failures = self._failures[key] = self._failures.get(key, 0) + 1
-        pause = min(FIRST_PAUSE * 2 ** min(failures - 1, 30), LONGEST_PAUSE)
-        unexpected = not isinstance(error, StorageError | StatusError)
-        logger.warning(
-            "%s is looked at again in %g seconds: %s", key, pause, error, exc_info=unexpected and failures == 1
-        )
-        self._timers[key] = asyncio.get_running_loop().call_later(pause, self._due_again, key)
-
-    def _due_again(self, key: str) -> None:
-        self._timers.pop(key, None)
-        self.add((key,))
+        previous = self._backoff.get(key)
+        limit = MAX_STORAGE_BACKOFF if isinstance(error, StorageError) else MAX_BACKOFF
+        delay = self._backoff[key] = min(2 * previous, limit) if previous else INITIAL_BACKOFF
+        with_traceback = not previous and not isinstance(error, StorageError | StatusError)
+        logger.warning("%s: retrying %s in %g seconds: %s", self._name, key, delay, error, exc_info=with_traceback)
+        self.add_after(key, delay)

@@ -166,6 +166,10 @@ class Resource(ABC):
 
     # Lifecycle
 
+    def cached_keys(self) -> list[str]:
+        """Return the storage keys for which anything is cached."""
+        return [*self.serializations.cached_keys(), *self.labels]
+
     def forget(self, key: str) -> None:
         """Drop what is cached for a deleted object."""
         self.serializations.forget(key)

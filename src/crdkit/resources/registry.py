@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Final, TypeAlias
+from typing import Final, Protocol, TypeAlias
 
 from crdkit.admission.admission import Admission
 from crdkit.auth.access_control import AccessControl
@@ -13,8 +14,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.admission import AdmissionChain
-from crdkit.registry.definitionchores import DefinitionChores
-from crdkit.registry.encoding.cache_sweeper import Forgetting
+from crdkit.registry.encoding.cache_sweeper import sweep_periodically
 from crdkit.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.registry.handlers.action import ActionEndpoint, perform_action
 from crdkit.registry.handlers.list_options import list_options
@@ -45,6 +45,19 @@ _RESOURCE_HANDLERS: Final[Mapping[str, _Handler]] = {
     "list": lambda store, endpoint, request: listing.list_(store, endpoint.resource, request),
     "watch": lambda store, endpoint, request: watch.watch(store, endpoint.resource, request),
 }
+
+
+class CRDReconciler(Protocol):
+    """The controllers that establish and finalize CRDs: `crdkit.controllers.manager.CRDControllers`."""
+
+    async def start(self) -> None:
+        """Start the controllers."""
+
+    async def sync(self) -> None:
+        """Wait until the status of every CRD is up to date."""
+
+    async def stop(self) -> None:
+        """Stop the controllers."""
 
 
 class Registry:
@@ -78,25 +91,32 @@ class Registry:
             cache, kube, conversion.caller, self.access_control.authorizer, source=Params(cache, self.find_kind)
         )
         self.store = Store(self, kube, AdmissionChain(self.admission, AdmissionPlugins(self).for_endpoint))
-        self._forgetting = Forgetting(cache, lambda _: [*self.builtin(), *self.crds.active_resources()])
-        self._chores = DefinitionChores(self.store, self.crds, self.crd_resource)
+        self._crd_controllers: CRDReconciler | None = None
+        self._sweeper: asyncio.Task[None] | None = None
 
     def _create_resource(self, kind: BuiltinKind) -> BuiltinResource:
         return self.crd_resource if kind.kind == self.crd_resource.info.kind else BuiltinResource(kind, self.kube)
 
-    async def start(self) -> None:
-        """Load the stored CRDs and admission configuration, and create the bootstrap objects."""
+    async def start(self, crd_controllers: CRDReconciler) -> None:
+        """Load the stored CRDs and admission configuration, create the bootstrap objects and start background work."""
         self.crds.start()
         self.admission.configurations.start()
         await create_bootstrap_objects(self, self.kube, self.resource_of)
-        await self._chores.start()
+        self._crd_controllers = crd_controllers
+        await crd_controllers.start()
+        await crd_controllers.sync()
+        sweeping = sweep_periodically(self.cache, lambda: [*self.builtin(), *self.crds.active_resources()])
+        self._sweeper = asyncio.create_task(sweeping, name="cache sweeper")
 
     async def stop(self) -> None:
         """Stop background work and end all watches."""
-        await self._chores.stop()
+        if self._sweeper is not None:
+            self._sweeper.cancel()
+            await asyncio.wait([self._sweeper])
+        if self._crd_controllers is not None:
+            await self._crd_controllers.stop()
         self.crds.stop()
         self.admission.configurations.stop()
-        self._forgetting.close()
         for resource in self._builtin.values():
             resource.close()
 
@@ -149,8 +169,9 @@ class Registry:
             with contextlib.suppress(ResourceChanged):
                 endpoint = self._route(request)
                 response = await self._dispatch(endpoint, request)
-                if endpoint.resource is self.crd_resource and isinstance(response, Response):
-                    await self._chores.settle()
+                wrote_crd = endpoint.resource is self.crd_resource and request.verb not in ("get", "list", "watch")
+                if wrote_crd and self._crd_controllers is not None:
+                    await self._crd_controllers.sync()
                 return response
         message = "the resource's CRD or namespace keeps changing; please try again"
         raise StatusError(failure(503, "ServiceUnavailable", message))

@@ -17,7 +17,7 @@ from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.rule_resolver import RuleResolver
 from crdkit.auth.user import MASTERS, User
-from crdkit.controllers.manager import ControllerManager
+from crdkit.controllers.manager import ControllerManager, CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
@@ -116,7 +116,7 @@ class Server:
             conversion=ConverterFactory(caller, settings.conversion_batch_size),
             apis=settings.apis,
         )
-        await self.registry.start()
+        await self.registry.start(CRDControllers(self.registry))
         on_close(self.registry.stop)
         if settings.controllers:
             self._controllers = create_controllers(self.registry, driver, grace=settings.namespace_grace)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
+from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -86,7 +87,7 @@ async def _create_samples(kube: KubeVersion) -> None:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     try:
         await registry.handle(_create_request("customresourcedefinitions", _CRD))
         await registry.handle(_create_request("samples", _OBJECT))

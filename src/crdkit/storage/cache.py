@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Iterable
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
@@ -142,6 +142,10 @@ class Cache:
             raise Corrupted(self._unreadable[key])
         return self._entries.get(key)
 
+    def missing(self, keys: Iterable[str]) -> set[str]:
+        """Return those of ``keys`` that do not exist."""
+        return {key for key in keys if key not in self._entries}
+
     def require_readable(self, prefix: str) -> None:
         """Raise `Corrupted` if a value under ``prefix`` is unreadable, so that `list` would be incomplete or stale."""
         for key, message in self._unreadable.items():
@@ -251,7 +255,6 @@ class Cache:
 
         The callback runs before any reader sees the change, so it can maintain an index. It must be quick.
         """
-        callback = fencing.carried(callback)
         self._callbacks.add(prefix, callback)
         return lambda: self._callbacks.discard(prefix, callback)
 

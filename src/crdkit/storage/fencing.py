@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from contextvars import ContextVar, copy_context
+from contextvars import ContextVar
 from typing import Final
 
 from crdkit.storage.errors import StorageError
-from crdkit.storage.types import Conflict, Event, Precondition
+from crdkit.storage.types import Conflict, Precondition
 
 _fence: Final[ContextVar[Precondition | None]] = ContextVar("fence", default=None)
 
@@ -41,11 +41,3 @@ def check(conflict: Conflict) -> None:
     precondition = _fence.get()
     if precondition is not None and conflict.key == precondition.key:
         raise FenceLost from conflict
-
-
-def carried(callback: Callable[[Event], object]) -> Callable[[Event], object]:
-    """A callback that is called within the fence that stands now."""
-    if _fence.get() is None:
-        return callback
-    context = copy_context()
-    return lambda event: context.run(callback, event)

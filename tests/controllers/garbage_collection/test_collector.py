@@ -10,10 +10,9 @@ import pytest
 
 from crdkit.controllers import work_queue
 from crdkit.controllers.garbage_collection.collector import USER, GarbageCollector
-from crdkit.meta.status import forbidden
-from crdkit.registry.handlers import delete as deletion
+from crdkit.meta.status import bad_request
 from crdkit.resources.registry import Registry
-from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, definition, kiln, kube, registry
+from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln, kube, registry
 
 __all__ = ["kube", "registry"]
 
@@ -314,7 +313,7 @@ async def test_owner_of_an_unknown_kind_is_checked_once_it_is_served(cluster: Cl
     await cluster.api.ask("create", body=other, of=DEFINITIONS)
     assert await cluster.remaining() == ["b"]
     await cluster.delete("b")
-    assert len(cluster.collector._awaiting) == 0
+    assert len(cluster.collector._waitlist) == 0
 
 
 async def test_crd_deletion_cascades_to_dependents(cluster: Cluster) -> None:
@@ -349,16 +348,19 @@ async def test_pending_work_is_found_at_start(cluster: Cluster, registry: Regist
 
 
 async def test_rejected_deletion_is_retried(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(work_queue, "FIRST_PAUSE", 0.001)
+    monkeypatch.setattr(work_queue, "INITIAL_BACKOFF", 0.001)
     attempts: list[str] = []
 
-    async def reject_twice(store: Any, resource: Any, request: Any, options: Any, obj: Any) -> None:
-        if request.user is USER:
-            attempts.append(obj["metadata"]["name"])
-            if len(attempts) < 3:
-                raise forbidden(resource.about, obj["metadata"]["name"], "not now")
+    handle = cluster.api.registry.handle
 
-    monkeypatch.setattr(deletion, "admit_deletion", reject_twice)
+    async def reject_twice(request: Any) -> Any:
+        if request.user is USER:
+            attempts.append(request.name)
+            if len(attempts) < 3:
+                raise bad_request("not now")
+        return await handle(request)
+
+    monkeypatch.setattr(cluster.api.registry, "handle", reject_twice)
     await cluster.create("b", await cluster.create("a"))
     await cluster.delete("a")
     assert await cluster.remaining() == []
@@ -371,7 +373,7 @@ async def test_no_state_is_kept_without_owner_references(cluster: Cluster) -> No
         await cluster.delete(f"a{number}")
     await cluster.wait_until_idle()
     collector = cluster.collector
-    assert (len(collector._index), len(collector._awaiting), collector._reported, collector._work._workers) == (
+    assert (len(collector._index), len(collector._waitlist), collector._reported, collector.queue._workers) == (
         0,
         0,
         {},
@@ -382,9 +384,23 @@ async def test_no_state_is_kept_without_owner_references(cluster: Cluster) -> No
 async def test_events_are_ignored(cluster: Cluster) -> None:
     involved = {"kind": "Kiln", "namespace": "default", "name": "x"}
     metadata = {
-        "name": "told",
+        "name": "event",
         "ownerReferences": [{"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "name": "ghost", "uid": GHOST}],
     }
     body = {"apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": involved}
     assert (await cluster.api.ask("create", body=body, of=EVENTS, namespace="default")).code == 201
-    assert await cluster.remaining(of=EVENTS, namespace="default") == ["told"]
+    assert await cluster.remaining(of=EVENTS, namespace="default") == ["event"]
+
+
+async def test_orphaning_waits_until_the_dependents_are_served_again(cluster: Cluster) -> None:
+    async def set_served(served: bool) -> None:
+        patch = [{"op": "replace", "path": "/spec/versions/0/served", "value": served}]
+        assert (await cluster.api.ask("patch", f"kilns.{GROUP}", patch, type=JSON_PATCH, of=DEFINITIONS)).code == 200
+
+    await cluster.create("b", await cluster.create("a", of=CONFIG_MAPS))
+    await set_served(False)
+    await cluster.api.ask("delete", "a", query="propagationPolicy=Orphan", of=CONFIG_MAPS, namespace="default")
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["a"]
+    await set_served(True)
+    assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
+    assert "ownerReferences" not in await cluster.metadata("b")

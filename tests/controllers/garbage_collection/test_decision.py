@@ -11,15 +11,15 @@ from crdkit.controllers.garbage_collection.decision import (
     Decision,
     Delete,
     Dependents,
-    Finish,
     Owner,
-    Release,
-    Standing,
+    OwnerState,
+    RemoveFinalizer,
+    RemoveOwners,
     decide,
 )
 
 A, B, C = "a", "b", "c"
-LIVING, WAITING, ABSENT, IMPOSSIBLE = Standing.LIVING, Standing.WAITING, Standing.ABSENT, Standing.IMPOSSIBLE
+PRESENT, WAITING, ABSENT, INVALID = OwnerState.PRESENT, OwnerState.WAITING, OwnerState.ABSENT, OwnerState.INVALID
 
 NONE = Dependents()
 SOME = Dependents(some=True)
@@ -27,7 +27,7 @@ BLOCKED = Dependents(some=True, blocking=True)
 CYCLE = Dependents(some=True, blocking=True, waiting=True)
 
 
-def owned(*states: Standing) -> list[Owner]:
+def owned(*states: OwnerState) -> list[Owner]:
     return [Owner(uid, state) for uid, state in zip((A, B, C), states, strict=False)]
 
 
@@ -37,27 +37,27 @@ def owned(*states: Standing) -> list[Owner]:
         # No owners, or all present
         ((), NONE, KEEP),
         ((), BLOCKED, KEEP),
-        ((LIVING,), NONE, KEEP),
-        ((LIVING, LIVING), SOME, KEEP),
+        ((PRESENT,), NONE, KEEP),
+        ((PRESENT, PRESENT), SOME, KEEP),
         # All owners absent
         ((ABSENT,), NONE, Delete()),
         ((ABSENT, ABSENT), BLOCKED, Delete()),
         # Some owners present
-        ((ABSENT, LIVING), NONE, Release(frozenset((A,)))),
-        ((LIVING, ABSENT, WAITING), NONE, Release(frozenset((B, C)))),
-        ((LIVING, WAITING), CYCLE, Release(frozenset((B,)))),
+        ((ABSENT, PRESENT), NONE, RemoveOwners(frozenset((A,)))),
+        ((PRESENT, ABSENT, WAITING), NONE, RemoveOwners(frozenset((B, C)))),
+        ((PRESENT, WAITING), CYCLE, RemoveOwners(frozenset((B,)))),
         # An owner in foreground deletion
         ((WAITING,), NONE, Delete()),
         ((WAITING,), SOME, Delete("Foreground")),
         ((WAITING, ABSENT), BLOCKED, Delete("Foreground")),
         ((WAITING,), CYCLE, Delete("Foreground", unblock=True)),
         # Invalid references
-        ((IMPOSSIBLE,), NONE, KEEP),
-        ((ABSENT, IMPOSSIBLE), NONE, KEEP),
-        ((LIVING, ABSENT, IMPOSSIBLE), NONE, KEEP),
+        ((INVALID,), NONE, KEEP),
+        ((ABSENT, INVALID), NONE, KEEP),
+        ((PRESENT, ABSENT, INVALID), NONE, KEEP),
     ],
 )
-def test_live_object(owners: tuple[Standing, ...], dependents: Dependents, expected: Decision) -> None:
+def test_live_object(owners: tuple[OwnerState, ...], dependents: Dependents, expected: Decision) -> None:
     assert decide({"name": "it"}, owned(*owners), dependents) == expected
 
 
@@ -66,16 +66,16 @@ def test_live_object(owners: tuple[Standing, ...], dependents: Dependents, expec
     [
         (None, NONE, KEEP),
         (["example.com/hold"], BLOCKED, KEEP),
-        (["foregroundDeletion"], NONE, Finish("foregroundDeletion")),
-        (["example.com/hold", "foregroundDeletion"], SOME, Finish("foregroundDeletion")),
+        (["foregroundDeletion"], NONE, RemoveFinalizer("foregroundDeletion")),
+        (["example.com/hold", "foregroundDeletion"], SOME, RemoveFinalizer("foregroundDeletion")),
         (["foregroundDeletion"], BLOCKED, KEEP),
-        (["orphan"], NONE, Finish("orphan", orphan=True)),
-        (["orphan"], BLOCKED, Finish("orphan", orphan=True)),
+        (["orphan"], NONE, RemoveFinalizer("orphan", orphan=True)),
+        (["orphan"], BLOCKED, RemoveFinalizer("orphan", orphan=True)),
     ],
 )
-@pytest.mark.parametrize("owners", [(), (LIVING,), (ABSENT,), (WAITING,), (IMPOSSIBLE,)])
+@pytest.mark.parametrize("owners", [(), (PRESENT,), (ABSENT,), (WAITING,), (INVALID,)])
 def test_terminating_object(
-    finalizers: Any, dependents: Dependents, expected: Decision, owners: tuple[Standing, ...]
+    finalizers: Any, dependents: Dependents, expected: Decision, owners: tuple[OwnerState, ...]
 ) -> None:
     metadata = {"name": "it", "deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": finalizers}
     assert decide(metadata, owned(*owners), dependents) == expected

@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 
-from crdkit.controllers.garbage_collection.awaiting import Awaiting
 from crdkit.controllers.garbage_collection.decision import Dependents
-from crdkit.controllers.garbage_collection.index import Index
+from crdkit.controllers.garbage_collection.index import DependencyIndex
+from crdkit.controllers.garbage_collection.waitlist import CRDWaitlist
 
 
 @pytest.fixture
-def index() -> Index:
-    return Index()
+def index() -> DependencyIndex:
+    return DependencyIndex()
 
 
 def metadata(
@@ -28,13 +28,13 @@ def metadata(
     return result
 
 
-def test_object_with_owners_is_enqueued(index: Index) -> None:
+def test_object_with_owners_is_enqueued(index: DependencyIndex) -> None:
     assert list(index.put("/a", metadata("A"))) == []
     assert list(index.put("/b", metadata("B", "A"))) == ["/b"]
-    assert (index.dependents("A"), index.about("A")) == (["/b"], Dependents(some=True, blocking=True))
+    assert (index.dependents("A"), index.summary("A")) == (["/b"], Dependents(some=True, blocking=True))
 
 
-def test_deleted_owner_enqueues_its_dependents(index: Index) -> None:
+def test_deleted_owner_enqueues_its_dependents(index: DependencyIndex) -> None:
     index.put("/b", metadata("B", "A"))
     index.put("/c", metadata("C", "A", "X"))
     assert list(index.remove("/a", "A")) == ["/b", "/c"]
@@ -44,19 +44,19 @@ def test_deleted_owner_enqueues_its_dependents(index: Index) -> None:
     assert not index.saw_deletion("A")
 
 
-def test_foreground_deletion_enqueues_owner_and_dependents(index: Index) -> None:
+def test_foreground_deletion_enqueues_owner_and_dependents(index: DependencyIndex) -> None:
     index.put("/b", metadata("B", "A"))
     assert sorted(index.put("/a", metadata("A", waiting=True))) == ["/a", "/b"]
     assert list(index.put("/a", metadata("A", waiting=True))) == []
 
 
 @pytest.mark.parametrize("change", ["gone", "released", "unblocked"])
-def test_owner_is_enqueued_when_unblocked(index: Index, change: str) -> None:
+def test_owner_is_enqueued_when_unblocked(index: DependencyIndex, change: str) -> None:
     for key, uid in (("/b", "B"), ("/c", "C")):
         index.put(key, metadata(uid, "A"))
     index.put("/a", metadata("A", waiting=True))
     index.remove("/b", "B")
-    assert index.about("A").blocking
+    assert index.summary("A").blocking
     if change == "gone":
         due = index.remove("/c", "C")
     elif change == "released":
@@ -64,22 +64,22 @@ def test_owner_is_enqueued_when_unblocked(index: Index, change: str) -> None:
     else:
         due = index.put("/c", metadata("C", "A", blocking=False))
     assert "/a" in due
-    assert not index.about("A").blocking
+    assert not index.summary("A").blocking
 
 
-def test_blocking_cycle_is_detected(index: Index) -> None:
+def test_blocking_cycle_is_detected(index: DependencyIndex) -> None:
     index.put("/a", metadata("A", "B", waiting=True))
-    assert not index.about("A").waiting
+    assert not index.summary("A").waiting
     index.put("/b", metadata("B", "A"))
-    assert index.about("B").waiting
+    assert index.summary("B").waiting
 
 
-def test_orphaning_owner_is_enqueued_on_every_write(index: Index) -> None:
+def test_orphaning_owner_is_enqueued_on_every_write(index: DependencyIndex) -> None:
     for _ in range(2):
         assert list(index.put("/a", metadata("A", orphaning=True))) == ["/a"]
 
 
-def test_removing_the_finalizer_ends_foreground_deletion(index: Index) -> None:
+def test_removing_the_finalizer_ends_foreground_deletion(index: DependencyIndex) -> None:
     index.put("/a", metadata("A", waiting=True))
     index.put("/b", metadata("B", "A"))
     assert sorted(index.put("/a", metadata("A"))) == ["/b"]
@@ -87,15 +87,15 @@ def test_removing_the_finalizer_ends_foreground_deletion(index: Index) -> None:
     assert not len(index)
 
 
-def test_an_object_that_owns_itself_leaves_nothing_behind(index: Index) -> None:
+def test_an_object_that_owns_itself_leaves_nothing_behind(index: DependencyIndex) -> None:
     index.put("/a", metadata("A", "A"))
     index.put("/a", metadata("A", "A", waiting=True))
-    assert index.about("A") == Dependents(some=True, blocking=True, waiting=True)
+    assert index.summary("A") == Dependents(some=True, blocking=True, waiting=True)
     index.remove("/a", "A")
     assert not len(index)
 
 
-def test_random_writes_match_a_recount_and_leave_nothing(index: Index) -> None:
+def test_random_writes_match_a_recount_and_leave_nothing(index: DependencyIndex) -> None:
     rng = random.Random(7)
     objects: dict[str, dict[str, Any]] = {}
     for _ in range(3000):
@@ -115,7 +115,7 @@ def test_random_writes_match_a_recount_and_leave_nothing(index: Index) -> None:
             }
             blocking = any(obj["ownerReferences"][0]["blockOwnerDeletion"] for obj in found.values())
             waiting = any("deletionTimestamp" in obj for obj in found.values())
-            assert index.about(owner) == Dependents(some=bool(found), blocking=blocking, waiting=waiting)
+            assert index.summary(owner) == Dependents(some=bool(found), blocking=blocking, waiting=waiting)
             assert sorted(index.dependents(owner)) == [f"/{key}" for key in sorted(found)]
     for uid in objects:
         index.remove(f"/{uid}", uid)
@@ -123,12 +123,12 @@ def test_random_writes_match_a_recount_and_leave_nothing(index: Index) -> None:
 
 
 def test_keys_waiting_for_a_crd_are_released_once() -> None:
-    awaiting = Awaiting()
-    awaiting.add("example.com", "/a")
-    awaiting.add("example.com", "/b")
-    awaiting.add("example.org", "/a")
-    awaiting.remove("/b")
-    assert list(awaiting.take("example.com")) == ["/a"]
-    assert list(awaiting.take("example.com")) == []
-    awaiting.remove("/a")
-    assert (list(awaiting.take("example.org")), len(awaiting)) == ([], 0)
+    waitlist = CRDWaitlist()
+    waitlist.add("example.com", "/a")
+    waitlist.add("example.com", "/b")
+    waitlist.add("example.org", "/a")
+    waitlist.remove("/b")
+    assert list(waitlist.take("example.com")) == ["/a"]
+    assert list(waitlist.take("example.com")) == []
+    waitlist.remove("/a")
+    assert (list(waitlist.take("example.org")), len(waitlist)) == ([], 0)

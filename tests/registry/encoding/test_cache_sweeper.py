@@ -1,43 +1,21 @@
-"""What is remembered of objects goes a while after they do."""
+"""Eviction of deleted objects from the read caches."""
 
 from __future__ import annotations
 
-import pytest
-
+from crdkit.meta.version import DEFAULT
 from crdkit.registry.encoding import cache_sweeper
-from tests.registry.conftest import Api, kiln
+from tests.registry.conftest import Api, kiln, running, until
 
 
-async def test_how_a_deleted_object_was_answered_is_forgotten_a_while_after(
-    api: Api, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(cache_sweeper, "KEPT", 3)
-    await api.define()
-    resource = api.registry.find("example.com", "v1", "kilns")
-    assert resource is not None
-    for number in range(6):
-        await api.ask("create", body=kiln(f"a{number}", metadata={"labels": {"a": "b"}}))
-        await api.ask("list", query="labelSelector=a%3Db")
-    await api.ask("get", "a5")
-    for number in range(5):
-        await api.ask("delete", f"a{number}")
-    keys = [f"/registry/example.com/kilns/default/a{number}" for number in (2, 3, 4, 5)]
-    assert sorted(resource.serializations.cached_keys()) == keys
-    assert sorted(resource.labels) == keys
-
-
-async def test_one_that_was_created_again_is_not(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(cache_sweeper, "KEPT", 0)
-    await api.define()
-    await api.ask("create", body=kiln())
-    await api.ask("delete", "a")
-    await api.ask("create", body=kiln())
-    await api.ask("create", body=kiln("b"))
-    monkeypatch.setattr(cache_sweeper, "KEPT", 1)
-    await api.ask("delete", "b")
-    resource = api.registry.find("example.com", "v1", "kilns")
-    assert resource is not None
-    assert list(resource.serializations.cached_keys()) == [
-        "/registry/example.com/kilns/default/a",
-        "/registry/example.com/kilns/default/b",
-    ]
+async def test_objects_encoded_after_their_deletion_are_evicted(monkeypatch):
+    monkeypatch.setattr(cache_sweeper, "INTERVAL_SECONDS", 0.001)
+    async with running(DEFAULT) as registry:
+        api = Api(registry)
+        await api.define()
+        resource = registry.find("example.com", "v1", "kilns")
+        for name in ("a", "b", "kept"):
+            await api.ask("create", body=kiln(name, metadata={"labels": {"name": name}}))
+        snapshot = f"resourceVersion={registry.cache.revision}&resourceVersionMatch=Exact&labelSelector=name"
+        for verb, query, count in (("deletecollection", "labelSelector=name+in+(a,b)", 2), ("list", snapshot, 3)):
+            assert len((await api.ask(verb, query=query)).body["items"]) == count
+            await until(lambda: set(resource.cached_keys()) == {"/registry/example.com/kilns/default/kept"})

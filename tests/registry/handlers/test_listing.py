@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import json
 import weakref
@@ -9,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.meta import time_slice
 from crdkit.registry.encoding import list_cache
 from crdkit.registry.encoding.list_cache import MAX_BYTES
 from crdkit.registry.encoding.serialization import ListItems
@@ -213,3 +215,35 @@ async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: A
     await api.ask("create", body=kiln(spec={"when": timestamp}))
     table = await api.ask("get", "a", form=("Table", "v1"))
     assert table.body["rows"][0]["cells"] == ["a", cell]
+
+
+@pytest.mark.parametrize(
+    ("query", "kind"),
+    [
+        ("labelSelector=absent", ""),
+        ("fieldSelector=metadata.name=x", ""),
+        ("", "Table"),
+        ("", "PartialObjectMetadataList"),
+    ],
+)
+async def test_list_yields_to_other_tasks_between_objects(api, monkeypatch, query, kind):
+    await fill(api, *(f"k{number}" for number in range(20)))
+    monkeypatch.setattr(time_slice, "SLICE_SECONDS", 0)
+    task = asyncio.create_task(api.ask("list", query=query, form=(kind, "v1")))
+    for _ in range(20):
+        await asyncio.sleep(0)
+    assert not task.done()
+    assert (await task).code == 200
+
+
+async def test_size_of_a_table_row_is_bounded(api):
+    columns = [{"name": f"C{number}", "type": "string", "jsonPath": ".spec"} for number in range(100)]
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    await api.define(
+        versions=[
+            {"name": "v1", "served": True, "storage": True, "schema": schema, "additionalPrinterColumns": columns}
+        ]
+    )
+    await api.ask("create", body=kiln(spec="x" * 100_000))
+    cells = (await api.ask("list", form=("Table", "v1"))).body["rows"][0]["cells"]
+    assert [len(cell) for cell in cells if cell] == [1, 100_000, 100_000]

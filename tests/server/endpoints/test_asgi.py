@@ -15,6 +15,7 @@ import uvicorn
 from crdkit.auth.authentication import Authenticator
 from crdkit.auth.authorization import AlwaysAllow
 from crdkit.auth.user import User
+from crdkit.controllers.manager import CRDControllers
 from crdkit.meta.version import DEFAULT
 from crdkit.resources.registry import Registry
 from crdkit.server.app import Application
@@ -27,7 +28,7 @@ async def url() -> AsyncIterator[str]:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, DEFAULT)
-    await registry.start()
+    await registry.start(CRDControllers(registry))
     application = Application(registry, Authenticator({"t": User("admin", ("system:masters",))}), AlwaysAllow())
     listening = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(uvicorn.Config(application, log_level="error"))

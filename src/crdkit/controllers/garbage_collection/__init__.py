@@ -1,1 +1,1 @@
-"""Garbage collection: objects go when their owners have gone (kube-controller-manager's garbage-collector-controller)."""
+"""Cascading deletion by owner references: https://kubernetes.io/docs/concepts/architecture/garbage-collection/."""

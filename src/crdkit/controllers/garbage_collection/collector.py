@@ -1,7 +1,6 @@
-"""The garbage collector: follows the cache, looks at the objects whose owners have changed, and does what is decided about them.
+"""The garbage collector: queues objects whose owners or dependents have changed, and acts on each decision.
 
-It costs nothing while no object has owners, and little while none of theirs goes. At its start it reads who depends on whom from the
-cache, so what a stopped server left undone is done then.
+The dependency index is rebuilt from the watch cache at start-up, so interrupted cascades resume.
 """
 
 from __future__ import annotations
@@ -9,268 +8,174 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Callable
 from typing import Final
 
+from typing_extensions import override
+
 from crdkit.auth.user import AUTHENTICATED, User
-from crdkit.controllers.garbage_collection import misplaced
-from crdkit.controllers.garbage_collection.awaiting import Awaiting
-from crdkit.controllers.garbage_collection.decision import Delete, Finish, Owner, Release, Standing, decide
-from crdkit.controllers.garbage_collection.index import Index
-from crdkit.controllers.garbage_collection.kinds import Kinds, group_of, is_ignored
-from crdkit.controllers.garbage_collection.owners import Owners
-from crdkit.controllers.work_queue import Work
+from crdkit.controllers.controller import Controller
+from crdkit.controllers.garbage_collection.decision import (
+    Delete,
+    Owner,
+    OwnerState,
+    RemoveFinalizer,
+    RemoveOwners,
+    decide,
+    default_policy,
+)
+from crdkit.controllers.garbage_collection.events import invalid_namespace_event
+from crdkit.controllers.garbage_collection.index import DependencyIndex
+from crdkit.controllers.garbage_collection.kinds import KindMapper, group_of
+from crdkit.controllers.garbage_collection.owners import OwnerResolver
+from crdkit.controllers.garbage_collection.waitlist import CRDWaitlist
 from crdkit.gocompat import json
 from crdkit.meta.status import PlainTextError, StatusError
-from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.encoding.patch_types import MERGE_PATCH
-from crdkit.registry.handlers.delete import delete_entry
-from crdkit.registry.request import Request
-from crdkit.registry.resource import Resource, ResourceChanged
+from crdkit.meta.time_slice import time_sliced
+from crdkit.meta.types import JsonObject
+from crdkit.registry.resource import Resource
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
 from crdkit.storage.types import Entry, Event, EventKind
 
 logger = logging.getLogger(__name__)
 
-WORKERS: Final = 20
-"""Objects that are looked at side by side, so that their writes can share a commit (as many as the real collector's)."""
-_SLICE: Final = 500
-"""Entries read at the start before others may run."""
-_SERVICE_ACCOUNTS: Final = "system:serviceaccounts"
 USER: Final = User(
     "system:serviceaccount:kube-system:generic-garbage-collector",
-    (_SERVICE_ACCOUNTS, f"{_SERVICE_ACCOUNTS}:kube-system", AUTHENTICATED),
+    ("system:serviceaccounts", "system:serviceaccounts:kube-system", AUTHENTICATED),
 )
-_AGENT: Final = "kube-controller-manager"
-_OWNED: Final = b'"ownerReferences"'
-_MARKED: Final = b'"deletionTimestamp"'
 
 
-class GarbageCollector:
-    """Deletes what has lost its owners, and sees deletions in the foreground and with orphans through."""
+class _NotServed(Exception):
+    """An object cannot be written until a CRD in its API group changes."""
+
+    def __init__(self, group: str) -> None:
+        self.group = group
+
+
+class GarbageCollector(Controller):
+    """Deletes objects whose owners are gone, and completes foreground and orphan deletions. Keys are storage keys."""
+
+    prefix = ""
+    workers = 20  # as in kube-controller-manager; concurrent writes share a commit
 
     def __init__(self, registry: Registry) -> None:
-        self._registry, self._cache = registry, registry.cache
-        self._index = Index()
-        self._awaiting = Awaiting()
-        self._kinds = Kinds(registry)
-        self._owners = Owners(registry.cache, self._kinds, self._index)
-        self._work = Work(self._look, name="garbage collection", workers=WORKERS)
+        super().__init__(registry)
+        self._index = DependencyIndex()
+        self._waitlist = CRDWaitlist()
+        self._kinds = KindMapper(registry)
+        self._owners = OwnerResolver(self.cache, self._kinds, self._index)
         self._reported: dict[str, set[str]] = {}
-        """By key, the owners about which an Event tells."""
-        self._unsubscribe: list[Callable[[], None]] = []
-        self._scan: asyncio.Task[None]
+        """For each key, the UIDs of the cross-namespace owners already reported in an Event."""
 
-    @property
-    def idle(self) -> bool:
-        """Whether everything known is taken up and nothing is due."""
-        return self._scan.done() and not len(self._work)
-
-    async def start(self) -> None:
-        self._unsubscribe = [
-            self._cache.subscribe("", self._note),
-            self._cache.subscribe(CUSTOM_RESOURCE_DEFINITION.prefix, self._note_definition),
-        ]
-        self._scan = asyncio.create_task(self._take_up(), name="garbage collector's first look")
-
-    async def stop(self) -> None:
-        for unsubscribe in self._unsubscribe:
-            unsubscribe()
-        self._scan.cancel()
-        await asyncio.gather(self._scan, return_exceptions=True)
-        await self._work.close()
-
-    # Following the cache
-
-    async def _take_up(self) -> None:
-        """Read what is there, a part at a time; nothing is decided before all dependents are known."""
-        after, more = "", True
-        while more:
-            page = self._cache.list("", after=after, limit=_SLICE)
-            for entry in page.entries:
-                self._put(entry.key, entry.value)
-            after, more = page.entries[-1].key if page.entries else after, page.more
-            await asyncio.sleep(0)
-        self._work.open()
-
-    def _note(self, event: Event) -> None:
-        if event.kind is EventKind.PUT:
-            may_be_marked = event.previous is not None or self._cache.shared  # nobody creates what is being deleted
-            self._put(event.key, event.value, may_be_marked=may_be_marked)
-        elif event.previous is not None and len(self._index) and not is_ignored(event.key):
-            self._remove(event.previous)
-
-    def _put(self, key: str, value: bytes, *, may_be_marked: bool = True) -> None:
-        if _OWNED not in value and not (may_be_marked and _MARKED in value) and not self._index.knows(key):
+    @override
+    def on_event(self, event: Event) -> None:
+        key = event.key
+        if key.startswith(EVENT.prefix):  # Kubernetes does not collect Events either
             return
-        if not is_ignored(key):
-            self._work.add(self._index.put(key, json.decode(value)["metadata"]))
-            if not self._index.knows(key):
-                self._forget(key)
+        if key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
+            group = key.removeprefix(CUSTOM_RESOURCE_DEFINITION.prefix).partition(".")[2]
+            self.queue.add(*self._waitlist.take(group))
+        if event.kind is EventKind.DELETE:
+            if event.previous is not None and len(self._index):
+                self.queue.add(*self._index.remove(key, json.decode(event.previous.value)["metadata"].get("uid", "")))
+        elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
+            self.queue.add(*self._index.put(key, json.decode(event.value)["metadata"]))
+        if not self._index.tracks(key):
+            self._waitlist.remove(key)
+            self._reported.pop(key, None)
 
-    def _remove(self, entry: Entry) -> None:
-        self._forget(entry.key)
-        self._work.add(self._index.remove(entry.key, json.decode(entry.value)["metadata"].get("uid", "")))
-
-    def _forget(self, key: str) -> None:
-        self._awaiting.remove(key)
-        self._reported.pop(key, None)
-
-    def _await(self, group: str, key: str) -> None:
-        """Look at an object again when the definitions of a group have changed."""
-        if self._cache.get(key) is not None:
-            self._awaiting.add(group, key)
-
-    def _note_definition(self, event: Event) -> None:
-        """What could not be decided may be now."""
-        group = event.key.removeprefix(CUSTOM_RESOURCE_DEFINITION.prefix).partition(".")[2]
-        self._work.add(self._awaiting.take(group))
-
-    # Looking at an object
-
-    async def _look(self, key: str) -> None:
-        """Decide about what stands at a key, and do it. Raises what keeps it from being done."""
-        entry = self._cache.get(key)
+    @override
+    async def reconcile(self, key: str) -> None:
+        entry = self.cache.get(key)
         if entry is None:
             return
         obj: JsonObject = json.decode(entry.value)
-        owners = await self._judge(key, obj)
         metadata = obj["metadata"]
-        decision = decide(metadata, owners, self._index.about(metadata.get("uid", "")))
+        decision = decide(metadata, await self._classify_owners(key, obj), self._index.summary(metadata.get("uid", "")))
         try:
             match decision:
                 case Delete():
                     await self._delete(entry, metadata, decision)
-                case Release(uids):
-                    await self._release(key, uids)
-                case Finish():
-                    await self._finish(entry, metadata, decision)
-        except ResourceChanged:
-            self._work.add((key,))
-        except PlainTextError:
-            self._await(group_of(key), key)
-        except StatusError as refusal:
-            self._overlook(refusal, key)
+                case RemoveOwners(uids):
+                    await self._remove_owners(key, uids)
+                case RemoveFinalizer():
+                    await self._remove_finalizer(entry, metadata, decision)
+        except _NotServed as error:
+            self._wait_for_crd(error.group, key)
+        except PlainTextError:  # the CRD stopped being served during the request
+            self.queue.add_after(key, 1.0)
+        except StatusError as error:
+            if error.status.get("reason") == "Conflict":
+                self.queue.add(key)
+            elif error.status.get("reason") != "NotFound":
+                raise
 
-    def _overlook(self, refusal: StatusError, key: str) -> None:
-        """What has changed meanwhile is looked at again, what has gone is in order. Raises any other refusal."""
-        reason = refusal.status.get("reason")
-        if reason == "Conflict":
-            self._work.add((key,))
-        elif reason != "NotFound":
-            raise refusal
+    def _wait_for_crd(self, group: str, key: str) -> None:
+        if self.cache.get(key) is not None:
+            self._waitlist.add(group, key)
 
-    async def _judge(self, key: str, obj: JsonObject) -> list[Owner]:
-        """How the owners of an object stand; those in other namespaces are reported."""
-        metadata = obj["metadata"]
-        namespace, owners = metadata.get("namespace", ""), []
-        for reference in metadata.get("ownerReferences") or ():
-            standing = self._owners.standing(reference, namespace)
-            if standing is None:
-                self._await(reference.get("apiVersion", "").rpartition("/")[0], key)
-            elif standing in (Standing.ABSENT, Standing.IMPOSSIBLE) and self._owners.is_elsewhere(reference, namespace):
-                await self._report(key, obj, reference)
-            owners.append(Owner(reference.get("uid", ""), standing or Standing.LIVING))
+    async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
+        """Return the state of each of an object's owners, and report those that are in another namespace."""
+        namespace, owners = obj["metadata"].get("namespace", ""), []
+        async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):
+            state = self._owners.state(reference, namespace)
+            if state is None:
+                self._wait_for_crd(reference.get("apiVersion", "").rpartition("/")[0], key)
+            elif state in (OwnerState.ABSENT, OwnerState.INVALID) and self._owners.is_elsewhere(reference, namespace):
+                await self._report_once(key, obj, reference)
+            owners.append(Owner(reference.get("uid", ""), state or OwnerState.PRESENT))
         return owners
 
-    async def _report(self, key: str, obj: JsonObject, reference: JsonObject) -> None:
-        """Tell, once, of an owner in another namespace."""
-        reported = self._reported.setdefault(key, set())
-        if reference["uid"] in reported:
+    async def _report_once(self, key: str, obj: JsonObject, reference: JsonObject) -> None:
+        if not self._index.tracks(key) or reference["uid"] in self._reported.setdefault(key, set()):
             return
-        reported.add(reference["uid"])
-        event = misplaced.event(obj, reference, serial=time.time_ns())
-        place = event["metadata"]["namespace"]
-        request = Request(
-            "create", EVENT.group, EVENT.version, EVENT.plural, namespace=place, body=json.encode(event), user=USER
-        )
-        request.content_type, request.user_agent = "application/json", _AGENT
+        self._reported[key].add(reference["uid"])
         try:
-            await self._registry.handle(request)
-        except StatusError as refusal:
-            logger.info("an event about %s was refused: %s", key, refusal)
-
-    # Doing what is decided
-
-    def _resource(self, key: str) -> Resource | None:
-        """What serves the object at a key; where nothing does, it is looked at again when that changes."""
-        resource = self._kinds.resource(key)
-        if resource is None:
-            self._await(group_of(key), key)
-        return resource
+            await self.client.create(EVENT, invalid_namespace_event(obj, reference, serial=time.time_ns()), USER)
+        except StatusError as error:
+            logger.info("an Event about %s was rejected: %s", key, error)
 
     async def _delete(self, entry: Entry, metadata: JsonObject, decision: Delete) -> None:
-        resource = self._resource(entry.key)
-        if resource is None:
-            return
-        if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in metadata["ownerReferences"]):
-            freed = [{**reference, "blockOwnerDeletion": False} for reference in metadata["ownerReferences"]]
-            await self._patch(entry, metadata, {"ownerReferences": freed})
-        namespace, name = resource.info.split_key(entry.key)
-        resource.main.strategy.check_delete_allowed(name)
-        revision = None if decision.unblock else str(entry.revision)
-        options = DeleteOptions(metadata.get("uid"), revision, propagation=decision.propagation)
-        options.fields = {
-            "preconditions": {"uid": options.uid},
-            "propagationPolicy": options.propagation or "Background",
+        resource, references = self._resource(entry.key), metadata["ownerReferences"]
+        preconditions = {"uid": metadata.get("uid")}
+        if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in references):
+            unblocked = [{**reference, "blockOwnerDeletion": False} for reference in references]
+            await self.client.patch_metadata(resource, entry, {"ownerReferences": unblocked}, USER)
+        else:
+            preconditions["resourceVersion"] = str(entry.revision)
+        options = {
+            "preconditions": preconditions,
+            "propagationPolicy": decision.propagation or default_policy(metadata),
         }
-        request = Request(
-            "delete",
-            resource.info.group,
-            resource.info.version,
-            resource.info.plural,
-            namespace=namespace,
-            name=name,
-            user=USER,
-        )
-        await delete_entry(self._registry.store, resource, entry.key, options, request=request)
+        await self.client.delete(resource, entry.key, options, USER)
 
-    async def _release(self, key: str, uids: frozenset[str]) -> None:
-        """Take owners from an object's references, however often it changes meanwhile."""
-        while (entry := self._cache.get(key)) is not None:
-            metadata: JsonObject = json.decode(entry.value)["metadata"]
-            references = metadata.get("ownerReferences") or []
+    async def _remove_owners(self, key: str, uids: frozenset[str]) -> None:
+        """Remove owner references from an object, retrying if it changes concurrently."""
+        while (entry := self.cache.get(key)) is not None:
+            references = json.decode(entry.value)["metadata"].get("ownerReferences") or []
             kept = [reference for reference in references if reference.get("uid") not in uids]
-            if len(kept) == len(references):
-                return
             try:
-                await self._patch(entry, metadata, {"ownerReferences": kept or None})
-            except StatusError as refusal:
-                if refusal.status.get("reason") not in ("Conflict", "NotFound"):
+                if len(kept) < len(references):
+                    await self.client.patch_metadata(
+                        self._resource(key), entry, {"ownerReferences": kept or None}, USER
+                    )
+            except StatusError:
+                if self.cache.get(key) is entry:
                     raise
+            else:
+                return
 
-    async def _finish(self, entry: Entry, metadata: JsonObject, decision: Finish) -> None:
+    async def _remove_finalizer(self, entry: Entry, metadata: JsonObject, decision: RemoveFinalizer) -> None:
         if decision.orphan:
-            await self._orphan(metadata["uid"])
+            dependents, uids = self._index.dependents(metadata["uid"]), frozenset((metadata["uid"],))
+            for start in range(0, len(dependents), self.workers):
+                batch = dependents[start : start + self.workers]
+                await asyncio.gather(*(self._remove_owners(key, uids) for key in batch))
         kept = [name for name in metadata["finalizers"] if name != decision.finalizer]
-        await self._patch(entry, metadata, {"finalizers": kept or None})
+        await self.client.patch_metadata(self._resource(entry.key), entry, {"finalizers": kept or None}, USER)
 
-    async def _orphan(self, uid: str) -> None:
-        """Take an owner from the references of all its dependents, some at a time."""
-        dependents = self._index.dependents(uid)
-        for first in range(0, len(dependents), WORKERS):
-            await asyncio.gather(
-                *(self._release(key, frozenset((uid,))) for key in dependents[first : first + WORKERS])
-            )
-
-    async def _patch(self, entry: Entry, metadata: JsonObject, change: dict[str, Json]) -> None:
-        """Change the metadata of an object as it stands in an entry. Raises a `StatusError`, or a `PlainTextError` if it is not served."""
-        resource = self._resource(entry.key)
+    def _resource(self, key: str) -> Resource:
+        resource = self._kinds.resource(key)
         if resource is None:
-            return
-        based_on = {"uid": metadata.get("uid"), "resourceVersion": str(entry.revision)}
-        request = Request(
-            verb="patch",
-            group=resource.info.group,
-            version=resource.info.version,
-            resource=resource.info.plural,
-            namespace=metadata.get("namespace", ""),
-            name=metadata["name"],
-            content_type=MERGE_PATCH,
-            body=json.encode({"metadata": {**based_on, **change}}),
-            user=USER,
-            user_agent=_AGENT,
-        )
-        await self._registry.handle(request)
+            raise _NotServed(group_of(key))
+        return resource

@@ -1,4 +1,4 @@
-"""What is to be done about one object, given how its owners stand: a pure function."""
+"""The garbage collector's policy: a pure function of an object, its owners and its dependents."""
 
 from __future__ import annotations
 
@@ -9,48 +9,48 @@ from typing import Final, NamedTuple
 from crdkit.meta.objectmeta import FOREGROUND_DELETION, ORPHAN
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.registry.delete_options import FOREGROUND
+from crdkit.registry import delete_options
 
 
-class Standing(Enum):
-    """How an owner stands, as its dependent sees it."""
+class OwnerState(Enum):
+    """The state of an owner, as seen from one dependent."""
 
-    LIVING = "living"
-    """It is there, or nothing can be told of its kind."""
+    PRESENT = "present"
+    """It exists, or is assumed to because its kind is not served."""
     WAITING = "waiting"
-    """It is being deleted, in the foreground: it waits for its dependents to go."""
+    """It is in foreground deletion, waiting for its dependents."""
     ABSENT = "absent"
-    IMPOSSIBLE = "impossible"
-    """A namespaced owner of an object in no namespace: such an object is never collected."""
+    INVALID = "invalid"
+    """It is namespaced but the dependent is cluster-scoped. Such a dependent is never collected."""
 
 
 class Owner(NamedTuple):
-    """One reference to an owner."""
+    """A resolved owner reference."""
 
     uid: str
-    standing: Standing
+    state: OwnerState
 
 
 class Dependents(NamedTuple):
-    """What counts of an object's own dependents."""
+    """A summary of an object's dependents."""
 
     some: bool = False
     blocking: bool = False
-    """Whether one of them keeps it from going."""
+    """Whether any has blockOwnerDeletion."""
     waiting: bool = False
-    """Whether one of them waits for its own dependents: then the two may wait for each other."""
+    """Whether any is itself in foreground deletion, which may indicate a cycle."""
 
 
 @record
 class Keep:
-    """Nothing."""
+    """Leave the object alone."""
 
 
 @record
 class Delete:
-    """Ask for its deletion; without a ``propagation`` its finalizers tell what becomes of its dependents.
+    """Delete the object, with `default_policy` unless ``propagation`` is set.
 
-    With ``unblock`` it lets go of its owners first, so that they do not wait for it.
+    ``unblock`` first clears blockOwnerDeletion on its owner references, to break a cycle.
     """
 
     propagation: str | None = None
@@ -58,54 +58,61 @@ class Delete:
 
 
 @record
-class Release:
-    """Take these owners from its references."""
+class RemoveOwners:
+    """Remove the owner references with these UIDs."""
 
     uids: frozenset[str]
 
 
 @record
-class Finish:
-    """Take a finalizer away; ``orphan`` tells that its dependents are to lose it as their owner before."""
+class RemoveFinalizer:
+    """Remove a finalizer. With ``orphan``, first remove the object from its dependents' owner references."""
 
     finalizer: str
     orphan: bool = False
 
 
-Decision = Keep | Delete | Release | Finish
+Decision = Keep | Delete | RemoveOwners | RemoveFinalizer
 
 KEEP: Final = Keep()
 
 
 def waits_for_dependents(metadata: JsonObject) -> bool:
-    """Whether an object is being deleted in the foreground."""
+    """Return whether an object is in foreground deletion."""
     return metadata.get("deletionTimestamp") is not None and FOREGROUND_DELETION in (metadata.get("finalizers") or ())
 
 
 def orphans_dependents(metadata: JsonObject) -> bool:
-    """Whether an object is being deleted and leaves its dependents behind."""
+    """Return whether an object is being deleted with the Orphan policy."""
     return metadata.get("deletionTimestamp") is not None and ORPHAN in (metadata.get("finalizers") or ())
 
 
+def default_policy(metadata: JsonObject) -> str:
+    """Return the propagation policy that an object's own finalizers request."""
+    finalizers = metadata.get("finalizers") or ()
+    if ORPHAN in finalizers:
+        return delete_options.ORPHAN
+    return delete_options.FOREGROUND if FOREGROUND_DELETION in finalizers else delete_options.BACKGROUND
+
+
 def decide(metadata: JsonObject, owners: Sequence[Owner], dependents: Dependents) -> Decision:
-    """What is to be done about an object; ``owners`` stand in the order of its references."""
+    """Return the action to take on the object with this metadata."""
     if metadata.get("deletionTimestamp") is not None:
-        return _end(metadata, dependents)
-    standings = [owner.standing for owner in owners]
-    if not owners or Standing.IMPOSSIBLE in standings:
+        return _decide_terminating(metadata, dependents)
+    states = [owner.state for owner in owners]
+    if not owners or OwnerState.INVALID in states:
         return KEEP
-    if Standing.LIVING in standings:
-        lost = frozenset(owner.uid for owner in owners if owner.standing is not Standing.LIVING)
-        return Release(lost) if lost else KEEP
-    if Standing.WAITING in standings and dependents.some:
-        return Delete(FOREGROUND, unblock=dependents.waiting)
+    if OwnerState.PRESENT in states:
+        dangling = frozenset(owner.uid for owner in owners if owner.state is not OwnerState.PRESENT)
+        return RemoveOwners(dangling) if dangling else KEEP
+    if OwnerState.WAITING in states and dependents.some:
+        return Delete(delete_options.FOREGROUND, unblock=dependents.waiting)
     return Delete()
 
 
-def _end(metadata: JsonObject, dependents: Dependents) -> Decision:
-    """What is to be done about an object that is being deleted."""
+def _decide_terminating(metadata: JsonObject, dependents: Dependents) -> Decision:
     if orphans_dependents(metadata):
-        return Finish(ORPHAN, orphan=True)
+        return RemoveFinalizer(ORPHAN, orphan=True)
     if waits_for_dependents(metadata) and not dependents.blocking:
-        return Finish(FOREGROUND_DELETION)
+        return RemoveFinalizer(FOREGROUND_DELETION)
     return KEEP

@@ -1,4 +1,4 @@
-"""Who depends on whom: an index by the owners' UIDs, kept write by write. It tells which objects a write makes worth a look."""
+"""An index from owner UIDs to dependents, which also determines the objects to reconcile after each write."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from crdkit.meta.types import JsonObject
 @record(frozen=False)
 class _Owner:
     dependents: dict[str, bool] = field(default_factory=dict)
-    """Their keys, and whether they block the owner's deletion in the foreground."""
+    """The blockOwnerDeletion flag of each dependent, by storage key."""
     blocking: int = 0
-    gone: bool = False
-    """Whether its deletion was seen."""
-    waiting_at: str = ""
-    """Its key, while it waits for its dependents to go."""
+    deleted: bool = False
+    """Whether the owner's deletion has been observed."""
+    waiting_key: str = ""
+    """The owner's storage key while it is in foreground deletion."""
 
 
-class Index:
-    """Knows the objects that have owners or wait for dependents, by their keys, and nothing of all others."""
+class DependencyIndex:
+    """Tracks only the objects that have owners or are in foreground deletion."""
 
     def __init__(self) -> None:
         self._owners: dict[str, _Owner] = {}
@@ -30,23 +30,25 @@ class Index:
         self._waiting: dict[str, str] = {}
 
     def __len__(self) -> int:
-        """How many things are remembered."""
+        """Return the total number of records, which is zero if nothing is tracked."""
         return len(self._owners) + len(self._references) + len(self._waiting)
 
-    def knows(self, key: str) -> bool:
+    def tracks(self, key: str) -> bool:
+        """Return whether the object at a key has owners or is in foreground deletion."""
         return key in self._references or key in self._waiting
 
     def saw_deletion(self, uid: str) -> bool:
-        """Whether an owner is known to be gone; remembered while it has dependents."""
+        """Return whether an owner that still has dependents is known to have been deleted."""
         owner = self._owners.get(uid)
-        return owner is not None and owner.gone
+        return owner is not None and owner.deleted
 
     def dependents(self, uid: str) -> list[str]:
-        """The keys of the objects that name an owner."""
+        """Return the storage keys of an owner's dependents."""
         owner = self._owners.get(uid)
         return list(owner.dependents) if owner is not None else []
 
-    def about(self, uid: str) -> Dependents:
+    def summary(self, uid: str) -> Dependents:
+        """Summarize an owner's dependents."""
         owner = self._owners.get(uid)
         if owner is None or not owner.dependents:
             return Dependents()
@@ -54,40 +56,40 @@ class Index:
         return Dependents(some=True, blocking=owner.blocking > 0, waiting=waiting)
 
     def put(self, key: str, metadata: JsonObject) -> Iterable[str]:
-        """Take up an object as it is now; gives the keys that are worth a look."""
-        due: dict[str, None] = {}
+        """Index a created or updated object and return the keys to reconcile."""
+        affected: dict[str, None] = {}
         references = {
             reference.get("uid", ""): bool(reference.get("blockOwnerDeletion"))
             for reference in metadata.get("ownerReferences") or ()
         }
         for uid in self._references.get(key, ()):
             if uid not in references:
-                self._leave(uid, key, due)
+                self._unlink(uid, key, affected)
         for uid, blocks in references.items():
-            self._join(uid, key, blocks=blocks, due=due)
+            self._link(uid, key, blocks=blocks, affected=affected)
         if references:
             self._references[key] = tuple(references)
-            due[key] = None
+            affected[key] = None
         else:
             self._references.pop(key, None)
-        self._note_waiting(key, metadata, due)
+        self._update_waiting(key, metadata, affected)
         if orphans_dependents(metadata):
-            due[key] = None
-        return due
+            affected[key] = None
+        return affected
 
     def remove(self, key: str, uid: str) -> Iterable[str]:
-        """Forget an object that has been deleted; gives the keys that are worth a look."""
-        due: dict[str, None] = {}
+        """Remove a deleted object and return the keys to reconcile."""
+        affected: dict[str, None] = {}
         for owner_uid in self._references.pop(key, ()):
-            self._leave(owner_uid, key, due)
+            self._unlink(owner_uid, key, affected)
         self._waiting.pop(key, None)
         if (owner := self._owners.get(uid)) is not None:
-            owner.gone, owner.waiting_at = True, ""
-            due |= dict.fromkeys(owner.dependents)
-            self._drop_if_idle(uid, owner)
-        return due
+            owner.deleted, owner.waiting_key = True, ""
+            affected |= dict.fromkeys(owner.dependents)
+            self._drop_if_unused(uid, owner)
+        return affected
 
-    def _join(self, uid: str, key: str, *, blocks: bool, due: dict[str, None]) -> None:
+    def _link(self, uid: str, key: str, *, blocks: bool, affected: dict[str, None]) -> None:
         owner = self._owners.get(uid)
         if owner is None:
             owner = self._owners[uid] = _Owner()
@@ -95,35 +97,35 @@ class Index:
         owner.dependents[key] = blocks
         owner.blocking += blocks - before
         if before and not blocks:
-            self._look_at_waiting(owner, due)
+            self._wake_if_unblocked(owner, affected)
 
-    def _leave(self, uid: str, key: str, due: dict[str, None]) -> None:
+    def _unlink(self, uid: str, key: str, affected: dict[str, None]) -> None:
         owner = self._owners[uid]
         owner.blocking -= owner.dependents.pop(key)
-        self._look_at_waiting(owner, due)
-        self._drop_if_idle(uid, owner)
+        self._wake_if_unblocked(owner, affected)
+        self._drop_if_unused(uid, owner)
 
     @staticmethod
-    def _look_at_waiting(owner: _Owner, due: dict[str, None]) -> None:
-        if owner.waiting_at and not owner.blocking:
-            due[owner.waiting_at] = None
+    def _wake_if_unblocked(owner: _Owner, affected: dict[str, None]) -> None:
+        if owner.waiting_key and not owner.blocking:
+            affected[owner.waiting_key] = None
 
-    def _drop_if_idle(self, uid: str, owner: _Owner) -> None:
-        if not owner.dependents and not owner.waiting_at:
+    def _drop_if_unused(self, uid: str, owner: _Owner) -> None:
+        if not owner.dependents and not owner.waiting_key:
             del self._owners[uid]
 
-    def _note_waiting(self, key: str, metadata: JsonObject, due: dict[str, None]) -> None:
-        """An object begins to wait for its dependents, or is made to stop: both concern them."""
+    def _update_waiting(self, key: str, metadata: JsonObject, affected: dict[str, None]) -> None:
+        """Record that an object has entered or left foreground deletion, which affects its dependents."""
         uid = metadata.get("uid", "")
         if waits_for_dependents(metadata) == (key in self._waiting):
             return
         owner = self._owners.setdefault(uid, _Owner())
         if key in self._waiting:
             del self._waiting[key]
-            owner.waiting_at = ""
+            owner.waiting_key = ""
         else:
             self._waiting[key] = uid
-            owner.waiting_at = key
-            due[key] = None
-        due |= dict.fromkeys(owner.dependents)
-        self._drop_if_idle(uid, owner)
+            owner.waiting_key = key
+            affected[key] = None
+        affected |= dict.fromkeys(owner.dependents)
+        self._drop_if_unused(uid, owner)

@@ -1,72 +1,54 @@
-"""How the owners that an object names stand now."""
+"""Resolves owner references against the watch cache."""
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
 
-from crdkit.controllers.garbage_collection.decision import Standing, waits_for_dependents
-from crdkit.controllers.garbage_collection.index import Index
-from crdkit.controllers.garbage_collection.kinds import Kinds, Place
+from crdkit.controllers.garbage_collection.decision import OwnerState, waits_for_dependents
+from crdkit.controllers.garbage_collection.index import DependencyIndex
+from crdkit.controllers.garbage_collection.kinds import KindMapper, Location
 from crdkit.gocompat import json
+from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import Revision
 
-_REMEMBERED: Final = 10_000
-"""Of so many owners it is remembered how they stand; then all are read again."""
+_MAX_CACHED_BYTES: Final = 1024 * 1024
 
 
-class _Known(NamedTuple):
-    revision: Revision
-    uid: str
-    waits: bool
+class OwnerResolver:
+    """Looks up owners, caching each one's UID and state so that it is not decoded once per dependent."""
 
-
-class Owners:
-    """Looks owners up in the cache, where their references say that they are."""
-
-    def __init__(self, cache: Cache, kinds: Kinds, index: Index) -> None:
+    def __init__(self, cache: Cache, kinds: KindMapper, index: DependencyIndex) -> None:
         self._cache, self._kinds, self._index = cache, kinds, index
-        self._known: dict[str, _Known] = {}
+        self._decoded: LRUCache[tuple[str, int], tuple[str, OwnerState]] = LRUCache(_MAX_CACHED_BYTES)
 
-    def standing(self, reference: JsonObject, namespace: str) -> Standing | None:
-        """How an owner stands, for an object of that namespace; None where its kind is not served, so nobody can tell."""
-        place = self._kinds.place(reference.get("apiVersion", ""), reference.get("kind", ""))
-        if place is not None and place.namespaced and not namespace:
-            return Standing.IMPOSSIBLE
+    def state(self, reference: JsonObject, namespace: str) -> OwnerState | None:
+        """Return the state of the owner of an object in ``namespace``, or None if the owner's kind is not served."""
+        location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
+        if location is not None and location.namespaced and not namespace:
+            return OwnerState.INVALID
         if self._index.saw_deletion(reference.get("uid", "")):
-            return Standing.ABSENT
-        if place is None:
-            return None
-        known = self._look_up(place.key(namespace, reference.get("name", "")))
-        if known is None or known.uid != reference.get("uid"):
-            return Standing.ABSENT
-        return Standing.WAITING if known.waits else Standing.LIVING
+            return OwnerState.ABSENT
+        return None if location is None else self._state_in(location, namespace, reference)
 
     def is_elsewhere(self, reference: JsonObject, namespace: str) -> bool:
-        """Whether an owner that is not in the object's namespace is in another."""
-        place = self._kinds.place(reference.get("apiVersion", ""), reference.get("kind", ""))
-        if place is None or not place.namespaced or self._index.saw_deletion(reference.get("uid", "")):
+        """Return whether the owner exists in a namespace other than ``namespace``."""
+        location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
+        if location is None or not location.namespaced or self._index.saw_deletion(reference.get("uid", "")):
             return False
-        return any(
-            self._is_in(place, entry.key.removeprefix(NAMESPACE.prefix), reference)
-            for entry in self._cache.list(NAMESPACE.prefix).entries
-            if entry.key != NAMESPACE.prefix + namespace
-        )
+        names = {entry.key.removeprefix(NAMESPACE.prefix) for entry in self._cache.list(NAMESPACE.prefix).entries}
+        return any(self._state_in(location, name, reference) is not OwnerState.ABSENT for name in names - {namespace})
 
-    def _is_in(self, place: Place, namespace: str, reference: JsonObject) -> bool:
-        known = self._look_up(place.key(namespace, reference.get("name", "")))
-        return known is not None and known.uid == reference.get("uid")
-
-    def _look_up(self, key: str) -> _Known | None:
-        entry = self._cache.get(key)
+    def _state_in(self, location: Location, namespace: str, reference: JsonObject) -> OwnerState:
+        entry = self._cache.get(location.key(namespace, reference.get("name", "")))
         if entry is None:
-            return None
-        known = self._known.get(key)
-        if known is None or known.revision != entry.revision:
-            metadata: JsonObject = json.decode(entry.value)["metadata"]
-            if len(self._known) >= _REMEMBERED:
-                self._known.clear()
-            known = self._known[key] = _Known(entry.revision, metadata.get("uid", ""), waits_for_dependents(metadata))
-        return known
+            return OwnerState.ABSENT
+        decoded = self._decoded.get((entry.key, entry.revision))
+        if decoded is None:
+            metadata = json.decode(entry.value)["metadata"]
+            state = OwnerState.WAITING if waits_for_dependents(metadata) else OwnerState.PRESENT
+            decoded = metadata.get("uid", ""), state
+            self._decoded.put((entry.key, entry.revision), decoded, len(entry.key))
+        uid, state = decoded
+        return state if uid == reference.get("uid") else OwnerState.ABSENT

@@ -1,37 +1,31 @@
-"""Forgetting what is remembered of objects that are gone, a while after: until then those who watch are still told of their end."""
+"""Periodic eviction of deleted objects from the per-resource caches.
+
+Evicting on deletion is not enough: watches, paginated lists and deletecollection responses encode an object after
+it has been deleted, which caches it again.
+"""
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Iterable
+import asyncio
+from collections.abc import Callable, Sequence
 from typing import Final
 
+from crdkit.meta.time_slice import time_sliced
 from crdkit.registry.resource import Resource
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import Event, EventKind
 
-KEPT: Final = 2_000
-"""Of so many deleted objects it is still remembered how they are answered."""
+INTERVAL_SECONDS: Final = 5.0
 
 
-class Forgetting:
-    """Follows deletions. ``resources`` gives what may remember an object, by its key."""
+async def sweep(cache: Cache, resources: Sequence[Resource]) -> None:
+    """Evict every key that is no longer in storage from the caches of ``resources``."""
+    async for resource in time_sliced(resources):
+        async for key in time_sliced(cache.missing(resource.cached_keys())):
+            resource.forget(key)
 
-    def __init__(self, cache: Cache, resources: Callable[[str], Iterable[Resource]]) -> None:
-        self._cache, self._resources = cache, resources
-        self._deleted: deque[str] = deque()
-        self._unsubscribe = cache.subscribe("", self._note)
 
-    def close(self) -> None:
-        self._unsubscribe()
-
-    def _note(self, event: Event) -> None:
-        if event.kind is EventKind.DELETE:
-            self._deleted.append(event.key)
-            if len(self._deleted) > KEPT:
-                self._forget(self._deleted.popleft())
-
-    def _forget(self, key: str) -> None:
-        if self._cache.get(key) is None:
-            for resource in self._resources(key):
-                resource.forget(key)
+async def sweep_periodically(cache: Cache, resources: Callable[[], Sequence[Resource]]) -> None:
+    """Sweep the current resources every `INTERVAL_SECONDS` until cancelled."""
+    while True:
+        await asyncio.sleep(INTERVAL_SECONDS)
+        await sweep(cache, resources())

@@ -1,4 +1,4 @@
-"""The Event that tells of an owner in another namespace."""
+"""The Event that reports an owner reference across namespaces."""
 
 from __future__ import annotations
 
@@ -10,22 +10,21 @@ from crdkit.meta.types import JsonObject
 
 COMPONENT: Final = "garbage-collector-controller"
 REASON: Final = "OwnerRefInvalidNamespace"
-_DEFAULT: Final = "default"
-"""Where Events about objects in no namespace go."""
+_DEFAULT_NAMESPACE: Final = "default"
+"""The namespace for Events about cluster-scoped objects."""
 
 
-def message(reference: JsonObject, namespace: str) -> str:
-    """What is wrong with a reference of an object in that namespace."""
+def _message(reference: JsonObject, namespace: str) -> str:
     kind = f"{reference.get('apiVersion', '')}/{reference.get('kind', '')}"
     owner = f"[{kind}, namespace: {namespace}, name: {reference.get('name', '')}, uid: {reference.get('uid', '')}]"
     return f"ownerRef {owner} does not exist in namespace {fmt.quote(namespace)}"
 
 
-def event(obj: JsonObject, reference: JsonObject, *, serial: int) -> JsonObject:
-    """The Event about an object and one of its references; ``serial`` makes its name its own."""
+def invalid_namespace_event(obj: JsonObject, reference: JsonObject, *, serial: int) -> JsonObject:
+    """Return the Event for an object's invalid owner reference. ``serial`` makes the Event's name unique."""
     metadata, now = obj["metadata"], time.now()
     namespace = metadata.get("namespace", "")
-    about = {
+    involved = {
         "kind": obj["kind"],
         "namespace": namespace,
         "name": metadata["name"],
@@ -35,10 +34,10 @@ def event(obj: JsonObject, reference: JsonObject, *, serial: int) -> JsonObject:
     return {
         "kind": "Event",
         "apiVersion": "v1",
-        "metadata": {"name": f"{metadata['name']}.{serial:016x}", "namespace": namespace or _DEFAULT},
-        "involvedObject": {field: value for field, value in about.items() if value},
+        "metadata": {"name": f"{metadata['name']}.{serial:016x}", "namespace": namespace or _DEFAULT_NAMESPACE},
+        "involvedObject": {field: value for field, value in involved.items() if value},
         "reason": REASON,
-        "message": message(reference, namespace),
+        "message": _message(reference, namespace),
         "source": {"component": COMPONENT},
         "firstTimestamp": now,
         "lastTimestamp": now,

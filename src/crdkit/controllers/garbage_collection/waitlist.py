@@ -1,12 +1,12 @@
-"""Objects about which nothing can be decided before a definition changes: the kind of an owner, or their own, is not served."""
+"""Objects that cannot be processed until a CRD changes, because their kind or an owner's is not served."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 
-class Awaiting:
-    """Keys, by the API group whose definitions they wait for."""
+class CRDWaitlist:
+    """Storage keys, indexed by the API groups that they are waiting for."""
 
     def __init__(self) -> None:
         self._keys: dict[str, dict[str, None]] = {}
@@ -16,17 +16,19 @@ class Awaiting:
         return len(self._groups)
 
     def add(self, group: str, key: str) -> None:
+        """Make a key wait for a change to any CRD in a group."""
         self._keys.setdefault(group, {})[key] = None
         self._groups.setdefault(key, set()).add(group)
 
     def take(self, group: str) -> Iterable[str]:
-        """The keys that wait for a group; they do so no longer."""
+        """Remove and return the keys waiting for a group."""
         keys = self._keys.pop(group, {})
         for key in keys:
             self._forget(group, key)
         return keys
 
     def remove(self, key: str) -> None:
+        """Stop a key from waiting for any group."""
         for group in self._groups.pop(key, ()):
             keys = self._keys[group]
             del keys[key]

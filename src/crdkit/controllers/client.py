@@ -1,0 +1,112 @@
+"""The write operations that controllers use."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+
+from crdkit.auth.user import User
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError
+from crdkit.meta.time_slice import time_sliced
+from crdkit.meta.types import JsonObject
+from crdkit.registry.delete_options import DeleteOptions
+from crdkit.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.registry.field_management import CONTROLLER_MANAGER
+from crdkit.registry.handlers.delete import delete_entry
+from crdkit.registry.request import Request
+from crdkit.registry.resource import Resource, ResourceChanged
+from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, BuiltinKind
+from crdkit.storage.types import Conflict, Entry
+
+
+class Client:
+    """An in-process API client. Methods that take a user pass through admission and raise `StatusError`."""
+
+    def __init__(self, registry: Registry) -> None:
+        self._registry, self._cache, self._store = registry, registry.cache, registry.store
+
+    async def create(self, kind: BuiltinKind, obj: JsonObject, user: User) -> None:
+        """Create an object of a built-in kind."""
+        await self._send(
+            "create", self._registry.resource_of(kind), obj["metadata"].get("namespace", ""), "", obj, user
+        )
+
+    async def patch_metadata(self, resource: Resource, entry: Entry, metadata: JsonObject, user: User) -> None:
+        """Merge-patch an object's metadata. Fails with a conflict if ``entry`` is no longer current."""
+        patch = {"metadata": {"resourceVersion": str(entry.revision), **metadata}}
+        await self._send("patch", resource, *resource.info.split_key(entry.key), patch, user)
+
+    async def delete(self, resource: Resource, key: str, options: JsonObject, user: User) -> None:
+        """Delete the object at a storage key, with the given DeleteOptions."""
+        await self._send("delete", resource, *resource.info.split_key(key), options, user)
+
+    async def delete_all(self, resource: Resource, prefix: str, options: DeleteOptions) -> list[str]:
+        """Delete every object under a storage prefix, without admission, and return the distinct error messages."""
+        self._cache.require_readable(prefix)
+        errors: dict[str, None] = {}
+        async for entry in time_sliced(self._cache.list(prefix).entries):
+            try:
+                await self._delete_entry(resource, entry.key, options)
+            except ResourceChanged:
+                return [f"the CRD of {resource.info.group_resource} changed during the deletion"]
+            except StatusError as error:
+                if error.status.get("reason") != "NotFound":
+                    errors[str(error)] = None
+        return list(errors)
+
+    async def update(
+        self,
+        kind: BuiltinKind,
+        name: str,
+        change: Callable[[JsonObject], JsonObject | None],
+        *,
+        subresource: str = "status",
+        manager: str = CONTROLLER_MANAGER,
+    ) -> bool:
+        """Update a cluster-scoped object without admission, retrying on conflicts. Return False if it is missing.
+
+        ``change`` returns a modified copy of the current object, or None to leave it alone. Removing the last
+        finalizer of a terminating object deletes it.
+        """
+        resource = self._registry.resource_of(kind)
+        endpoint = resource.endpoint(subresource)
+        assert endpoint is not None
+        while (entry := self._cache.get(kind.prefix + name)) is not None:
+            crd = self._registry.crds.get(name) if kind is CUSTOM_RESOURCE_DEFINITION else None
+            old = crd.raw if crd else await resource.read(entry)  # CRDs are large, and already decoded
+            new = change(old)
+            if new is None or new == old:
+                return True
+            with contextlib.suppress(Conflict):
+                if resource.main.strategy.should_delete_during_update(new, old):
+                    await self._store.remove(resource, entry, old)
+                else:
+                    await self._store.update_object(endpoint, entry, new, old, manager)
+                return True
+        return False
+
+    async def _delete_entry(self, resource: Resource, key: str, options: DeleteOptions) -> None:
+        try:
+            await delete_entry(self._store, resource, key, options)
+        except ResourceChanged:  # usually just a concurrent update of the CRD's status
+            await delete_entry(self._store, resource, key, options)
+
+    async def _send(
+        self, verb: str, resource: Resource, namespace: str, name: str, body: JsonObject, user: User
+    ) -> None:
+        info = resource.info
+        request = Request(
+            verb,
+            info.group,
+            info.version,
+            info.plural,
+            namespace=namespace,
+            name=name,
+            content_type=MERGE_PATCH if verb == "patch" else "application/json",
+            body=json.encode(body),
+            user=user,
+            user_agent=CONTROLLER_MANAGER,
+        )
+        await self._registry.handle(request)

@@ -1,0 +1,73 @@
+"""The base class of all controllers: watch cache events go in, keys are queued, and each key is reconciled."""
+
+from __future__ import annotations
+
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from typing import ClassVar
+
+from crdkit.controllers.client import Client
+from crdkit.controllers.work_queue import WorkQueue
+from crdkit.meta.time_slice import time_sliced
+from crdkit.resources.registry import Registry
+from crdkit.storage.types import Event, EventKind
+
+
+class Controller(ABC):
+    """Watches the keys under ``prefix``. Reconciling begins after `on_event` has seen every existing object."""
+
+    prefix: ClassVar[str]
+    workers: ClassVar[int] = 1
+
+    def __init__(self, registry: Registry) -> None:
+        self.registry, self.cache, self.client = registry, registry.cache, Client(registry)
+        self.queue = WorkQueue(self.reconcile, name=type(self).__name__, workers=self.workers)
+        self._unsubscribe: list[Callable[[], None]] = []
+        self._initial_list: asyncio.Task[None]
+
+    @abstractmethod
+    def on_event(self, event: Event) -> None:
+        """Queue the keys that a change affects. Objects that exist at start-up arrive as creations."""
+
+    @abstractmethod
+    async def reconcile(self, key: str) -> None:
+        """Do the work for a queued key. If this raises, the key is retried with backoff."""
+
+    @property
+    def idle(self) -> bool:
+        """Whether start-up is complete and no work is queued, running or delayed."""
+        return self._initial_list.done() and not len(self.queue)
+
+    async def start(self) -> None:
+        """Start the controller in the background."""
+        self.subscribe(self.prefix, self.on_event)
+        self._initial_list = asyncio.create_task(self._list_existing(), name=type(self).__name__)
+
+    async def stop(self) -> None:
+        """Stop the controller and cancel its work."""
+        for unsubscribe in self._unsubscribe:
+            unsubscribe()
+        self._initial_list.cancel()
+        await asyncio.wait([self._initial_list])
+        await self.queue.stop()
+
+    async def sync(self) -> None:
+        """Wait until every change so far has been reconciled, or has failed and is waiting for a retry."""
+        await asyncio.wait([self._initial_list])
+        await self.queue.drain()
+
+    def subscribe(self, prefix: str, callback: Callable[[Event], None]) -> None:
+        """Call ``callback`` for each change under ``prefix`` until the controller stops."""
+        self._unsubscribe.append(self.cache.subscribe(prefix, callback))
+
+    async def _list_existing(self) -> None:
+        superseded: set[str] = set()
+        unsubscribe = self.cache.subscribe(self.prefix, lambda event: superseded.add(event.key))
+        try:
+            async for entry in time_sliced(self.cache.list(self.prefix).entries):
+                if entry.key not in superseded:
+                    self.on_event(Event(EventKind.PUT, entry.key, entry.value, entry.revision, None))
+        finally:
+            unsubscribe()
+        self.queue.start()

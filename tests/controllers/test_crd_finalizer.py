@@ -1,0 +1,20 @@
+"""Deletion of a CRD whose custom resources have finalizers."""
+
+from __future__ import annotations
+
+from crdkit.controllers import crd_finalizer
+from crdkit.meta.version import DEFAULT
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, running, until
+
+
+async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
+    monkeypatch.setattr(crd_finalizer, "WAIT_SECONDS", 0.01)
+    async with running(DEFAULT) as registry:
+        api, events = Api(registry), []
+        registry.cache.subscribe(crd_finalizer.CRDFinalizer.prefix, events.append)
+        await api.define()
+        await api.ask("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
+        await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
+        await until(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
+        assert (await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
+        await until(lambda: not registry.crds.all())
