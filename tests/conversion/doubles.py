@@ -1,4 +1,4 @@
-"""A webhook without a network, and objects for it."""
+"""An in-process conversion webhook and objects to convert."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ def ferry(name: str = "a", *, version: str = V1BETA1, labels: Json = None, **spe
     return {"apiVersion": version, "kind": "Ferry", "metadata": metadata, "spec": spec}
 
 
-def hostport(obj: Json, wanted: str) -> Json:
+def hostport(obj: Json, api_version: str) -> Json:
     """``hostPort`` in v1beta1 is ``host`` and ``port`` in v1."""
     spec = obj.get("spec") or {}
-    if wanted.endswith("/v1") and "hostPort" in spec:
+    if api_version.endswith("/v1") and "hostPort" in spec:
         spec["host"], spec["port"] = spec.pop("hostPort").split(":")
-    elif wanted.endswith("/v1beta1") and "host" in spec:
+    elif api_version.endswith("/v1beta1") and "host" in spec:
         spec["hostPort"] = f"{spec.pop('host')}:{spec.pop('port')}"
-    return {**obj, "apiVersion": wanted}
+    return {**obj, "apiVersion": api_version}
 
 
 Change = Callable[[Json], Json]
-"""Makes of the answer of a good webhook what this one answers: a review, or bytes."""
+"""Turns a correct review into the response to send, as a review or as bytes."""
 
 
 def good(review: Json) -> Json:
@@ -44,18 +44,18 @@ def good(review: Json) -> Json:
 
 
 def review_response(change: Change, body: bytes) -> bytes:
-    """What a webhook answers to a review."""
-    asked = json.loads(body)
-    request = asked["request"]
+    """Return the response body for a review request."""
+    review = json.loads(body)
+    request = review["request"]
     converted = [hostport(obj, request["desiredAPIVersion"]) for obj in request["objects"]]
     response = {"uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": converted}
-    changed = change({"apiVersion": asked["apiVersion"], "kind": asked["kind"], "response": response})
+    changed = change({"apiVersion": review["apiVersion"], "kind": review["kind"], "response": response})
     return changed if isinstance(changed, bytes) else json.dumps(changed).encode()
 
 
 @dataclass
 class FakeWebhook:
-    """Answers reviews as ``change`` has it. While ``held`` is set, objects of these names are waited for."""
+    """Responds to reviews through ``change``. Objects named in ``held`` wait for their event."""
 
     change: Change = good
     asked: list[Json] = field(default_factory=list)
@@ -63,7 +63,7 @@ class FakeWebhook:
     at_once: int = 0
     most_at_once: int = 0
 
-    async def post(self, address: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
+    async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         review = json.loads(body)
         self.asked.append(review)
         self.at_once += 1
@@ -83,12 +83,12 @@ class FakeWebhook:
 
     @property
     def converted(self) -> list[str]:
-        """The names of all objects it was asked for, in order."""
+        """The names of all objects received, in order."""
         return [name for review in self.asked for name in self.names(review)]
 
 
 def conversion(*reviews: str, ca_bundle: str = "", url: str = "https://hooks.example/convert") -> Json:
-    """A definition's ``spec.conversion``."""
+    """Return a CRD's ``spec.conversion``."""
     client = {"url": url, **({"caBundle": ca_bundle} if ca_bundle else {})}
     return {
         "strategy": "Webhook",

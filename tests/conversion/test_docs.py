@@ -1,4 +1,4 @@
-"""The examples of docs/versions.md, run in their order."""
+"""Run the examples in docs/versions.md."""
 
 from __future__ import annotations
 
@@ -22,21 +22,21 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
     monkeypatch.delitem(sys.modules, "ferries", raising=False)
-    for _, name, text in FENCES:
+    for _, name, source in FENCES:
         if name:
-            Path(name).write_text(text)
+            Path(name).write_text(source)
 
 
-@pytest.mark.parametrize("console", [text for kind, _, text in FENCES if kind == "console"])
-def test_commands_print_what_the_page_shows(console: str) -> None:
-    for command, shown in re.findall(r"^\$ crdkit (.*)\n((?:(?!\$ ).*\n)*)", console, re.MULTILINE):
-        assert CliRunner().invoke(main, shlex.split(command)).output == shown
+@pytest.mark.parametrize("console", [source for kind, _, source in FENCES if kind == "console"])
+def test_console_examples(console: str) -> None:
+    for command, expected in re.findall(r"^\$ crdkit (.*)\n((?:(?!\$ ).*\n)*)", console, re.MULTILINE):
+        assert CliRunner().invoke(main, shlex.split(command)).output == expected
 
 
-def test_python_answers_what_the_page_shows() -> None:
-    text = "\n".join(text for kind, name, text in FENCES if kind == "python" and not name)
-    outcome: list[str] = []
+def test_python_examples() -> None:
+    source = "\n".join(source for kind, name, source in FENCES if kind == "python" and not name)
+    failures: list[str] = []
     runner = doctest.DocTestRunner(verbose=False)
-    runner.run(doctest.DocTestParser().get_doctest(text, {}, "versions.md", None, 0), out=outcome.append)
-    assert "".join(outcome) == ""
+    runner.run(doctest.DocTestParser().get_doctest(source, {}, "versions.md", None, 0), out=failures.append)
+    assert "".join(failures) == ""
     assert runner.tries > 3

@@ -1,4 +1,4 @@
-"""What a conversion webhook is asked, and the words for each answer that will not do."""
+"""Requests to conversion webhooks, and the errors for invalid responses."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.conversion import review as review_room
+from crdkit.conversion import review as review_module
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.offload import SMALL_JSON
@@ -21,20 +21,20 @@ FAILED = "conversion webhook for example.com/v1beta1, Kind=Ferry failed: "
 RETURNED = "conversion webhook for example.com/v1beta1, Kind=Ferry returned "
 
 
-async def words(change: Any, *reviews: str) -> str:
+async def error_message(change: Any, *reviews: str) -> str:
     with pytest.raises(ConversionFailed) as failed:
         await converter(FakeWebhook(change), *reviews).convert([ferry(hostPort="a:1", labels={"old": "1"})], V1)
     return str(failed.value)
 
 
-async def test_both_ways():
-    both = converter(FakeWebhook())
-    (there,) = await both.convert([ferry(hostPort="a:1")], V1)
-    assert there == ferry(version=V1, host="a", port="1")
-    assert await both.convert([there], V1BETA1) == [ferry(hostPort="a:1")]
+async def test_round_trip():
+    webhook_converter = converter(FakeWebhook())
+    (forward,) = await webhook_converter.convert([ferry(hostPort="a:1")], V1)
+    assert forward == ferry(version=V1, host="a", port="1")
+    assert await webhook_converter.convert([forward], V1BETA1) == [ferry(hostPort="a:1")]
 
 
-async def test_the_review_that_is_sent():
+async def test_request_body():
     webhook = FakeWebhook()
     obj = ferry(hostPort="a:1")
     await converter(webhook).convert([obj], V1)
@@ -52,14 +52,14 @@ async def test_the_review_that_is_sent():
     ("reviews", "sent"),
     [(["v1", "v1beta1"], "v1"), (["v1beta1", "v1"], "v1beta1"), (["v9", "v1beta1"], "v1beta1"), (["v2", "v1"], "v1")],
 )
-async def test_the_first_known_version_of_reviews_is_sent(reviews, sent):
+async def test_first_supported_review_version_is_used(reviews, sent):
     webhook = FakeWebhook()
     await converter(webhook, *reviews).convert([ferry()], V1)
     assert webhook.asked[0]["apiVersion"] == f"apiextensions.k8s.io/{sent}"
 
 
 def response(**fields: Json) -> Any:
-    """A change of the answer's response; None leaves a field out."""
+    """Return a change that sets fields of the review's response; None removes a field."""
 
     def change(review: Json) -> Json:
         for name, value in fields.items():
@@ -73,16 +73,16 @@ def response(**fields: Json) -> Any:
 
 
 def review(**fields: Json) -> Any:
-    """A change of the answer itself; None leaves a field out."""
-    return lambda good: {name: value for name, value in {**good, **fields}.items() if value is not None}
+    """Return a change that sets fields of the review; None removes a field."""
+    return lambda original: {name: value for name, value in {**original, **fields}.items() if value is not None}
 
 
 def converted(change: Any) -> Any:
-    """A change of the converted object."""
+    """Return a change that applies a function to each converted object."""
 
-    def changed(good: Json) -> Json:
-        good["response"]["convertedObjects"] = [change(obj) for obj in good["response"]["convertedObjects"]]
-        return good
+    def changed(original: Json) -> Json:
+        original["response"]["convertedObjects"] = [change(obj) for obj in original["response"]["convertedObjects"]]
+        return original
 
     return changed
 
@@ -92,7 +92,7 @@ def metadata(**fields: Json) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    ("change", "message"),
     [
         (response(result={"status": "Failed", "message": "no way"}), "no way"),
         (response(result={"status": "Failed"}), "response.result.status was 'Failed', not 'Success'"),
@@ -164,14 +164,14 @@ def metadata(**fields: Json) -> Any:
         ),
     ],
 )
-async def test_an_answer_that_is_no_success(change, told):
-    seen = await words(change)
+async def test_unsuccessful_review(change, message):
+    seen = await error_message(change)
     uid = seen.partition('expected response.uid="')[2].partition('"')[0]
-    assert seen == FAILED + told.replace("{uid}", uid)
+    assert seen == FAILED + message.replace("{uid}", uid)
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    ("change", "message"),
     [
         (response(convertedObjects=[]), "0 objects, expected 1"),
         (response(convertedObjects=None), "0 objects, expected 1"),
@@ -223,12 +223,12 @@ async def test_an_answer_that_is_no_success(change, told):
         ),
     ],
 )
-async def test_objects_that_are_not_those_asked_for(change, told):
-    assert await words(change) == RETURNED + told
+async def test_invalid_converted_objects(change, message):
+    assert await error_message(change) == RETURNED + message
 
 
 @pytest.mark.parametrize(
-    ("value", "told"),
+    ("value", "message"),
     [
         (b"null", "unexpected end of JSON input"),
         (b'"x"', "json: cannot unmarshal string into Go value of type map[string]interface {}"),
@@ -240,26 +240,26 @@ async def test_objects_that_are_not_those_asked_for(change, told):
         ),
     ],
 )
-async def test_what_is_no_object_is_told_as_it_stood_there(value, told):
-    def change(good: Json) -> bytes:
-        good["response"]["convertedObjects"] = ["HERE"]
-        return json.dumps(good).encode().replace(b'"HERE"', value)
+async def test_undecodable_object_is_quoted_verbatim(value, message):
+    def change(original: Json) -> bytes:
+        original["response"]["convertedObjects"] = ["HERE"]
+        return json.dumps(original).encode().replace(b'"HERE"', value)
 
-    assert await words(change) == told
+    assert await error_message(change) == message
 
 
-async def test_reviews_of_v1beta1_may_say_less():
-    def change(good: Json) -> Json:
-        del good["apiVersion"], good["kind"], good["response"]["uid"]
-        return good
+async def test_v1beta1_responses_are_not_verified():
+    def change(original: Json) -> Json:
+        del original["apiVersion"], original["kind"], original["response"]["uid"]
+        return original
 
     assert await converter(FakeWebhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [
         ferry(version=V1, host="a", port="1")
     ]
-    assert await words(review(response=None), "v1beta1") == FAILED + "no response provided"
+    assert await error_message(review(response=None), "v1beta1") == FAILED + "no response provided"
 
 
-async def test_labels_and_annotations_are_the_webhooks_and_nothing_else():
+async def test_only_labels_and_annotations_may_change():
     change = metadata(
         labels={"new": "1"}, annotations=None, finalizers=["x/y"], generation=9, creationTimestamp="never"
     )
@@ -275,25 +275,23 @@ async def test_labels_and_annotations_are_the_webhooks_and_nothing_else():
     }
 
 
-async def test_labels_that_were_bad_before_may_stay():
+async def test_unchanged_invalid_labels_are_accepted():
     (after,) = await converter(FakeWebhook()).convert([ferry(labels={"bad label": "!"})], V1)
     assert after["metadata"]["labels"] == {"bad label": "!"}
 
 
-async def test_the_objects_given_stay_as_they_are():
+async def test_inputs_are_not_modified():
     obj = ferry(hostPort="a:1", labels={"a": "b"})
     before = json.dumps(obj)
     await converter(FakeWebhook(metadata(labels=None))).convert([obj], V1)
     assert json.dumps(obj) == before
 
 
-async def test_an_answer_in_yaml():
-    def change(good: Json) -> bytes:
-        (obj,) = good["response"]["convertedObjects"]
-        answer = (
-            f"apiVersion: {good['apiVersion']}\nkind: ConversionReview\nresponse: {{uid: {good['response']['uid']}, "
-        )
-        return f"{answer}result: {{status: Success}}, convertedObjects: [{json.dumps(obj)}]}}\n".encode()
+async def test_yaml_response():
+    def change(original: Json) -> bytes:
+        (obj,) = original["response"]["convertedObjects"]
+        prefix = f"apiVersion: {original['apiVersion']}\nkind: ConversionReview\nresponse: {{uid: {original['response']['uid']}, "
+        return f"{prefix}result: {{status: Success}}, convertedObjects: [{json.dumps(obj)}]}}\n".encode()
 
     assert await converter(FakeWebhook(change)).convert([ferry(hostPort="a:1")], V1) == [
         ferry(version=V1, host="a", port="1")
@@ -303,7 +301,7 @@ async def test_an_answer_in_yaml():
 @pytest.mark.parametrize(
     ("change", "failure"),
     [
-        (lambda good: good, ""),
+        (lambda original: original, ""),
         (lambda _: b"{", "conversion_webhook_call_failure"),
         (review(kind="Pod"), "conversion_webhook_call_failure"),
         (response(uid="x"), "conversion_webhook_malformed_response_failure"),
@@ -312,16 +310,16 @@ async def test_an_answer_in_yaml():
         (metadata(name="z"), "conversion_webhook_invalid_converted_object_failure"),
     ],
 )
-async def test_calls_are_counted_by_how_they_went(change, failure):
-    strategies = ConverterFactory(FakeWebhook(change))
+async def test_metrics_record_the_failure_type(change, failure):
+    factory = ConverterFactory(FakeWebhook(change))
     with suppress(ConversionFailed):
-        await strategies.converter("ferries.example.com", conversion(), V1_36).convert([ferry()], V1)
-    ((key, series),) = strategies.metrics.series().items()
+        await factory.converter("ferries.example.com", conversion(), V1_36).convert([ferry()], V1)
+    ((key, series),) = factory.metrics.series().items()
     assert key == ("ferries.example.com", "v1beta1", "v1", failure)
     assert series.count == sum(series.buckets) == 1
 
 
-async def test_many_objects_in_one_call():
+async def test_batch():
     webhook = FakeWebhook()
     many = ConverterFactory(webhook, batch_size=10).converter("ferries.example.com", conversion(), V1_36)
     after = await many.convert([ferry(name, hostPort="h:1") for name in "abc"], V1)
@@ -329,24 +327,24 @@ async def test_many_objects_in_one_call():
     assert len(webhook.asked) == 1
 
 
-async def test_the_bad_one_of_many_is_told():
-    def change(good: Json) -> Json:
-        good["response"]["convertedObjects"][1]["metadata"]["name"] = "z"
-        return good
+async def test_batch_error_names_the_index():
+    def change(original: Json) -> Json:
+        original["response"]["convertedObjects"][1]["metadata"]["name"] = "z"
+        return original
 
     with pytest.raises(ConversionFailed) as failed:
         await converter(FakeWebhook(change)).convert([ferry("a"), ferry("b")], V1)
     assert str(failed.value) == RETURNED + "invalid converted object at index 1: must have the same name: b != z"
 
 
-async def test_without_a_webhook_only_the_version_changes():
+async def test_none_strategy():
     none = ConverterFactory(FakeWebhook()).converter("ferries.example.com", {"strategy": "None"}, V1_36)
     assert await none.convert([ferry(hostPort="a:1")], V1) == [ferry(version=V1, hostPort="a:1")]
 
 
-async def test_a_long_answer_is_read_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
-    threads = threads_of(monkeypatch, review_room, "decode_document")
-    for text in ("a", "a" * SMALL_JSON):
-        obj = ferry(hostPort=f"{text}:1")
-        assert await converter(FakeWebhook()).convert([obj], V1) == [ferry(version=V1, host=text, port="1")]
+async def test_large_response_is_decoded_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
+    threads = threads_of(monkeypatch, review_module, "decode_document")
+    for host in ("a", "a" * SMALL_JSON):
+        obj = ferry(hostPort=f"{host}:1")
+        assert await converter(FakeWebhook()).convert([obj], V1) == [ferry(version=V1, host=host, port="1")]
     assert threads == [True, False]

@@ -1,1 +1,1 @@
-"""Objects of one version of a definition as those of another: by their apiVersion alone, by a webhook, or by a function."""
+"""Convert custom resources between the versions of a CRD: by apiVersion alone, by webhook or by a Python function."""

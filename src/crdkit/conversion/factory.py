@@ -1,4 +1,4 @@
-"""From a definition's ``spec.conversion`` to its converter."""
+"""Create the converter for a CRD's ``spec.conversion``."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from crdkit.webhooks.client import HttpCaller
 
 @record
 class ConverterFactory:
-    """Makes converters: who calls the webhooks, and how many objects they are sent in one go."""
+    """Creates converters that share a webhook caller, a batch size and metrics."""
 
     caller: Caller = field(default_factory=HttpCaller)
     batch_size: int = 1
     metrics: ConversionMetrics = field(default_factory=ConversionMetrics)
 
-    def converter(self, definition: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
-        """The converter of the definition of that name, which has been validated and defaulted."""
+    def converter(self, crd_name: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
+        """Return the converter for a validated and defaulted ``spec.conversion``."""
         if conversion.get("strategy") == "Webhook":
-            from crdkit.conversion.webhook import WebhookConverter  # noqa: PLC0415 (few definitions have a webhook)
+            from crdkit.conversion.webhook import WebhookConverter  # noqa: PLC0415 (few CRDs have a webhook)
 
             return WebhookConverter(
-                definition, conversion, self.caller, self.metrics, kube=kube, batch_size=self.batch_size
+                crd_name, conversion, self.caller, self.metrics, kube=kube, batch_size=self.batch_size
             )
         return NoneConverter()

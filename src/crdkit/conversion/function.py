@@ -1,47 +1,49 @@
-"""Conversion by a Python function, held to the rules of a webhook: for programs that check objects without a server."""
+"""Offline conversion by a Python function, which must follow the same rules as a webhook."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
 from crdkit.conversion.converter import ConversionFailed
-from crdkit.conversion.validation import accepted
+from crdkit.conversion.validation import validate_converted
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 ConversionFunction = Callable[[JsonObject, str], JsonObject]
-"""Gives an object, which it may change, in the version wanted (an apiVersion)."""
+"""Takes an object, which it may modify, and the desired apiVersion, and returns the converted object."""
 
 
 def describe_exception(error: BaseException) -> str:
-    """An error of somebody's code in a line: many say little without their type."""
+    """Describe an exception from user code on one line, including its type."""
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
 
 
 class FunctionConverter:
-    """Converts by a function. What it raises is told as a webhook's refusal would be."""
+    """Converts objects by calling a function, reporting its exceptions as `ConversionFailed`."""
 
     batch_size = 1
-    by_text = None
 
     def __init__(self, function: ConversionFunction, *, kube: KubeVersion) -> None:
         self._function = function
         self._kube = kube
 
-    async def convert(self, objects: Sequence[JsonObject], wanted: str) -> list[JsonObject]:
-        return [self.convert_one(obj, wanted) for obj in objects]
+    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
+        """Convert each object in turn. Raises `ConversionFailed`."""
+        return [self.convert_one(obj, api_version) for obj in objects]
 
-    def convert_one(self, obj: JsonObject, wanted: str) -> JsonObject:
-        """One object; ``obj`` is left as it is. Raises `ConversionFailed`."""
-        about = f"conversion function for {obj['apiVersion']}, Kind={obj['kind']}"
+    def convert_one(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Convert a copy of one object. Raises `ConversionFailed`."""
+        subject = f"conversion function for {obj['apiVersion']}, Kind={obj['kind']}"
         try:
-            returned = self._function(json.decode(json.encode(obj)), wanted)
-            after = json.decode(json.encode(returned))
+            returned = self._function(json.decode(json.encode(obj)), api_version)
+            converted = json.decode(json.encode(returned))
         except Exception as error:
-            raise ConversionFailed(f"{about} failed: {describe_exception(error)}") from error
-        if type(after) is not dict:
+            raise ConversionFailed(f"{subject} failed: {describe_exception(error)}") from error
+        if type(converted) is not dict:
             raise ConversionFailed(
-                f"{about} returned {'None' if after is None else type(returned).__name__}, not an object"
+                f"{subject} returned {'None' if converted is None else type(returned).__name__}, not an object"
             )
-        return accepted(obj, after, wanted, text=lambda: json.encode(after).decode(), kube=self._kube)
+        return validate_converted(
+            obj, converted, api_version, raw_json=lambda: json.encode(converted).decode(), kube=self._kube
+        )

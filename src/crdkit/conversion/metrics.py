@@ -1,4 +1,4 @@
-"""How conversion webhooks did: plain counters, which are named and labelled only when somebody reads them."""
+"""Latency histograms of conversion webhook calls, exported by ``/metrics``."""
 
 from __future__ import annotations
 
@@ -9,10 +9,9 @@ from crdkit.meta.histogram import Histogram
 
 CRD_BUCKETS: Final = tuple(0.001 * 2**power for power in range(15))
 CALL_BUCKETS: Final = (0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 45.0, 60.0)
-"""Seconds up to which a real server counts together, by definition and by outcome alone."""
-BOUNDS: Final = tuple(sorted({*CRD_BUCKETS, *CALL_BUCKETS}))
-MOST_SERIES: Final = 10_000
-"""Beyond this the oldest are forgotten."""
+"""kube-apiserver's bucket bounds in seconds, for its per-CRD and its overall histogram."""
+_BUCKETS: Final = tuple(sorted({*CRD_BUCKETS, *CALL_BUCKETS}))
+_MAX_SERIES: Final = 10_000
 
 SUCCESS: Final = ""
 CALL_FAILED: Final = "conversion_webhook_call_failure"
@@ -22,7 +21,7 @@ INVALID_OBJECT: Final = "conversion_webhook_invalid_converted_object_failure"
 
 
 class CallLabels(NamedTuple):
-    """What calls are counted together; ``failure`` is empty for those that went well."""
+    """The labels of one series. ``failure`` is empty for successful calls."""
 
     crd: str
     from_version: str
@@ -31,19 +30,20 @@ class CallLabels(NamedTuple):
 
 
 class ConversionMetrics:
-    """Counts calls."""
+    """One histogram per label set. When there are too many, the oldest is dropped."""
 
     def __init__(self) -> None:
         self._series: dict[CallLabels, Histogram] = {}
 
-    def observe(self, key: CallLabels, seconds: float) -> None:
-        series = self._series.get(key)
+    def observe(self, labels: CallLabels, seconds: float) -> None:
+        """Record the duration of a call."""
+        series = self._series.get(labels)
         if series is None:
-            if len(self._series) >= MOST_SERIES:
+            if len(self._series) >= _MAX_SERIES:
                 del self._series[next(iter(self._series))]
-            series = self._series[key] = Histogram(BOUNDS)
+            series = self._series[labels] = Histogram(_BUCKETS)
         series.observe(seconds)
 
     def series(self) -> Mapping[CallLabels, Histogram]:
-        """All that was counted, now."""
+        """Return a copy of the mapping from labels to histograms."""
         return dict(self._series)

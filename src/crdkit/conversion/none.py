@@ -1,4 +1,4 @@
-"""The strategy ``None``: versions differ in nothing but their names."""
+"""The ``None`` conversion strategy."""
 
 from __future__ import annotations
 
@@ -8,15 +8,10 @@ from crdkit.meta.types import JsonObject
 
 
 class NoneConverter:
-    """Changes the apiVersion. Whoever reads the result prunes what its version does not have."""
+    """Converts objects by changing only their apiVersion."""
 
     batch_size = 1
-    by_text = None
 
-    async def convert(self, objects: Sequence[JsonObject], wanted: str) -> list[JsonObject]:
-        return [renamed(obj, wanted) for obj in objects]
-
-
-def renamed(obj: JsonObject, wanted: str) -> JsonObject:
-    """The same object under another apiVersion."""
-    return {**obj, "apiVersion": wanted}
+    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
+        """Return shallow copies with the new apiVersion."""
+        return [{**obj, "apiVersion": api_version} for obj in objects]

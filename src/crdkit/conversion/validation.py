@@ -1,103 +1,110 @@
-"""A converted object must be one, of the version wanted, and the same as before: the checks that every converter's result passes."""
+"""Validate a converted object and restore the metadata that a converter may not change."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.conversion.converter import ConversionFailed, failed
-from crdkit.conversion.metadata import BadMetadata, changed_identity, is_unchanged, restore
+from crdkit.conversion.converter import ConversionFailed, webhook_error
+from crdkit.gocompat import fmt
+from crdkit.meta import objectmeta
+from crdkit.meta.errors import aggregate
+from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import json_type_name
 
-_TYPE, _IDENTITY, _METADATA = "type", "identity", "metadata"
-_ALONE: Final = {_TYPE: "object at index 0", _IDENTITY: "object", _METADATA: "metadata"}
-_ONE_OF_MANY: Final = {
-    _TYPE: "converted object at index {index}",
-    _IDENTITY: "converted object at index {index}",
-    _METADATA: "metadata in object at index {index}",
+_IDENTITY_FIELDS: Final = {"name": "name", "namespace": "namespace", "uid": "UID"}
+_MUTABLE_FIELDS: Final = {
+    "labels": (objectmeta.check_labels, ROOT / "metadata" / "labels"),
+    "annotations": (objectmeta.check_annotations, ROOT / "metadata" / "annotation"),  # singular in kube-apiserver
 }
-"""What is said to be invalid."""
 
 
-def accepted(
-    before: JsonObject,
-    after: Json,
-    wanted: str,
+class _InvalidMetadata(ValueError):
+    """The labels or annotations of a converted object are invalid."""
+
+
+def validate_converted(
+    original: JsonObject,
+    converted: Json,
+    api_version: str,
     *,
-    text: Callable[[], str],
+    raw_json: Callable[[], str],
     kube: KubeVersion,
     index: int | None = None,
 ) -> JsonObject:
-    """The converted object with its metadata restored; it is changed in place. Raises `ConversionFailed`.
+    """Return ``converted`` with the original's metadata, apart from labels and annotations. Raises `ConversionFailed`.
 
-    ``text`` gives what was answered, for errors; ``index`` is the object's place where several were converted in one go.
+    Two arguments only affect messages: ``raw_json`` returns the object as the converter sent it, and ``index`` is its
+    position in a batch, or None if it was converted alone.
     """
-    if (
-        type(after) is dict
-        and after.get("apiVersion") == wanted
-        and after.get("kind") == before["kind"] != ""
-        and is_unchanged(before, after)
-    ):
-        after["metadata"] = dict(before["metadata"])
-        return after
-    return accepted_in_full(before, after, wanted, text=text, kube=kube, index=index)
 
+    def invalid(detail: str, subject: str, batch_subject: str = "converted object") -> ConversionFailed:
+        subject = subject if index is None else f"{batch_subject} at index {index}"
+        return webhook_error(original, f"returned invalid {subject}: {detail}")
 
-def accepted_in_full(
-    before: JsonObject,
-    after: Json,
-    wanted: str,
-    *,
-    text: Callable[[], str],
-    kube: KubeVersion,
-    index: int | None = None,
-) -> JsonObject:
-    """The same for whatever was answered."""
-    kind = before["kind"]
-
-    def invalid(what: str, why: object) -> ConversionFailed:
-        words = (_ALONE if index is None else _ONE_OF_MANY)[what]
-        return failed(before, kind, f"returned invalid {words.format(index=index)}: {why}")
-
+    if detail := _decoding_error(converted, raw_json):
+        raise ConversionFailed(detail) if index is None else invalid(detail, "object")
+    if detail := _type_error(converted, api_version, original["kind"]):
+        raise invalid(detail, "object at index 0")
+    for field, label in _IDENTITY_FIELDS.items():
+        before, after = _string_field(original.get("metadata"), field), _string_field(converted.get("metadata"), field)
+        if before != after:
+            raise invalid(f"must have the same {label}: {before} != {after}", "object")
     try:
-        obj = _object(after, text)
-    except _NoObject as error:
-        raise ConversionFailed(str(error)) if index is None else invalid(_TYPE, error) from error
-    if obj.get("apiVersion") != wanted:
-        raise invalid(_TYPE, f"invalid groupVersion (expected {wanted}, received {_group_version(obj)})")
-    if obj["kind"] != kind:
-        raise invalid(_TYPE, f"invalid kind (expected {kind}, received {obj['kind']})")
-    if fault := changed_identity(before, obj):
-        raise invalid(_IDENTITY, fault)
-    try:
-        restore(before, obj, kube)
-    except BadMetadata as error:
-        raise invalid(_METADATA, error) from error
-    return obj
+        return {**converted, "metadata": _restore_metadata(original, converted, kube)}
+    except _InvalidMetadata as error:
+        raise invalid(str(error), "metadata", "metadata in object") from error
 
 
-class _NoObject(ValueError):
-    """What was answered is no object at all."""
-
-
-def _object(value: Json, text: Callable[[], str]) -> JsonObject:
-    """The value as an object that has a kind."""
+def _decoding_error(value: Json, raw_json: Callable[[], str]) -> str:
     if value is None:
-        raise _NoObject("unexpected end of JSON input")
-    if type(value) is not dict:
-        raise _NoObject(
-            f"json: cannot unmarshal {json_type_name(value)} into Go value of type map[string]interface {{}}"
-        )
-    version, kind = value.get("apiVersion"), value.get("kind")
-    ill_formed = isinstance(version, str) and version.count("/") > 1
-    if not isinstance(kind, str) or not kind or ill_formed:
-        raise _NoObject(f"Object 'Kind' is missing in '{text()}'")
+        return "unexpected end of JSON input"
+    if not isinstance(value, dict):
+        return f"json: cannot unmarshal {json_type_name(value)} into Go value of type map[string]interface {{}}"
+    if not _string_field(value, "kind") or _string_field(value, "apiVersion").count("/") > 1:
+        return f"Object 'Kind' is missing in '{raw_json()}'"
+    return ""
+
+
+def _type_error(obj: JsonObject, api_version: str, kind: str) -> str:
+    if (actual := _string_field(obj, "apiVersion")) != api_version:
+        return f"invalid groupVersion (expected {api_version}, received {actual.removeprefix('/')})"
+    return "" if obj["kind"] == kind else f"invalid kind (expected {kind}, received {obj['kind']})"
+
+
+def _string_field(obj: Json, field: str) -> str:
+    value = obj.get(field) if isinstance(obj, dict) else None
+    return value if isinstance(value, str) else ""
+
+
+def _restore_metadata(original: JsonObject, converted: JsonObject, kube: KubeVersion) -> JsonObject:
+    if "metadata" not in converted:
+        raise _InvalidMetadata("missing metadata in converted object")
+    returned = _require_object(converted["metadata"], "metadata")
+    metadata = dict(original["metadata"]) if isinstance(original.get("metadata"), dict) else {}
+    for field, (validate, path) in _MUTABLE_FIELDS.items():
+        if returned.get(field) is None:
+            metadata.pop(field, None)
+            continue
+        values = _require_object(returned[field], f"metadata.{field}")
+        for key, value in sorted(values.items()):
+            if not isinstance(value, str):
+                raise _InvalidMetadata(
+                    f"metadata.{field}[{key}] must be a string, but is {_go_type(value)} in converted object"
+                )
+        if values != metadata.get(field) and (errors := list(validate(values, path, kube))):
+            raise _InvalidMetadata(aggregate(errors, kube))
+        metadata[field] = values
+    return metadata
+
+
+def _require_object(value: Json, path: str) -> JsonObject:
+    if not isinstance(value, dict):
+        raise _InvalidMetadata(f"invalid {path} of type {_go_type(value)} in converted object")
     return value
 
 
-def _group_version(obj: JsonObject) -> str:
-    """The apiVersion of an object as Go tells it: one that is no text is none, and a group without a name is left out."""
-    version = obj.get("apiVersion")
-    return version.removeprefix("/") if isinstance(version, str) else ""
+def _go_type(value: Json) -> str:
+    return "<nil>" if value is None else fmt.type_of(value)

@@ -1,4 +1,4 @@
-"""The strategy ``Webhook``: a program of the definition's author converts."""
+"""The ``Webhook`` conversion strategy."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Final
 
-from crdkit.conversion import review
-from crdkit.conversion.converter import ConversionFailed, Converted, failed
+from crdkit.conversion.converter import ConversionFailed, webhook_error
 from crdkit.conversion.metrics import (
     CALL_FAILED,
     INVALID_OBJECT,
@@ -18,91 +17,81 @@ from crdkit.conversion.metrics import (
     CallLabels,
     ConversionMetrics,
 )
-from crdkit.conversion.review import Answered, BadReview
-from crdkit.conversion.texts import Text
-from crdkit.conversion.validation import accepted
-from crdkit.gocompat import json
+from crdkit.conversion.review import InvalidReview, ReviewResponse, encode_request
+from crdkit.conversion.validation import validate_converted
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
 from crdkit.webhooks.caller import Caller, CallFailed
 from crdkit.webhooks.client_config import ClientConfig
-from crdkit.webhooks.documents import is_large_document
+from crdkit.webhooks.documents import is_large_document, select_review_version
 from crdkit.webhooks.responses import call_webhook
 
-SECONDS: Final = 30.0
-"""How long a call may take."""
+_TIMEOUT_SECONDS: Final = 30.0
 
 
 class WebhookConverter:
-    """Converts by calls of one webhook, as the ``spec.conversion`` of the definition of that name describes it."""
+    """Converts objects by calling the webhook in a CRD's ``spec.conversion``."""
 
     def __init__(
         self,
-        definition: str,
+        crd_name: str,
         conversion: JsonObject,
         caller: Caller,
-        calls: ConversionMetrics,
+        metrics: ConversionMetrics,
         *,
         kube: KubeVersion,
         batch_size: int = 1,
     ) -> None:
         self.batch_size = batch_size
-        self._definition = definition
+        self._crd_name = crd_name
         self._webhook: JsonObject = conversion["webhook"]
-        self._caller, self._calls = caller, calls
+        self._caller, self._metrics = caller, metrics
         self._kube = kube
 
     @cached_property
-    def _address(self) -> ClientConfig:
+    def _client_config(self) -> ClientConfig:
         return ClientConfig.parse(self._webhook["clientConfig"])
 
-    @property
-    def by_text(self) -> WebhookConverter:
-        return self
-
-    async def convert(self, objects: Sequence[JsonObject], wanted: str) -> list[JsonObject]:
-        return (await self.convert_texts(objects, [Text(json.encode(obj)) for obj in objects], wanted)).objects
-
-    async def convert_texts(self, heads: Sequence[JsonObject], texts: Sequence[Text], wanted: str) -> Converted:
-        first = heads[0]
-        version = review.review_version(self._webhook["conversionReviewVersions"])
+    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
+        """Convert the objects in one webhook call and record it in the metrics. Raises `ConversionFailed`."""
+        version = select_review_version(self._webhook["conversionReviewVersions"])
         if version is None:
             raise ConversionFailed("no supported conversion review versions")
-        uid = new_uid()
-        began = time.perf_counter()
-        failure = CALL_FAILED
+        first, uid, started = objects[0], new_uid(), time.perf_counter()
+        failure = CALL_FAILED  # the metric label to use if the next step fails
         try:
-            asked = review.request(version, uid, [text.data for text in texts], wanted)
-            answer = await call_webhook(self._caller, self._address, asked, timeout_seconds=SECONDS)
-            answered = await run_in_thread_if(
-                is_large_document(answer), review.read, answer, version, self._kube, sent=texts
-            )
+            body = encode_request(version, uid, objects, api_version)
+            data = await call_webhook(self._caller, self._client_config, body, timeout_seconds=_TIMEOUT_SECONDS)
+            large = is_large_document(data)
+            response = await run_in_thread_if(large, ReviewResponse, data, version, self._kube)
             failure = MALFORMED
-            found = answered.objects(uid)
+            returned = response.objects(uid)
             failure = PARTIAL
-            if len(found) != len(heads):
-                raise failed(first, first["kind"], f"returned {len(found)} objects, expected {len(heads)}")
+            if len(returned) != len(objects):
+                raise webhook_error(first, f"returned {len(returned)} objects, expected {len(objects)}")
             failure = INVALID_OBJECT
-            converted = self._accepted(heads, found, wanted, answered)
+            converted = await run_in_thread_if(large, self._validate, objects, returned, api_version, response)
             failure = SUCCESS
-        except (CallFailed, BadReview) as error:
-            raise failed(first, first["kind"], f"failed: {error}") from error
+        except (CallFailed, InvalidReview) as error:
+            raise webhook_error(first, f"failed: {error}") from error
         finally:
-            key = CallLabels(
-                self._definition, first["apiVersion"].rpartition("/")[2], wanted.rpartition("/")[2], failure
-            )
-            self._calls.observe(key, time.perf_counter() - began)
-        return Converted(converted, answered.nulls)
+            source, target = first["apiVersion"].rpartition("/")[2], api_version.rpartition("/")[2]
+            self._metrics.observe(CallLabels(self._crd_name, source, target, failure), time.perf_counter() - started)
+        return converted
 
-    def _accepted(
-        self, heads: Sequence[JsonObject], found: Sequence[Json], wanted: str, answered: Answered
+    def _validate(
+        self, originals: Sequence[JsonObject], returned: Sequence[Json], api_version: str, response: ReviewResponse
     ) -> list[JsonObject]:
-        several = len(heads) > 1
         return [
-            accepted(
-                head, found[at], wanted, text=partial(answered.text, at), kube=self._kube, index=at if several else None
+            validate_converted(
+                original,
+                returned[index],
+                api_version,
+                raw_json=partial(response.raw_object, index),
+                kube=self._kube,
+                index=index if len(originals) > 1 else None,
             )
-            for at, head in enumerate(heads)
+            for index, original in enumerate(originals)
         ]
