@@ -130,7 +130,7 @@ async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webho
     await switch(api)
     webhook.held["a"] = asyncio.Event()
     await create_migration(api)
-    await until(lambda: webhook.asked)
+    await until(lambda: webhook.reviews)
     assert await crd_migration_status(api) == (["v1beta1", "v1"], "Migration m is running", 2)
     await switch(api, "v1beta1")
     webhook.held["a"].set()

@@ -58,23 +58,23 @@ class FakeWebhook:
     """Responds to reviews through ``change``. Objects named in ``held`` wait for their event."""
 
     change: Change = good
-    asked: list[Json] = field(default_factory=list)
+    reviews: list[Json] = field(default_factory=list)
     held: dict[str, asyncio.Event] = field(default_factory=dict)
-    at_once: int = 0
-    most_at_once: int = 0
+    in_flight: int = 0
+    max_in_flight: int = 0
 
     async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         review = json.loads(body)
-        self.asked.append(review)
-        self.at_once += 1
-        self.most_at_once = max(self.most_at_once, self.at_once)
+        self.reviews.append(review)
+        self.in_flight += 1
+        self.max_in_flight = max(self.max_in_flight, self.in_flight)
         try:
             await asyncio.sleep(0)
             for name in self.names(review):
                 if name in self.held:
                     await self.held[name].wait()
         finally:
-            self.at_once -= 1
+            self.in_flight -= 1
         return WebhookResponse(review_response(self.change, body))
 
     @staticmethod
@@ -84,7 +84,7 @@ class FakeWebhook:
     @property
     def converted(self) -> list[str]:
         """The names of all objects received, in order."""
-        return [name for review in self.asked for name in self.names(review)]
+        return [name for review in self.reviews for name in self.names(review)]
 
 
 def conversion(*reviews: str, ca_bundle: str = "", url: str = "https://hooks.example/convert") -> Json:

@@ -38,7 +38,7 @@ async def test_request_body():
     webhook = FakeWebhook()
     obj = ferry(hostPort="a:1")
     await converter(webhook).convert([obj], V1)
-    (review,) = webhook.asked
+    (review,) = webhook.reviews
     assert review["request"].pop("uid")
     assert review == {
         "kind": "ConversionReview",
@@ -55,7 +55,7 @@ async def test_request_body():
 async def test_first_supported_review_version_is_used(reviews, sent):
     webhook = FakeWebhook()
     await converter(webhook, *reviews).convert([ferry()], V1)
-    assert webhook.asked[0]["apiVersion"] == f"apiextensions.k8s.io/{sent}"
+    assert webhook.reviews[0]["apiVersion"] == f"apiextensions.k8s.io/{sent}"
 
 
 def response(**fields: Json) -> Any:
@@ -324,7 +324,7 @@ async def test_batch():
     many = ConverterFactory(webhook, batch_size=10).converter("ferries.example.com", conversion(), V1_36)
     after = await many.convert([ferry(name, hostPort="h:1") for name in "abc"], V1)
     assert [obj["metadata"]["name"] for obj in after] == ["a", "b", "c"]
-    assert len(webhook.asked) == 1
+    assert len(webhook.reviews) == 1
 
 
 async def test_batch_error_names_the_index():

@@ -90,7 +90,7 @@ async def test_readers_of_one_list_at_once_convert_each_object_once(api, webhook
     lists = await asyncio.gather(*(api.ask("list") for _ in range(5)))
     assert [len(answer.body["items"]) for answer in lists] == [100] * 5
     assert len(webhook.converted) == len(set(webhook.converted)) == 100
-    assert webhook.most_at_once == 32
+    assert webhook.max_in_flight == 32
 
 
 async def test_batches(webhook):
@@ -98,7 +98,7 @@ async def test_batches(webhook):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, *(f"k{number:03}" for number in range(100)))
         assert len((await api.ask("list")).body["items"]) == 100
-    assert sorted(len(webhook.names(review)) for review in webhook.asked) == [20, 40, 40]
+    assert sorted(len(webhook.names(review)) for review in webhook.reviews) == [20, 40, 40]
 
 
 async def test_a_new_state_is_converted_anew(api, webhook):
@@ -112,12 +112,12 @@ async def test_a_new_state_is_converted_anew(api, webhook):
 async def test_writing_converts_to_what_is_stored_and_back(api, webhook):
     created = await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))
     assert (created.code, created.body["spec"]) == (201, {"host": "a", "port": "1"})
-    assert [review["request"]["desiredAPIVersion"] for review in webhook.asked] == [
+    assert [review["request"]["desiredAPIVersion"] for review in webhook.reviews] == [
         "example.com/v1beta1",
         "example.com/v1",
     ]
     assert all(
-        "resourceVersion" not in obj["metadata"] for review in webhook.asked for obj in review["request"]["objects"]
+        "resourceVersion" not in obj["metadata"] for review in webhook.reviews for obj in review["request"]["objects"]
     )
     patched = await api.ask("patch", "a", {"spec": {"port": "2"}}, type=MERGE)
     assert (patched.body["spec"], patched.body["metadata"]["generation"]) == ({"host": "a", "port": "2"}, 2)
@@ -226,11 +226,11 @@ async def test_a_list_that_nobody_waits_for_any_more_begins_no_new_calls(api, we
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
     listing = asyncio.create_task(api.ask("list"))
-    await until(lambda: webhook.at_once == 32)
+    await until(lambda: webhook.in_flight == 32)
     listing.cancel()
     await asyncio.sleep(0)
     webhook.held["k000"].set()
-    await until(lambda: webhook.at_once == 0)
+    await until(lambda: webhook.in_flight == 0)
     assert len(webhook.converted) == 32
     assert len((await api.ask("list")).body["items"]) == 100
     assert len(webhook.converted) == 100
@@ -243,7 +243,7 @@ async def test_a_webhook_is_sent_the_same_however_much_is_known_of_an_object(api
         )
         assert changed.code == 200
         assert (await api.ask("get", "a")).body["spec"] == {"host": "a", "port": "1"}
-        return webhook.asked[-1]["request"]["objects"][0]
+        return webhook.reviews[-1]["request"]["objects"][0]
 
     stored, other = VERSIONS
     await make(api, "a")
@@ -327,7 +327,7 @@ async def test_a_watch_waits_until_its_objects_can_be_converted(api, webhook, mo
     await make(api, "bad", "good")
     webhook.change = spoiled
     watching = asyncio.create_task(api.watch(count=2))
-    while len(webhook.asked) < 10:  # noqa: ASYNC110
+    while len(webhook.reviews) < 10:  # noqa: ASYNC110
         await asyncio.sleep(0.001)
     assert not watching.done()
     webhook.change = lambda review: review
@@ -388,7 +388,7 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
                 asyncio.create_task(api.ask("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"})))
                 for n in range(30)
             ]
-            await until(lambda: hung.at_once == 20)
+            await until(lambda: hung.in_flight == 20)
             async with asyncio.timeout(3):
                 assert len((await api.ask("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
                 assert [

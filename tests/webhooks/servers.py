@@ -108,7 +108,7 @@ class WebhookServer:
     host: str = ""
     requests: list[ReceivedRequest] = field(default_factory=list)
     connections: int = 0
-    at_once: int = 0
+    in_flight: int = 0
     _writers: set[asyncio.StreamWriter] = field(default_factory=set)
 
     @property
@@ -146,11 +146,11 @@ class WebhookServer:
             await writer.wait_closed()
 
     async def _handle(self, request: ReceivedRequest) -> bytes:
-        self.at_once += 1
+        self.in_flight += 1
         try:
             return await self.handler(request)
         finally:
-            self.at_once -= 1
+            self.in_flight -= 1
 
 
 @asynccontextmanager

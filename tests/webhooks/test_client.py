@@ -51,7 +51,7 @@ async def test_concurrent_calls_use_separate_connections(caller, authority, cont
     all_arrived = asyncio.Event()
 
     async def handler(_: ReceivedRequest) -> bytes:
-        if server.at_once == 3:
+        if server.in_flight == 3:
             all_arrived.set()
         await all_arrived.wait()
         return OK
@@ -188,8 +188,8 @@ async def test_unknown_host(caller, monkeypatch, tmp_path, configured, server):
     path.write_text(configured)
     monkeypatch.setattr(network_errors, "_RESOLV_CONF", path)
     message = await failure(caller, ClientConfig("no-such-host.invalid"))
-    why = f"dial tcp: lookup no-such-host.invalid on {server}: no such host"
-    assert message == f'Post "https://no-such-host.invalid/?timeout=5s": {why}'
+    reason = f"dial tcp: lookup no-such-host.invalid on {server}: no such host"
+    assert message == f'Post "https://no-such-host.invalid/?timeout=5s": {reason}'
 
 
 async def test_close_fails_calls_in_progress(authority, context):
@@ -200,7 +200,7 @@ async def test_close_fails_calls_in_progress(authority, context):
     caller = HttpCaller()
     async with webhook_server(handler, context) as server:
         calls = [asyncio.create_task(failure(caller, config_for(server, authority), 60)) for _ in range(2)]
-        while server.at_once < 2:  # noqa: ASYNC110
+        while server.in_flight < 2:  # noqa: ASYNC110
             await asyncio.sleep(0.01)
         await caller.close()
         assert await asyncio.gather(*calls) == [f'Post "{server.url}/?timeout=60s": EOF'] * 2

@@ -36,11 +36,6 @@ class Configurations:
         self._unsubscribe: list[Callable[[], None]] = []
         self.generation = 0
 
-    @property
-    def idle(self) -> bool:
-        """Whether no webhook or policy has any rule."""
-        return not self.rules_by_group()
-
     def start(self) -> None:
         """Load the stored objects and subscribe to changes."""
         for kind in KINDS:

@@ -43,7 +43,8 @@ class _Connector(aiohttp.TCPConnector):
     def __init__(self) -> None:
         # There is no overall limit, so that a hanging webhook cannot starve the others.
         super().__init__(limit=0, limit_per_host=MAX_CONNECTIONS_PER_WEBHOOK, keepalive_timeout=60, use_dns_cache=False)
-        self._factory = partial(_BoundedResponseHandler, loop=asyncio.get_running_loop())
+        # aiohttp has no public setting for the protocol class.
+        self._factory = partial[ResponseHandler](_BoundedResponseHandler, loop=asyncio.get_running_loop())
 
 
 class Transport:

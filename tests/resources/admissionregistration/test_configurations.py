@@ -21,15 +21,15 @@ HOOKS = "ValidatingWebhookConfiguration"
 POLICY = {"matchConstraints": {"resourceRules": [RULE]}, "validations": [{"expression": "true"}]}
 
 
-def webhook_faults(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
+def webhook_errors(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
     return create_errors(HOOKS, {"webhooks": [{**WEBHOOK, **fields}]}, kube)
 
 
-def policy_faults(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
+def policy_errors(kube: KubeVersion = V1_36, **fields: Any) -> list[str]:
     return create_errors("ValidatingAdmissionPolicy", {"spec": {**POLICY, **fields}}, kube)
 
 
-def test_what_is_left_open_is_filled_in() -> None:
+def test_webhook_defaults() -> None:
     obj = {"webhooks": [{**WEBHOOK, "clientConfig": {"service": {"namespace": "n", "name": "s"}}, "rules": [RULE]}]}
     (webhook,) = decoded("MutatingWebhookConfiguration", obj)["webhooks"]
     assert webhook == {
@@ -95,20 +95,20 @@ def test_what_is_left_open_is_filled_in() -> None:
     ],
 )
 def test_webhooks(fields: dict[str, Any], expected: list[str]) -> None:
-    assert webhook_faults(**fields) == expected
+    assert webhook_errors(**fields) == expected
 
 
 @pytest.mark.parametrize(
-    ("kube", "shown"), [(V1_36, '["*","CREATE"]'), (V1_33, '[]admissionregistration.OperationType{"*", "CREATE"}')]
+    ("kube", "value"), [(V1_36, '["*","CREATE"]'), (V1_33, '[]admissionregistration.OperationType{"*", "CREATE"}')]
 )
-def test_wildcards_stand_alone(kube: KubeVersion, shown: str) -> None:
-    told = webhook_faults(kube, rules=[{**RULE, "operations": ["*", "CREATE"]}])
-    assert told == [
-        f"webhooks[0].rules[0].operations: Invalid value: {shown}: if '*' is present, must not specify other operations"
+def test_wildcard_excludes_other_values(kube: KubeVersion, value: str) -> None:
+    errors = webhook_errors(kube, rules=[{**RULE, "operations": ["*", "CREATE"]}])
+    assert errors == [
+        f"webhooks[0].rules[0].operations: Invalid value: {value}: if '*' is present, must not specify other operations"
     ]
 
 
-def test_what_was_let_in_once_may_stay() -> None:
+def test_update_may_keep_legacy_values() -> None:
     old = {"webhooks": [{**WEBHOOK, "sideEffects": "Some"}]}
     assert update_errors(HOOKS, old, old) == []
     assert update_errors(HOOKS, {"webhooks": [WEBHOOK]}, old) != []
@@ -145,15 +145,15 @@ def test_what_was_let_in_once_may_stay() -> None:
     ],
 )
 def test_policies(fields: dict[str, Any], expected: list[str]) -> None:
-    assert policy_faults(**fields) == expected
+    assert policy_errors(**fields) == expected
 
 
-@pytest.mark.parametrize(("kube", "who"), [(V1_36, ""), (V1_33, "message ")])
-def test_messages_say_something_in_one_line(kube: KubeVersion, who: str) -> None:
+@pytest.mark.parametrize(("kube", "prefix"), [(V1_36, ""), (V1_33, "message ")])
+def test_message_must_be_one_non_empty_line(kube: KubeVersion, prefix: str) -> None:
     validations = [{"expression": "true", "message": " "}, {"expression": "true", "message": "a\nb"}]
-    assert policy_faults(kube, validations=validations) == [
-        f'spec.validations[0].message: Invalid value: " ": {who}must be non-empty if specified',
-        f'spec.validations[1].message: Invalid value: "a\\nb": {who}must not contain line breaks',
+    assert policy_errors(kube, validations=validations) == [
+        f'spec.validations[0].message: Invalid value: " ": {prefix}must be non-empty if specified',
+        f'spec.validations[1].message: Invalid value: "a\\nb": {prefix}must not contain line breaks',
     ]
 
 
@@ -182,7 +182,7 @@ def test_bindings(spec: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("ValidatingAdmissionPolicyBinding", {"spec": spec}) == expected
 
 
-def mutating_faults(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
+def mutation_errors(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
     spec = {"matchConstraints": {"resourceRules": [rule]}, "reinvocationPolicy": "Never", "mutations": list(mutations)}
     return create_errors("MutatingAdmissionPolicy", {"spec": spec})
 
@@ -205,35 +205,35 @@ def mutating_faults(*mutations: Any, rule: dict[str, Any] = RULE) -> list[str]:
         ),
     ],
 )
-def test_mutations_have_what_their_type_names(mutation: dict[str, Any], expected: list[str]) -> None:
-    assert mutating_faults(mutation) == [f"spec.mutations[0].{text}" for text in expected]
+def test_mutation_must_match_its_patch_type(mutation: dict[str, Any], expected: list[str]) -> None:
+    assert mutation_errors(mutation) == [f"spec.mutations[0].{message}" for message in expected]
 
 
-def test_deletions_are_not_changed() -> None:
+def test_mutating_rules_exclude_delete() -> None:
     choice = 'Unsupported value: "DELETE": supported values: "*", "CONNECT", "CREATE", "UPDATE"'
     rule = {**RULE, "operations": ["CREATE", "DELETE"]}
     mutation = {"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": "Object{}"}}
-    assert mutating_faults(mutation, rule=rule) == [f"spec.matchConstraints.resourceRules.operations: {choice}"]
+    assert mutation_errors(mutation, rule=rule) == [f"spec.matchConstraints.resourceRules.operations: {choice}"]
     spec = {"policyName": "p", "matchResources": {"resourceRules": [rule]}}
     assert create_errors("MutatingAdmissionPolicyBinding", {"spec": spec}) == [
         f"spec.matchResources.resourceRules.operations: {choice}"
     ]
 
 
-def test_a_policy_without_variables_does_not_know_them() -> None:
-    (text,) = policy_faults(validations=[{"expression": "variables.a"}])
-    assert "undeclared reference to 'variables' (in container '')" in text
+def test_variables_is_undeclared_without_variables() -> None:
+    (message,) = policy_errors(validations=[{"expression": "variables.a"}])
+    assert "undeclared reference to 'variables' (in container '')" in message
 
 
-def test_an_annotation_is_told_as_it_was_given() -> None:
-    (text,) = policy_faults(auditAnnotations=[{"key": "k", "valueExpression": " 1 "}])
+def test_annotation_error_shows_the_untrimmed_expression() -> None:
+    (message,) = policy_errors(auditAnnotations=[{"key": "k", "valueExpression": " 1 "}])
     assert (
-        text
+        message
         == 'spec.auditAnnotations[0].valueExpression: Invalid value: " 1 ": must evaluate to one of [string null_type] but got int'
     )
 
 
-def test_conditions_are_checked_again_when_there_are_no_parameters_any_more() -> None:
+def test_removing_param_kind_revalidates_conditions() -> None:
     conditions = [{"name": "a", "expression": "params.a == 1"}]
     kind, spec = (
         "ValidatingAdmissionPolicy",
@@ -241,16 +241,16 @@ def test_conditions_are_checked_again_when_there_are_no_parameters_any_more() ->
     )
     old = {"spec": {**spec, "matchConditions": conditions, "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}}}
     assert create_errors(kind, old) == []
-    (text,) = update_errors(kind, old, {"spec": {**spec, "matchConditions": conditions}})
-    assert "undeclared reference to 'params'" in text
+    (message,) = update_errors(kind, old, {"spec": {**spec, "matchConditions": conditions}})
+    assert "undeclared reference to 'params'" in message
 
 
 @pytest.mark.parametrize("kind", STRATEGIES["admissionregistration.k8s.io/v1"])
-def test_reserved_names_are_warned_of(kind: str) -> None:
+def test_reserved_name_warning(kind: str) -> None:
     reserved, free = {"metadata": {"name": "a.static.k8s.io"}}, {"metadata": {"name": "static.k8s.io"}}
-    why = "are reserved for static manifest-based configurations and cannot be managed via the API"
+    reason = "are reserved for static manifest-based configurations and cannot be managed via the API"
     assert resource_of(kind, V1_36).strategy.warnings(reserved, reserved) == [
-        f'metadata.name: names ending with ".static.k8s.io" {why}'
+        f'metadata.name: names ending with ".static.k8s.io" {reason}'
     ]
     assert (
         resource_of(kind, V1_36).strategy.warnings(free, None)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
-from functools import partial
 from typing import NamedTuple
 
 from crdkit.admission.attributes import Attributes, EquivalentResource, GroupVersionKind
@@ -18,6 +17,7 @@ from crdkit.admission.versioned import VersionedObjects
 from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat.fmt import quote
 from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.offload import run_in_thread
 from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -124,9 +124,10 @@ class _Dispatcher:
         if not applies or original is None or self._reinvocation.skips(invocation.key):
             return
         merge_type = self._merge_type(matched.kind)
-        async for mutation in time_sliced(policy.mutations):
+        # The CEL cost budget does not cover patching and merging, so mutations always run in a worker thread.
+        for mutation in policy.mutations:
             try:
-                obj = await evaluate_without_blocking(partial(policy.apply, mutation, merge_type), activation)
+                obj = await run_in_thread(policy.apply, mutation, merge_type, activation)
             except MutationFailed as error:
                 self._fail(policy, binding, str(error), "Invalid")
             else:

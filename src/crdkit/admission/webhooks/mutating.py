@@ -21,6 +21,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import internal_error, unknown
 from crdkit.meta.time_slice import time_sliced
+from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
@@ -42,9 +43,8 @@ async def run_mutating_webhooks(
         await _convert(working, matched)
         try:
             response = await webhook.call(context.caller, attributes, matched, working.objects, mutating=True)
-            if await run_in_thread_if(
-                _is_expensive(response.patch), _apply_patch, webhook, response, working, context.kube
-            ):
+            expensive = _is_expensive(response.patch, working.objects.new)
+            if await run_in_thread_if(expensive, _apply_patch, webhook, response, working, context.kube):
                 reinvocation.record_change()
         except WebhookError as error:
             if not webhook.ignores_failures:
@@ -74,8 +74,9 @@ async def _convert(working: WorkingCopy, matched: EquivalentResource) -> None:
         raise internal_error(f"Internal error occurred: {error}") from error  # kube-apiserver wraps this twice
 
 
-def _is_expensive(patch: bytes) -> bool:
-    return is_large(patch) or b'"copy"' in patch  # each copy operation can double the object
+def _is_expensive(patch: bytes, obj: JsonObject | None) -> bool:
+    """Return whether to apply a patch in a worker thread. Each ``copy`` operation can double the object."""
+    return bool(patch) and (is_large(patch) or b'"copy"' in patch or is_large(json.encode(obj)))
 
 
 def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: WorkingCopy, kube: KubeVersion) -> bool:

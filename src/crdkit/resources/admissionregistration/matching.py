@@ -1,8 +1,9 @@
-"""Which requests webhooks and policies are about: rules, selectors and conditions, the same in all of them."""
+"""Defaulting and validation of the rules, selectors and match conditions that webhooks and policies share."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from crdkit.builtin import label_selectors
@@ -17,141 +18,145 @@ if TYPE_CHECKING:
     from crdkit.admission.cel.compilation import Compiler
 
 OPERATIONS: Final = ("*", "CONNECT", "CREATE", "DELETE", "UPDATE")
-MUTABLE: Final = tuple(operation for operation in OPERATIONS if operation != "DELETE")
+MUTATING_OPERATIONS: Final = tuple(operation for operation in OPERATIONS if operation != "DELETE")
 SCOPES: Final = ("*", "Cluster", "Namespaced")
 FAILURE_POLICIES: Final = ("Fail", "Ignore")
 MATCH_POLICIES: Final = ("Equivalent", "Exact")
 REINVOCATION_POLICIES: Final = ("IfNeeded", "Never")
-_MOST_CONDITIONS: Final = 64
+_MAX_CONDITIONS: Final = 64
 
 
 def default_rules(rules: Sequence[JsonObject]) -> None:
+    """Default the scope of each rule."""
     for rule in rules:
         rule.setdefault("scope", "*")
 
 
-def default_resources(matching: JsonObject) -> None:
-    """Fill in what a policy's constraints leave open."""
-    matching.setdefault("namespaceSelector", {})
-    matching.setdefault("objectSelector", {})
-    matching.setdefault("matchPolicy", "Equivalent")
-    default_rules(matching.get("resourceRules") or ())
-    default_rules(matching.get("excludeResourceRules") or ())
+def default_match_resources(criteria: JsonObject) -> None:
+    """Apply the defaults of a policy's matchConstraints or a binding's matchResources."""
+    criteria.setdefault("namespaceSelector", {})
+    criteria.setdefault("objectSelector", {})
+    criteria.setdefault("matchPolicy", "Equivalent")
+    default_rules(criteria.get("resourceRules") or ())
+    default_rules(criteria.get("excludeResourceRules") or ())
 
 
-def check_choice(value: str | None, allowed: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
+def validate_enum(value: str | None, allowed: Sequence[str], path: FieldPath) -> Iterator[FieldError]:
+    """Validate an optional enum value."""
     if value is not None and value not in allowed:
-        yield errors.not_supported(at, value, allowed)
+        yield errors.not_supported(path, value, allowed)
 
 
-def check_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Operations on resources; a wildcard stands alone."""
+def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    """Validate a RuleWithOperations. A wildcard may not be combined with the values that it covers."""
     operations: list[str] = rule.get("operations") or []
     if not operations:
-        yield errors.required(at / "operations")
-    yield from _check_alone(operations, at / "operations", "operations", operation_list)
+        yield errors.required(path / "operations")
+    yield from _validate_wildcard(operations, path / "operations", "operations", partial(typed_list, "OperationType"))
     for index, operation in enumerate(operations):
-        yield from check_choice(operation, OPERATIONS, (at / "operations").index(index))
+        yield from validate_enum(operation, OPERATIONS, (path / "operations").index(index))
     groups, versions = rule.get("apiGroups") or [], rule.get("apiVersions") or []
     if not groups:
-        yield errors.required(at / "apiGroups")
-    yield from _check_alone(groups, at / "apiGroups", "API groups", fmt.strings)
+        yield errors.required(path / "apiGroups")
+    yield from _validate_wildcard(groups, path / "apiGroups", "API groups", fmt.strings)
     if not versions:
-        yield errors.required(at / "apiVersions")
-    yield from _check_alone(versions, at / "apiVersions", "API versions", fmt.strings)
+        yield errors.required(path / "apiVersions")
+    yield from _validate_wildcard(versions, path / "apiVersions", "API versions", fmt.strings)
     yield from (
-        errors.required((at / "apiVersions").index(index)) for index, version in enumerate(versions) if not version
+        errors.required((path / "apiVersions").index(index)) for index, version in enumerate(versions) if not version
     )
-    yield from _check_resources(rule.get("resources") or [], at / "resources")
-    yield from check_choice(rule.get("scope"), SCOPES, at / "scope")
+    yield from _validate_resource_patterns(rule.get("resources") or [], path / "resources")
+    yield from validate_enum(rule.get("scope"), SCOPES, path / "scope")
 
 
-def operation_list(operations: list[str]) -> fmt.Typed:
-    """Operations, whose Go type has a name."""
-    return fmt.Typed(operations, "[]admissionregistration.OperationType{" + ", ".join(map(fmt.quote, operations)) + "}")
+def typed_list(go_type: str, values: list[str]) -> fmt.Typed:
+    """Wrap strings so that an error message prints them as a slice of a named Go type."""
+    return fmt.Typed(values, f"[]admissionregistration.{go_type}{{{', '.join(map(fmt.quote, values))}}}")
 
 
-def _check_alone(
-    values: list[str], at: FieldPath, what: str, shown: Callable[[list[str]], fmt.Typed]
+def _validate_wildcard(
+    values: list[str], path: FieldPath, noun: str, to_go_value: Callable[[list[str]], fmt.Typed]
 ) -> Iterator[FieldError]:
     if len(values) > 1 and "*" in values:
-        yield errors.invalid(at, shown(values), f"if '*' is present, must not specify other {what}")
+        yield errors.invalid(path, to_go_value(values), f"if '*' is present, must not specify other {noun}")
 
 
-def _check_resources(resources: list[str], at: FieldPath) -> Iterator[FieldError]:
+def _validate_resource_patterns(resources: list[str], path: FieldPath) -> Iterator[FieldError]:
     if not resources:
-        yield errors.required(at)
-    with_all_parts: set[str] = set()
-    parts_of_all: set[str] = set()
-    plain = False
+        yield errors.required(path)
+    wildcard_parents: set[str] = set()
+    wildcard_subresources: set[str] = set()
+    has_named_resource = False
     for index, resource in enumerate(resources):
         if not resource:
-            yield errors.required(at.index(index))
+            yield errors.required(path.index(index))
             continue
-        name, slash, part = resource.partition("/")
+        name, slash, subresource = resource.partition("/")
         if not slash:
-            plain = resource != "*"
+            has_named_resource = resource != "*"
             continue
-        if name in with_all_parts:
-            yield errors.invalid(at.index(index), resource, f"if '{name}/*' is present, must not specify {resource}")
-        if part in parts_of_all:
-            yield errors.invalid(at.index(index), resource, f"if '*/{part}' is present, must not specify {resource}")
-        if part == "*":
-            with_all_parts.add(name)
+        if name in wildcard_parents:
+            yield errors.invalid(path.index(index), resource, f"if '{name}/*' is present, must not specify {resource}")
+        if subresource in wildcard_subresources:
+            yield errors.invalid(
+                path.index(index), resource, f"if '*/{subresource}' is present, must not specify {resource}"
+            )
+        if subresource == "*":
+            wildcard_parents.add(name)
         if name == "*":
-            parts_of_all.add(part)
+            wildcard_subresources.add(subresource)
     if len(resources) > 1 and "*/*" in resources:
-        yield errors.invalid(at, fmt.strings(resources), "if '*/*' is present, must not specify other resources")
-    if "*" in resources and plain:
-        why = "if '*' is present, must not specify other resources without subresources"
-        yield errors.invalid(at, fmt.strings(resources), why)
+        yield errors.invalid(path, fmt.strings(resources), "if '*/*' is present, must not specify other resources")
+    if "*" in resources and has_named_resource:
+        detail = "if '*' is present, must not specify other resources without subresources"
+        yield errors.invalid(path, fmt.strings(resources), detail)
 
 
-def check_resources(matching: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """A policy's constraints."""
-    yield from check_choice(matching["matchPolicy"], MATCH_POLICIES, at / "matchPolicy")
+def validate_match_resources(criteria: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a policy's matchConstraints or a binding's matchResources."""
+    yield from validate_enum(criteria["matchPolicy"], MATCH_POLICIES, path / "matchPolicy")
     for field in ("namespaceSelector", "objectSelector"):
-        yield from label_selectors.check(matching[field], at / field, kube)
+        yield from label_selectors.check(criteria[field], path / field, kube)
     for field in ("resourceRules", "excludeResourceRules"):
-        for index, rule in enumerate(matching.get(field) or ()):
-            yield from _check_named_rule(rule, (at / field).index(index))
+        for index, rule in enumerate(criteria.get(field) or ()):
+            yield from _validate_named_rule(rule, (path / field).index(index))
 
 
-def check_mutable(matching: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """There is nothing to change in a deletion. The real server does not tell which rule is meant."""
-    for rule in matching.get("resourceRules") or ():
+def validate_mutating_operations(criteria: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    """Reject DELETE in the rules of a mutating policy or binding. kube-apiserver omits the indexes from the path."""
+    for rule in criteria.get("resourceRules") or ():
         for operation in rule.get("operations") or ():
-            yield from check_choice(operation, MUTABLE, at / "resourceRules" / "operations")
+            yield from validate_enum(operation, MUTATING_OPERATIONS, path / "resourceRules" / "operations")
 
 
-def _check_named_rule(rule: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    known: set[str] = set()
+def _validate_named_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    seen: set[str] = set()
     for index, name in enumerate(rule.get("resourceNames") or ()):
-        place = (at / "resourceNames").index(index)
-        yield from (errors.invalid(place, name, message) for message in names.path_segment(name))
-        if name in known:
-            yield errors.duplicate(place, name)
-        known.add(name)
-    yield from check_rule(rule, at)
+        item_path = (path / "resourceNames").index(index)
+        yield from (errors.invalid(item_path, name, message) for message in names.path_segment(name))
+        if name in seen:
+            yield errors.duplicate(item_path, name)
+        seen.add(name)
+    yield from validate_rule(rule, path)
 
 
-def check_conditions(
-    conditions: Sequence[JsonObject], at: FieldPath, kube: KubeVersion, compiler: Compiler
+def validate_conditions(
+    conditions: Sequence[JsonObject], path: FieldPath, kube: KubeVersion, compiler: Compiler
 ) -> Iterator[FieldError]:
-    """Names and expressions; ``fault`` tells what is wrong with one of these, if anything is."""
-    if len(conditions) > _MOST_CONDITIONS:
-        yield errors.too_many(at, len(conditions), _MOST_CONDITIONS, kube)
-    known: set[str] = set()
+    """Validate the names of match conditions and compile their expressions."""
+    if len(conditions) > _MAX_CONDITIONS:
+        yield errors.too_many(path, len(conditions), _MAX_CONDITIONS, kube)
+    seen: set[str] = set()
     for index, condition in enumerate(conditions):
-        place, name, expression = at.index(index), condition["name"], condition["expression"].strip()
+        item_path, name, expression = path.index(index), condition["name"], condition["expression"].strip()
         if not expression:
-            yield errors.required(place / "expression")
-        elif wrong := compiler.condition(expression).error:
-            yield errors.invalid(place / "expression", expression, wrong)
+            yield errors.required(item_path / "expression")
+        elif error := compiler.condition(expression).error:
+            yield errors.invalid(item_path / "expression", expression, error)
         if not name:
-            yield errors.required(place / "name")
+            yield errors.required(item_path / "name")
             continue
-        yield from (errors.invalid(place / "name", name, message) for message in names.label_key(name, kube))
-        if name in known:
-            yield errors.duplicate(place / "name", name)
-        known.add(name)
+        yield from (errors.invalid(item_path / "name", name, message) for message in names.label_key(name, kube))
+        if name in seen:
+            yield errors.duplicate(item_path / "name", name)
+        seen.add(name)

@@ -1,4 +1,4 @@
-"""ValidatingAdmissionPolicies, MutatingAdmissionPolicies, and their bindings."""
+"""Defaulting and validation of ValidatingAdmissionPolicy and MutatingAdmissionPolicy."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from crdkit.builtin import label_selectors
-from crdkit.gocompat import fmt
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
@@ -18,11 +16,9 @@ from crdkit.resources.admissionregistration import matching
 from crdkit.resources.builtin.conditions import check_conditions
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
-_ACTIONS: Final = ("Audit", "Deny", "Warn")
-_NOT_FOUND_ACTIONS: Final = ("Deny", "Allow")
 _PATCH_FIELDS: Final[Mapping[str, str]] = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
-_MOST_ANNOTATIONS: Final = 20
-_LONGEST_ANNOTATION: Final = 5 * 1024
+_MAX_AUDIT_ANNOTATIONS: Final = 20
+_MAX_VALUE_EXPRESSION_BYTES: Final = 5 * 1024
 _IDENTIFIER: Final = re.compile("[_a-zA-Z][_a-zA-Z0-9]*", re.ASCII)
 _RESERVED: Final = frozenset(
     (
@@ -34,15 +30,11 @@ _SPEC: Final = ROOT / "spec"
 
 
 def default_policy(obj: JsonObject) -> None:
+    """Apply the defaults of a validating or mutating policy."""
     spec = obj["spec"]
     spec.setdefault("failurePolicy", "Fail")
     if (constraints := spec.get("matchConstraints")) is not None:
-        matching.default_resources(constraints)
-
-
-def default_binding(obj: JsonObject) -> None:
-    if (constraints := obj["spec"].get("matchResources")) is not None:
-        matching.default_resources(constraints)
+        matching.default_match_resources(constraints)
 
 
 class _Options:
@@ -70,250 +62,183 @@ def _expressions(spec: JsonObject) -> Iterator[str]:
             yield from (holder[key] for key in ("expression", "messageExpression", "valueExpression") if key in holder)
 
 
-def check_validating(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a new ValidatingAdmissionPolicy."""
-    return _check_validating(obj, _Options(obj, None, kube))
-
-
-def check_validating_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a changed one."""
-    return _check_validating(new, _Options(new, old, kube))
-
-
-def _check_validating(obj: JsonObject, checking: _Options) -> Iterator[FieldError]:
-    spec = obj["spec"]
-    yield from _check_common(spec, checking)
-    yield from _check_variables(spec, checking)
+def validate_validating_policy(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a ValidatingAdmissionPolicy; ``old`` is None on create."""
+    spec, options = obj["spec"], _Options(obj, old, kube)
+    yield from _validate_common(spec, options)
+    yield from _validate_variables(spec, options)
     validations, annotations = spec.get("validations") or (), spec.get("auditAnnotations") or ()
     if not validations and not annotations:
-        why = "validations or auditAnnotations must contain at least one item"
-        yield errors.required(_SPEC / "validations", why)
-        yield errors.required(_SPEC / "auditAnnotations", why)
+        detail = "validations or auditAnnotations must contain at least one item"
+        yield errors.required(_SPEC / "validations", detail)
+        yield errors.required(_SPEC / "auditAnnotations", detail)
     for index, validation in enumerate(validations):
-        yield from _check_validation(validation, (_SPEC / "validations").index(index), checking)
-    if len(annotations) > _MOST_ANNOTATIONS:
+        yield from _validate_validation(validation, (_SPEC / "validations").index(index), options)
+    if len(annotations) > _MAX_AUDIT_ANNOTATIONS:
         yield errors.invalid(
-            _SPEC / "auditAnnotations", annotations, f"must not have more than {_MOST_ANNOTATIONS} auditAnnotations"
+            _SPEC / "auditAnnotations",
+            annotations,
+            f"must not have more than {_MAX_AUDIT_ANNOTATIONS} auditAnnotations",
         )
-    known: set[str] = set()
+    seen: set[str] = set()
     for index, annotation in enumerate(annotations):
-        at = (_SPEC / "auditAnnotations").index(index)
-        yield from _check_annotation(annotation, obj["metadata"].get("name", ""), at, checking)
-        if annotation["key"] in known:
-            yield errors.duplicate(at / "key", annotation["key"])
-        known.add(annotation["key"])
+        path = (_SPEC / "auditAnnotations").index(index)
+        yield from _validate_annotation(annotation, obj["metadata"].get("name", ""), path, options)
+        if annotation["key"] in seen:
+            yield errors.duplicate(path / "key", annotation["key"])
+        seen.add(annotation["key"])
 
 
-def _check_common(spec: JsonObject, checking: _Options) -> Iterator[FieldError]:
-    kube = checking.kube
-    yield from matching.check_choice(spec["failurePolicy"], matching.FAILURE_POLICIES, _SPEC / "failurePolicy")
+def _validate_common(spec: JsonObject, options: _Options) -> Iterator[FieldError]:
+    kube = options.kube
+    yield from matching.validate_enum(spec["failurePolicy"], matching.FAILURE_POLICIES, _SPEC / "failurePolicy")
     if (param := spec.get("paramKind")) is not None:
-        yield from _check_param_kind(param, _SPEC / "paramKind")
+        yield from _validate_param_kind(param, _SPEC / "paramKind")
     constraints = spec.get("matchConstraints")
     if constraints is None:
         yield errors.required(_SPEC / "matchConstraints")
     else:
-        at = _SPEC / "matchConstraints"
-        yield from matching.check_resources(constraints, at, kube)
+        path = _SPEC / "matchConstraints"
+        yield from matching.validate_match_resources(constraints, path, kube)
         if not constraints.get("resourceRules"):
-            yield errors.required(at / "resourceRules")
-        if checking.mutates:
-            yield from matching.check_mutable(constraints, at)
-    if not checking.same_conditions:
+            yield errors.required(path / "resourceRules")
+        if options.mutates:
+            yield from matching.validate_mutating_operations(constraints, path)
+    if not options.same_conditions:
         conditions = spec.get("matchConditions") or ()
-        yield from matching.check_conditions(conditions, _SPEC / "matchConditions", kube, checking.condition_compiler)
+        yield from matching.validate_conditions(conditions, _SPEC / "matchConditions", kube, options.condition_compiler)
 
 
-def _check_param_kind(param: JsonObject, at: FieldPath) -> Iterator[FieldError]:
+def _validate_param_kind(param: JsonObject, path: FieldPath) -> Iterator[FieldError]:
     api_version, kind = param.get("apiVersion", ""), param.get("kind", "")
     group, _, version = api_version.rpartition("/")
     if not api_version:
-        yield errors.required(at / "apiVersion")
+        yield errors.required(path / "apiVersion")
     elif api_version.count("/") > 1:
-        yield errors.invalid(at / "apiVersion", api_version, f"unexpected GroupVersion string: {api_version}")
+        yield errors.invalid(path / "apiVersion", api_version, f"unexpected GroupVersion string: {api_version}")
     else:
-        if group and (found := names.dns1123_subdomain(group)):
-            yield errors.invalid(at / "apiVersion", group, ",".join(found))
+        if group and (messages := names.dns1123_subdomain(group)):
+            yield errors.invalid(path / "apiVersion", group, ",".join(messages))
         if not version:
-            yield errors.invalid(at / "apiVersion", api_version, "version must be specified")
-        elif found := names.dns1035_label(version):
-            yield errors.invalid(at / "apiVersion", version, ",".join(found))
+            yield errors.invalid(path / "apiVersion", api_version, "version must be specified")
+        elif messages := names.dns1035_label(version):
+            yield errors.invalid(path / "apiVersion", version, ",".join(messages))
     if not kind:
-        yield errors.required(at / "kind")
-    elif found := names.dns1035_label(kind.lower()):
-        yield errors.invalid(at / "kind", kind, f"may have mixed case, but should otherwise match: {','.join(found)}")
+        yield errors.required(path / "kind")
+    elif messages := names.dns1035_label(kind.lower()):
+        yield errors.invalid(
+            path / "kind", kind, f"may have mixed case, but should otherwise match: {','.join(messages)}"
+        )
 
 
-def _check_variables(spec: JsonObject, checking: _Options) -> Iterator[FieldError]:
+def _validate_variables(spec: JsonObject, options: _Options) -> Iterator[FieldError]:
     for index, variable in enumerate(spec.get("variables") or ()):
-        at = (_SPEC / "variables").index(index)
+        path = (_SPEC / "variables").index(index)
         name: str = variable["name"]
         if not name.strip():
-            yield errors.required(at / "name", "name is not specified")
+            yield errors.required(path / "name", "name is not specified")
         elif not _IDENTIFIER.fullmatch(name) or name in _RESERVED:
-            why = (
+            detail = (
                 "must be a valid CEL identifier"
-                if checking.kube.has(Feature.SHORT_ERROR_DETAILS)
+                if options.kube.has(Feature.SHORT_ERROR_DETAILS)
                 else "name is not a valid CEL identifier"
             )
-            yield errors.invalid(at / "name", name, why)
+            yield errors.invalid(path / "name", name, detail)
         expression = variable["expression"]
         if not expression.strip():
-            yield errors.required(at / "expression", "expression is not specified")
-        elif wrong := checking.compiler.add_variable(name, expression).error:
-            yield errors.invalid(at / "expression", expression, wrong)
+            yield errors.required(path / "expression", "expression is not specified")
+        elif error := options.compiler.add_variable(name, expression).error:
+            yield errors.invalid(path / "expression", expression, error)
 
 
-def _check_validation(validation: JsonObject, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
+def _validate_validation(validation: JsonObject, path: FieldPath, options: _Options) -> Iterator[FieldError]:
     expression, message = validation["expression"], validation.get("message", "")
     message_expression = validation.get("messageExpression", "")
-    who = "" if checking.kube.has(Feature.SHORT_ERROR_DETAILS) else "message "
+    prefix = "" if options.kube.has(Feature.SHORT_ERROR_DETAILS) else "message "
     if not expression.strip():
-        yield errors.required(at / "expression", "expression is not specified")
-    elif wrong := checking.compiler.condition(expression).error:
-        yield errors.invalid(at / "expression", expression, wrong)
+        yield errors.required(path / "expression", "expression is not specified")
+    elif error := options.compiler.condition(expression).error:
+        yield errors.invalid(path / "expression", expression, error)
     if message_expression and not message_expression.strip():
-        yield errors.invalid(at / "messageExpression", message_expression, "must be non-empty if specified")
-    elif message_expression and (wrong := checking.compiler.message(message_expression).error):
-        yield errors.invalid(at / "messageExpression", message_expression, wrong)
+        yield errors.invalid(path / "messageExpression", message_expression, "must be non-empty if specified")
+    elif message_expression and (error := options.compiler.message(message_expression).error):
+        yield errors.invalid(path / "messageExpression", message_expression, error)
     if message and not message.strip():
-        yield errors.invalid(at / "message", message, f"{who}must be non-empty if specified")
+        yield errors.invalid(path / "message", message, f"{prefix}must be non-empty if specified")
     elif {"\n", "\r"} & set(message.strip()):
-        yield errors.invalid(at / "message", message, f"{who}must not contain line breaks")
-    yield from matching.check_choice(validation.get("reason"), _REASONS, at / "reason")
+        yield errors.invalid(path / "message", message, f"{prefix}must not contain line breaks")
+    yield from matching.validate_enum(validation.get("reason"), _REASONS, path / "reason")
 
 
-def _check_annotation(annotation: JsonObject, policy: str, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
-    key, given = annotation["key"], annotation["valueExpression"]
-    expression = given.strip()
-    full = f"{policy}/{key}"
+def _validate_annotation(
+    annotation: JsonObject, policy: str, path: FieldPath, options: _Options
+) -> Iterator[FieldError]:
+    key, source = annotation["key"], annotation["valueExpression"]
+    expression = source.strip()
+    qualified_key = f"{policy}/{key}"
     if not policy:
-        yield errors.invalid(at / "key", key, "requires metadata.name be non-empty")
+        yield errors.invalid(path / "key", key, "requires metadata.name be non-empty")
     else:
-        yield from (errors.invalid(at / "key", full, message) for message in names.label_key(full, checking.kube))
+        yield from (
+            errors.invalid(path / "key", qualified_key, message)
+            for message in names.label_key(qualified_key, options.kube)
+        )
     if not expression:
-        yield errors.required(at / "valueExpression", "valueExpression is not specified")
-    elif len(expression.encode("utf-8", "surrogatepass")) > _LONGEST_ANNOTATION:
-        yield errors.required(at / "valueExpression", f"must not exceed {_LONGEST_ANNOTATION} bytes in length")
-    elif wrong := checking.compiler.audit_annotation(expression).error:
-        yield errors.invalid(at / "valueExpression", given, wrong)
+        yield errors.required(path / "valueExpression", "valueExpression is not specified")
+    elif len(expression.encode("utf-8", "surrogatepass")) > _MAX_VALUE_EXPRESSION_BYTES:
+        yield errors.required(
+            path / "valueExpression", f"must not exceed {_MAX_VALUE_EXPRESSION_BYTES} bytes in length"
+        )
+    elif error := options.compiler.audit_annotation(expression).error:
+        yield errors.invalid(path / "valueExpression", source, error)
 
 
-def check_status(status: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with what is told about a ValidatingAdmissionPolicy."""
-    at = ROOT / "status"
+def validate_status(status: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate the status of a ValidatingAdmissionPolicy."""
+    path = ROOT / "status"
     for index, warning in enumerate((status.get("typeChecking") or {}).get("expressionWarnings") or ()):
-        place = (at / "typeChecking" / "expressionWarnings").index(index)
+        item_path = (path / "typeChecking" / "expressionWarnings").index(index)
         if not warning["warning"]:
-            yield errors.required(place / "warning")
+            yield errors.required(item_path / "warning")
         if not warning["fieldRef"].strip():
-            yield errors.required(place / "fieldRef")
-    yield from check_conditions(status.get("conditions") or [], at / "conditions", kube)
+            yield errors.required(item_path / "fieldRef")
+    yield from check_conditions(status.get("conditions") or [], path / "conditions", kube)
 
 
-def check_mutating(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a new MutatingAdmissionPolicy."""
-    return _check_mutating(obj, _Options(obj, None, kube, mutates=True))
-
-
-def check_mutating_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a changed one."""
-    return _check_mutating(new, _Options(new, old, kube, mutates=True))
-
-
-def _check_mutating(obj: JsonObject, checking: _Options) -> Iterator[FieldError]:
-    spec = obj["spec"]
-    yield from _check_common(spec, checking)
-    yield from _check_variables(spec, checking)
+def validate_mutating_policy(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a MutatingAdmissionPolicy; ``old`` is None on create."""
+    spec, options = obj["spec"], _Options(obj, old, kube, mutates=True)
+    yield from _validate_common(spec, options)
+    yield from _validate_variables(spec, options)
     mutations = spec.get("mutations") or ()
     if not mutations:
         yield errors.required(_SPEC / "mutations", "mutations must contain at least one item")
     for index, mutation in enumerate(mutations):
-        yield from _check_mutation(mutation, (_SPEC / "mutations").index(index), checking)
+        yield from _validate_mutation(mutation, (_SPEC / "mutations").index(index), options)
     policy = spec.get("reinvocationPolicy", "")
     if not policy:
         yield errors.required(_SPEC / "reinvocationPolicy")
     else:
-        yield from matching.check_choice(policy, matching.REINVOCATION_POLICIES, _SPEC / "reinvocationPolicy")
+        yield from matching.validate_enum(policy, matching.REINVOCATION_POLICIES, _SPEC / "reinvocationPolicy")
 
 
-def _check_mutation(mutation: JsonObject, at: FieldPath, checking: _Options) -> Iterator[FieldError]:
-    """A mutation has the field that its type names, and not the other."""
-    kind = mutation["patchType"]
-    if not kind:
-        yield errors.required(at / "patchType")
+def _validate_mutation(mutation: JsonObject, path: FieldPath, options: _Options) -> Iterator[FieldError]:
+    """Validate a mutation, which must set exactly the field that its patchType names."""
+    patch_type = mutation["patchType"]
+    if not patch_type:
+        yield errors.required(path / "patchType")
         return
-    if kind not in _PATCH_FIELDS:
-        yield errors.not_supported(at / "patchType", kind, tuple(_PATCH_FIELDS))
+    if patch_type not in _PATCH_FIELDS:
+        yield errors.not_supported(path / "patchType", patch_type, tuple(_PATCH_FIELDS))
         return
-    field = _PATCH_FIELDS[kind]
-    given = mutation.get(field)
-    if given is None:
-        yield errors.required(at / field, f"must be specified when patchType is {kind}")
-    elif not (expression := given.get("expression", "").strip()):
-        yield errors.required(at / field / "expression")
-    elif wrong := checking.compiler.mutation(expression, kind).error:
-        yield errors.invalid(at / field / "expression", expression, wrong)
+    field = _PATCH_FIELDS[patch_type]
+    body = mutation.get(field)
+    if body is None:
+        yield errors.required(path / field, f"must be specified when patchType is {patch_type}")
+    elif not (expression := body.get("expression", "").strip()):
+        yield errors.required(path / field / "expression")
+    elif error := options.compiler.mutation(expression, patch_type).error:
+        yield errors.invalid(path / field / "expression", expression, error)
     for other in _PATCH_FIELDS.values():
         if other != field and mutation.get(other) is not None:
-            yield errors.invalid(at / other, f"{{{other}}}", f"must not be specified when patchType is {kind}")
-
-
-def check_validating_binding(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from _check_binding(obj["spec"], kube)
-    yield from _check_actions(obj["spec"].get("validationActions") or [], _SPEC / "validationActions")
-
-
-def check_mutating_binding(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from _check_binding(obj["spec"], kube)
-    if (constraints := obj["spec"].get("matchResources")) is not None:
-        yield from matching.check_mutable(constraints, _SPEC / "matchResources")
-
-
-def _check_binding(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    policy = spec.get("policyName", "")
-    if not policy:
-        yield errors.required(_SPEC / "policyName")
-    else:
-        yield from (
-            errors.invalid(_SPEC / "policyName", policy, message) for message in names.dns1123_subdomain(policy)
-        )
-    if (param := spec.get("paramRef")) is not None:
-        yield from _check_param_ref(param, _SPEC / "paramRef", kube)
-    if (constraints := spec.get("matchResources")) is not None:
-        yield from matching.check_resources(constraints, _SPEC / "matchResources", kube)
-
-
-def _check_param_ref(param: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    name, selector, action = param.get("name", ""), param.get("selector"), param.get("parameterNotFoundAction")
-    exclusive = "name and selector are mutually exclusive"
-    yield from (errors.invalid(at / "name", name, message) for message in names.path_segment(name))
-    if name and selector is not None:
-        yield errors.forbidden(at / "name", exclusive)
-    if selector is not None:
-        yield from label_selectors.check(selector, at / "selector", kube)
-        if name:
-            yield errors.forbidden(at / "selector", exclusive)
-    if not name and selector is None:
-        yield errors.required(at, "one of name or selector must be specified")
-    if not action:
-        yield errors.required(at / "parameterNotFoundAction")
-    else:
-        yield from matching.check_choice(action, _NOT_FOUND_ACTIONS, at / "parameterNotFoundAction")
-
-
-def _check_actions(actions: list[str], at: FieldPath) -> Iterator[FieldError]:
-    seen: set[str] = set()
-    for index, action in enumerate(actions):
-        yield from matching.check_choice(action, _ACTIONS, at.index(index))
-        if action in seen:
-            yield errors.duplicate(at.index(index), action)
-        seen.add(action)
-    if "Deny" in actions and "Warn" in actions:
-        shown = fmt.Typed(
-            actions, "[]admissionregistration.ValidationAction{" + ", ".join(map(fmt.quote, actions)) + "}"
-        )
-        why = "must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers"
-        yield errors.invalid(at, shown, f"{why} serves no purpose)")
-    if not actions:
-        yield errors.required(at, "at least one validation action is required")
+            yield errors.invalid(path / other, f"{{{other}}}", f"must not be specified when patchType is {patch_type}")

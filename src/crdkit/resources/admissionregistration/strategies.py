@@ -7,12 +7,13 @@ from collections.abc import Iterable
 from typing_extensions import override
 
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.admissionregistration import policies, reserved, webhooks
+from crdkit.resources.admissionregistration import bindings, policies, webhooks
 from crdkit.resources.admissionregistration.param_authorization import authorize_param_kind, authorize_param_ref
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
@@ -32,7 +33,10 @@ class _ConfigurationStrategy(BuiltinStrategy):
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
-        return reserved.warnings(new, old, self.kube)
+        if self.kube.has(Feature.STATIC_ADMISSION_NAMES) and new["metadata"].get("name", "").endswith(".static.k8s.io"):
+            reason = "are reserved for static manifest-based configurations and cannot be managed via the API"
+            return [f'metadata.name: names ending with ".static.k8s.io" {reason}']
+        return []
 
 
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
@@ -44,11 +48,11 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return webhooks.check(obj, self.kube)
+        return webhooks.validate_configuration(obj, None, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return webhooks.check_change(new, old, self.kube)
+        return webhooks.validate_configuration(new, old, self.kube)
 
     @override
     def table(self) -> Table:
@@ -102,15 +106,15 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.check_validating(obj, self.kube)
+        return policies.validate_validating_policy(obj, None, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.check_validating_change(new, old, self.kube)
+        return policies.validate_validating_policy(new, old, self.kube)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.check_status(new["status"], self.kube)
+        return policies.validate_status(new["status"], self.kube)
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
@@ -120,11 +124,11 @@ class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.check_mutating(obj, self.kube)
+        return policies.validate_mutating_policy(obj, None, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.check_mutating_change(new, old, self.kube)
+        return policies.validate_mutating_policy(new, old, self.kube)
 
 
 class _BindingStrategy(_ConfigurationStrategy):
@@ -132,7 +136,7 @@ class _BindingStrategy(_ConfigurationStrategy):
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        policies.default_binding(obj)
+        bindings.default_binding(obj)
 
     @override
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
@@ -155,7 +159,7 @@ class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.check_validating_binding(obj, self.kube)
+        return bindings.validate_validating_binding(obj, self.kube)
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
@@ -165,7 +169,7 @@ class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.check_mutating_binding(obj, self.kube)
+        return bindings.validate_mutating_binding(obj, self.kube)
 
 
 def _param_kind_cell(policy: JsonObject) -> str:

@@ -1,4 +1,4 @@
-"""MutatingWebhookConfigurations and ValidatingWebhookConfigurations."""
+"""Defaulting and validation of MutatingWebhookConfiguration and ValidatingWebhookConfiguration."""
 
 from __future__ import annotations
 
@@ -14,29 +14,29 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
+from crdkit.webhooks.documents import REVIEW_VERSIONS
 
-REVIEW_VERSIONS: Final = ("v1", "v1beta1")
-_QUIET: Final = ("None", "NoneOnDryRun")
+_NO_SIDE_EFFECTS: Final = ("None", "NoneOnDryRun")
 _SIDE_EFFECTS: Final = ("None", "NoneOnDryRun", "Some", "Unknown")
-_LONGEST: Final = 30
-_SEGMENTS: Final = 3
+_MAX_TIMEOUT_SECONDS: Final = 30
+_MIN_NAME_SEGMENTS: Final = 3
 
 
 def default_validating(obj: JsonObject) -> None:
-    """Fill in what webhooks leave open."""
+    """Apply the defaults of a ValidatingWebhookConfiguration."""
     for webhook in obj.get("webhooks") or ():
         _default_webhook(webhook)
 
 
 def default_mutating(obj: JsonObject) -> None:
-    """The same for webhooks that may change objects."""
+    """Apply the defaults of a MutatingWebhookConfiguration."""
     for webhook in obj.get("webhooks") or ():
         _default_webhook(webhook)
         webhook.setdefault("reinvocationPolicy", "Never")
 
 
 def _default_webhook(webhook: JsonObject) -> None:
-    """An empty list of versions is as if none were given."""
+    """Apply the defaults that both kinds of webhook share."""
     webhook["admissionReviewVersions"] = webhook["admissionReviewVersions"] or None
     webhook.setdefault("failurePolicy", "Fail")
     webhook.setdefault("matchPolicy", "Equivalent")
@@ -49,34 +49,36 @@ def _default_webhook(webhook: JsonObject) -> None:
 
 
 @record
-class _Leniency:
-    """What an update may keep because the stored object has it already."""
+class _Options:
+    """Relaxations for an update, which may keep invalid values that the stored object already has."""
 
-    loud: bool = False
-    unknown_versions: bool = False
-    repeated_names: bool = False
-    odd_selectors: bool = False
+    allow_side_effects: bool = False
+    allow_unknown_versions: bool = False
+    allow_duplicate_names: bool = False
+    allow_invalid_selectors: bool = False
     same_conditions: bool = False
-    """Whether all webhooks have the conditions that they had."""
+    """Whether the match conditions of all webhooks are unchanged."""
     expressions: frozenset[str] = frozenset()
 
     @classmethod
-    def of(cls, new: JsonObject, old: JsonObject, kube: KubeVersion) -> _Leniency:
+    def for_update(cls, new: JsonObject, old: JsonObject, kube: KubeVersion) -> _Options:
         webhooks = old.get("webhooks") or ()
         conditions = _conditions(old)
-        told = [webhook["name"] for webhook in webhooks]
+        webhook_names = [webhook["name"] for webhook in webhooks]
         return cls(
-            loud=any(webhook["sideEffects"] not in _QUIET for webhook in webhooks),
-            unknown_versions=any(not _knows(webhook["admissionReviewVersions"]) for webhook in webhooks),
-            repeated_names=len(set(told)) < len(told),
-            odd_selectors=any(
-                found
+            allow_side_effects=any(webhook["sideEffects"] not in _NO_SIDE_EFFECTS for webhook in webhooks),
+            allow_unknown_versions=any(
+                not _has_supported_version(webhook["admissionReviewVersions"]) for webhook in webhooks
+            ),
+            allow_duplicate_names=len(set(webhook_names)) < len(webhook_names),
+            allow_invalid_selectors=any(
+                item
                 for webhook in webhooks
                 for field in ("namespaceSelector", "objectSelector")
-                for found in label_selectors.check(webhook[field], ROOT, kube)
+                for item in label_selectors.check(webhook[field], ROOT, kube)
             ),
             same_conditions=_conditions(new) == conditions,
-            expressions=frozenset(condition["expression"] for found in conditions for condition in found),
+            expressions=frozenset(condition["expression"] for item in conditions for condition in item),
         )
 
 
@@ -84,90 +86,86 @@ def _conditions(obj: JsonObject) -> list[list[JsonObject]]:
     return [webhook.get("matchConditions") or [] for webhook in obj.get("webhooks") or ()]
 
 
-def _knows(versions: Sequence[str] | None) -> bool:
+def _has_supported_version(versions: Sequence[str] | None) -> bool:
     return not versions or any(version in REVIEW_VERSIONS for version in versions)
 
 
-def check(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a new configuration."""
-    return _check(obj, kube, _Leniency())
-
-
-def check_change(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """What is wrong with a changed configuration."""
-    return _check(new, kube, _Leniency.of(new, old, kube))
-
-
-def _check(obj: JsonObject, kube: KubeVersion, lenient: _Leniency) -> Iterator[FieldError]:
-    known: set[str] = set()
+def validate_configuration(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a mutating or validating webhook configuration; ``old`` is None on create."""
+    options = _Options() if old is None else _Options.for_update(obj, old, kube)
+    seen: set[str] = set()
     for index, webhook in enumerate(obj.get("webhooks") or ()):
-        at = (ROOT / "webhooks").index(index)
-        yield from _check_webhook(webhook, at, kube, lenient)
-        yield from _check_versions(webhook["admissionReviewVersions"] or [], at / "admissionReviewVersions", lenient)
+        path = (ROOT / "webhooks").index(index)
+        yield from _validate_webhook(webhook, path, kube, options)
+        yield from _validate_versions(
+            webhook["admissionReviewVersions"] or [], path / "admissionReviewVersions", options
+        )
         name = webhook["name"]
-        if name and name in known and not lenient.repeated_names:
-            yield errors.duplicate(at / "name", name)
-        known.add(name)
+        if name and name in seen and not options.allow_duplicate_names:
+            yield errors.duplicate(path / "name", name)
+        seen.add(name)
 
 
-def _check_webhook(webhook: JsonObject, at: FieldPath, kube: KubeVersion, lenient: _Leniency) -> Iterator[FieldError]:
-    yield from _check_name(webhook["name"], at / "name")
+def _validate_webhook(
+    webhook: JsonObject, path: FieldPath, kube: KubeVersion, options: _Options
+) -> Iterator[FieldError]:
+    yield from _validate_name(webhook["name"], path / "name")
     for index, rule in enumerate(webhook.get("rules") or ()):
-        yield from matching.check_rule(rule, (at / "rules").index(index))
-    yield from matching.check_choice(webhook["failurePolicy"], matching.FAILURE_POLICIES, at / "failurePolicy")
-    yield from matching.check_choice(webhook["matchPolicy"], matching.MATCH_POLICIES, at / "matchPolicy")
-    allowed = _SIDE_EFFECTS if lenient.loud else _QUIET
+        yield from matching.validate_rule(rule, (path / "rules").index(index))
+    yield from matching.validate_enum(webhook["failurePolicy"], matching.FAILURE_POLICIES, path / "failurePolicy")
+    yield from matching.validate_enum(webhook["matchPolicy"], matching.MATCH_POLICIES, path / "matchPolicy")
+    allowed = _SIDE_EFFECTS if options.allow_side_effects else _NO_SIDE_EFFECTS
     if webhook["sideEffects"] is None:
-        yield errors.required(at / "sideEffects", f"must specify one of {', '.join(allowed)}")
-    yield from matching.check_choice(webhook["sideEffects"], allowed, at / "sideEffects")
-    if not 1 <= webhook["timeoutSeconds"] <= _LONGEST:
+        yield errors.required(path / "sideEffects", f"must specify one of {', '.join(allowed)}")
+    yield from matching.validate_enum(webhook["sideEffects"], allowed, path / "sideEffects")
+    if not 1 <= webhook["timeoutSeconds"] <= _MAX_TIMEOUT_SECONDS:
         yield errors.invalid(
-            at / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
+            path / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
         )
     for field in ("namespaceSelector", "objectSelector"):
-        yield from label_selectors.check(webhook[field], at / field, kube, lax=lenient.odd_selectors)
-    yield from matching.check_choice(
-        webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, at / "reinvocationPolicy"
+        yield from label_selectors.check(webhook[field], path / field, kube, lax=options.allow_invalid_selectors)
+    yield from matching.validate_enum(
+        webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, path / "reinvocationPolicy"
     )
-    yield from _check_client(webhook["clientConfig"], at / "clientConfig", kube)
+    yield from _validate_client(webhook["clientConfig"], path / "clientConfig", kube)
     conditions = webhook.get("matchConditions") or ()
-    if conditions and not lenient.same_conditions:
+    if conditions and not options.same_conditions:
         from crdkit.admission.cel.compilation import Compiler  # noqa: PLC0415 (most webhooks have no conditions)
 
-        compiler = Compiler(kube, stored=lenient.expressions)
-        yield from matching.check_conditions(conditions, at / "matchConditions", kube, compiler)
+        compiler = Compiler(kube, stored=options.expressions)
+        yield from matching.validate_conditions(conditions, path / "matchConditions", kube, compiler)
 
 
-def _check_name(name: str, at: FieldPath) -> Iterator[FieldError]:
+def _validate_name(name: str, path: FieldPath) -> Iterator[FieldError]:
     if not name:
-        yield errors.required(at)
-    elif found := names.dns1123_subdomain(name):
-        yield errors.invalid(at, name, ",".join(found))
-    elif name.count(".") < _SEGMENTS - 1:
-        yield errors.invalid(at, name, "should be a domain with at least three segments separated by dots")
+        yield errors.required(path)
+    elif messages := names.dns1123_subdomain(name):
+        yield errors.invalid(path, name, ",".join(messages))
+    elif name.count(".") < _MIN_NAME_SEGMENTS - 1:
+        yield errors.invalid(path, name, "should be a domain with at least three segments separated by dots")
 
 
-def _check_client(client: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_client(client: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     url, service = client.get("url"), client.get("service")
     if (url is None) == (service is None):
-        yield errors.required(at, "exactly one of url or service is required")
+        yield errors.required(path, "exactly one of url or service is required")
     elif url is not None:
-        yield from webhook_validation.check_url(url, at / "url")
+        yield from webhook_validation.check_url(url, path / "url")
     elif service is not None:
-        yield from webhook_validation.check_service(service, at / "service", kube)
+        yield from webhook_validation.check_service(service, path / "service", kube)
 
 
-def _check_versions(versions: list[str], at: FieldPath, lenient: _Leniency) -> Iterator[FieldError]:
-    known = ", ".join(REVIEW_VERSIONS)
+def _validate_versions(versions: list[str], path: FieldPath, options: _Options) -> Iterator[FieldError]:
+    supported = ", ".join(REVIEW_VERSIONS)
     if not versions:
-        yield errors.required(at, f"must specify one of {known}")
+        yield errors.required(path, f"must specify one of {supported}")
         return
     seen: set[str] = set()
     for index, version in enumerate(versions):
         if version in seen:
-            yield errors.invalid(at.index(index), version, "duplicate version")
+            yield errors.invalid(path.index(index), version, "duplicate version")
         else:
-            yield from (errors.invalid(at.index(index), version, message) for message in names.dns1035_label(version))
+            yield from (errors.invalid(path.index(index), version, message) for message in names.dns1035_label(version))
         seen.add(version)
-    if not lenient.unknown_versions and not _knows(versions):
-        yield errors.invalid(at, fmt.strings(versions), f"must include at least one of {known}")
+    if not options.allow_unknown_versions and not _has_supported_version(versions):
+        yield errors.invalid(path, fmt.strings(versions), f"must include at least one of {supported}")
