@@ -5,7 +5,7 @@ import pytest
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.decl_types import DeclType, schema_decl_type
 from crdkit.cel.openapi.escaping import escape, unescape
-from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
+from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
 from crdkit.cel.values import Duration, Timestamp
 from crdkit.meta.version import V1_33, V1_36
 from tests.cel.helpers import Rule
@@ -41,15 +41,15 @@ def test_identifiers_that_stand_for_nothing() -> None:
 @pytest.mark.parametrize(
     ("read", "text", "value"),
     [
-        (read_date, "2024-02-29", Timestamp(1709164800 * 10**9)),
-        (read_date_time, "2024-02-29T00:00:00Z", Timestamp(1709164800 * 10**9)),
-        (read_date_time, "2024-02-29T05:30:00+05:30", Timestamp(1709164800 * 10**9)),
-        (read_date_time, "2024-02-29T00:00:00", Timestamp(1709164800 * 10**9)),
-        (read_date_time, "", Timestamp(0)),
-        (read_duration, "1h30m", Duration(5400 * 10**9)),
-        (read_duration, "1w2d", Duration(777600 * 10**9)),
-        (read_duration, "2 hours", Duration(7200 * 10**9)),
-        (read_bytes, "aGk=", b"hi"),
+        (adapt_date, "2024-02-29", Timestamp(1709164800 * 10**9)),
+        (adapt_date_time, "2024-02-29T00:00:00Z", Timestamp(1709164800 * 10**9)),
+        (adapt_date_time, "2024-02-29T05:30:00+05:30", Timestamp(1709164800 * 10**9)),
+        (adapt_date_time, "2024-02-29T00:00:00", Timestamp(1709164800 * 10**9)),
+        (adapt_date_time, "", Timestamp(0)),
+        (adapt_duration, "1h30m", Duration(5400 * 10**9)),
+        (adapt_duration, "1w2d", Duration(777600 * 10**9)),
+        (adapt_duration, "2 hours", Duration(7200 * 10**9)),
+        (adapt_bytes, "aGk=", b"hi"),
     ],
 )
 def test_formats(read: object, text: str, value: object) -> None:
@@ -61,22 +61,22 @@ def test_formats(read: object, text: str, value: object) -> None:
     ("read", "text", "message"),
     [
         (
-            read_date,
+            adapt_date,
             "2024-2-1",
             'Invalid date formatted string 2024-2-1: parsing time "2024-2-1" as "2006-01-02": cannot parse "2-1" as "01"',
         ),
         (
-            read_date,
+            adapt_date,
             "2024-13-01",
             'Invalid date formatted string 2024-13-01: parsing time "2024-13-01": month out of range',
         ),
         (
-            read_date_time,
+            adapt_date_time,
             "2024-02-29",
             'Invalid date-time formatted string 2024-02-29: parsing time "2024-02-29" as "2006-01-02T15:04:05": cannot parse "" as "T"',
         ),
-        (read_duration, "5", "Invalid duration 5: unable to parse 5 as duration"),
-        (read_bytes, "!!", "Invalid byte formatted string !!: illegal base64 data at input byte 0"),
+        (adapt_duration, "5", "Invalid duration 5: unable to parse 5 as duration"),
+        (adapt_bytes, "!!", "Invalid byte formatted string !!: illegal base64 data at input byte 0"),
     ],
 )
 def test_texts_that_are_not_of_the_format(read: object, text: str, message: str) -> None:

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.cel import macros
-from crdkit.cel.ast import Call, Entry, Ident, Ids, ListLiteral, Literal, MapLiteral, Node, Select
+from crdkit.cel.ast import Call, Entry, Ident, IdGenerator, ListLiteral, Literal, MapLiteral, Node, Select
 from crdkit.cel.environment import environment
 from crdkit.cel.errors import CelError
 from crdkit.cel.parser.parser import parse
@@ -26,7 +26,7 @@ literals = st.one_of(
     st.none(), st.booleans(), st.integers(0, 2**63 - 1), st.floats(0, allow_infinity=False, allow_nan=False), st.text(max_size=5),
     st.binary(max_size=3), st.integers(0, 2**64 - 1).map(Uint),
 )  # fmt: skip
-ids = Ids()
+ids = IdGenerator()
 
 
 def make(kind: type, *parts: object) -> Node:

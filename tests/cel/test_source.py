@@ -1,12 +1,12 @@
 from __future__ import annotations
 
-from crdkit.cel.source import NOWHERE, Issue, Source
+from crdkit.cel.source import NO_LOCATION, Issue, Source
 
 
 def test_places_are_lines_and_columns_of_code_points() -> None:
     source = Source("aé\n\r\nb")
-    assert [source.position(at) for at in range(6)] == [(1, 0), (1, 1), (1, 2), (2, 0), (2, 1), (3, 0)]
-    assert source.position(NOWHERE) == (-1, -1)
+    assert [source.position(offset) for offset in range(6)] == [(1, 0), (1, 1), (1, 2), (2, 0), (2, 1), (3, 0)]
+    assert source.position(NO_LOCATION) == (-1, -1)
     assert [source.line(number) for number in range(5)] == [None, "aé", "\r", "b", None]
 
 

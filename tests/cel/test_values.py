@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.cel import types
 from crdkit.cel.comparison import compare, equal
-from crdkit.cel.costs import MAX_COST, Interval, by_sizes, scale, tenths, traversal
+from crdkit.cel.costs import MAX_COST, Interval, by_sizes, scale, string_cost, traversal
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type, list_of, map_of, optional_of, wrapper_of
 from crdkit.cel.values import MISSING, NONE, Duration, Optional, Timestamp, Uint, find, make_map, size_of, type_of
@@ -82,7 +82,7 @@ def test_types_as_messages_print_them() -> None:
 
 
 def test_costs_round_up_and_saturate() -> None:
-    assert [tenths(size) for size in (0, 1, 10, 11)] == [0, 1, 1, 2]
+    assert [string_cost(size) for size in (0, 1, 10, 11)] == [0, 1, 1, 2]
     assert scale(MAX_COST, 2.0) == MAX_COST
     assert Interval(1, MAX_COST).plus(Interval(1, 1)) == (2, MAX_COST)
     assert Interval(2, MAX_COST).times(Interval(3, 2)) == (6, MAX_COST)
@@ -90,6 +90,6 @@ def test_costs_round_up_and_saturate() -> None:
 
 
 def test_one_rule_serves_both_times() -> None:
-    cost = by_sizes(lambda text, part: tenths(text) * tenths(part))
+    cost = by_sizes(lambda text, part: string_cost(text) * string_cost(part))
     assert cost.actual(["a" * 20, "b" * 11], None) == 4
     assert traversal(1).actual(["", "a" * 11], None) == 2

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from crdkit.cel.ast import (
-    Broken,
     Call,
     Comprehension,
     Entry,
+    ErrorNode,
     Ident,
     ListLiteral,
     Literal,
@@ -47,7 +47,7 @@ def printed(node: Node) -> str:
             return node.name
         case Select():
             text = f"{printed(node.operand)}.{node.field}"
-            return f"has({text})" if node.test else text
+            return f"has({text})" if node.test_only else text
         case Call():
             arguments = ", ".join(map(printed, node.arguments))
             target = "" if node.target is None else f"{printed(node.target)}."
@@ -62,7 +62,7 @@ def printed(node: Node) -> str:
         case Comprehension():
             parts = ", ".join(map(printed, (node.range, node.init, node.condition, node.step, node.result)))
             return f"fold({node.variable}, {node.second}, {node.accumulator}, {parts})"
-        case Broken():
+        case ErrorNode():
             return "<broken>"
 
 

@@ -8,8 +8,8 @@ import math
 from typing import Any
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.openapi.adapters import DataObject
-from crdkit.cel.openapi.unstructured import Preserved
+from crdkit.cel.openapi.adapters import UnstructuredObject
+from crdkit.cel.openapi.unstructured import PreservedUnknown
 from crdkit.cel.time_values import format_timestamp, parse_timestamp
 from crdkit.cel.types import (
     BOOL,
@@ -54,7 +54,7 @@ def tag(value: Value) -> Tagged:
     if isinstance(value, LISTS):
         return {"t": "list", "v": [tag(element) for element in _elements(value)]}
     if isinstance(value, MAPS):
-        absent = isinstance(value, DataObject)
+        absent = isinstance(value, UnstructuredObject)
         entries = [
             [{"t": "nil"}, {"t": "nil"}] if absent and key is None else [tag(key), _attempt(value, key)]
             for key in value
@@ -85,7 +85,7 @@ def _tag_other(value: Value) -> Tagged:
         return {"t": "optional", "v": None if value is NONE else tag(value.value)}
     if isinstance(value, EvaluationError):
         return {"t": "error", "v": str(value)}
-    if isinstance(value, Preserved):
+    if isinstance(value, PreservedUnknown):
         return {"t": "unknown", "v": value.raw}
     return {"t": type_of(value).name, "v": str(value)}
 

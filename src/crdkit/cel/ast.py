@@ -1,4 +1,4 @@
-"""The nodes of an expression, as parsed and as the checker leaves them."""
+"""The abstract syntax tree. Each node has a unique ``id`` and an ``offset`` in the source, in code points."""
 
 from __future__ import annotations
 
@@ -10,69 +10,69 @@ from crdkit.cel.values import Value
 from crdkit.meta.records import record
 
 ACCUMULATOR: Final = "@result"
-"""What macros call the variable that a fold gathers its result in; no identifier can be written so."""
+"""The name of the accumulator in comprehensions that macros generate. It is not a valid identifier."""
 
 
 @dataclass(slots=True, eq=False)
 class Literal:
-    """A constant that is written in the text."""
+    """A literal constant."""
 
     id: int
-    at: int
+    offset: int
     value: Value
 
 
 @dataclass(slots=True, eq=False)
 class Ident:
-    """A name; a leading dot is part of it."""
+    """An identifier, including its leading dot if it has one."""
 
     id: int
-    at: int
+    offset: int
     name: str
 
 
 @dataclass(slots=True, eq=False)
 class Select:
-    """``operand.field``, or the test whether it is there."""
+    """A field selection ``operand.field``, or with ``test_only`` the presence test ``has(operand.field)``."""
 
     id: int
-    at: int
+    offset: int
     operand: Node
     field: str
-    test: bool = False
+    test_only: bool = False
 
 
 @dataclass(slots=True, eq=False)
 class Call:
-    """A call of a function, operator or member function (which has a target)."""
+    """A call of a function or operator; a member call also has a target."""
 
     id: int
-    at: int
+    offset: int
     function: str
     target: Node | None
     arguments: list[Node]
 
     def operands(self) -> list[Node]:
-        """The target, if there is one, and the arguments."""
+        """Return the target, if any, followed by the arguments."""
         return self.arguments if self.target is None else [self.target, *self.arguments]
 
 
 @dataclass(slots=True, eq=False)
 class ListLiteral:
-    """``[a, ?b]``; ``optional`` holds the positions of elements after a question mark."""
+    """A list literal such as ``[a, ?b]``; ``optional`` holds the indexes of the elements marked ``?``."""
 
     id: int
-    at: int
+    offset: int
     elements: list[Node]
     optional: frozenset[int] = frozenset()
 
 
 @dataclass(slots=True, eq=False)
 class Entry:
-    """``key: value`` of a map."""
+    """One ``key: value`` entry of a map literal."""
 
     id: int
-    at: int
+    offset: int
     key: Node
     value: Node
     optional: bool
@@ -80,19 +80,19 @@ class Entry:
 
 @dataclass(slots=True, eq=False)
 class MapLiteral:
-    """``{a: b, ?c: d}``."""
+    """A map literal such as ``{a: b, ?c: d}``."""
 
     id: int
-    at: int
+    offset: int
     entries: list[Entry]
 
 
 @dataclass(slots=True, eq=False)
 class FieldValue:
-    """``field: value`` of an object."""
+    """One ``field: value`` initializer of an object literal."""
 
     id: int
-    at: int
+    offset: int
     field: str
     value: Node
     optional: bool
@@ -100,32 +100,36 @@ class FieldValue:
 
 @dataclass(slots=True, eq=False)
 class ObjectLiteral:
-    """``Name{field: value}``."""
+    """An object literal such as ``Name{field: value}``."""
 
     id: int
-    at: int
+    offset: int
     type_name: str
     fields: list[FieldValue]
 
 
 @dataclass(slots=True, eq=False)
 class Comprehension:
-    """What macros over lists and maps become: ``step`` for each element while ``condition`` holds, then ``result``."""
+    """The loop that a macro expands to.
+
+    The accumulator starts as ``init`` and is replaced by ``step`` for each element of ``range`` while ``condition``
+    holds. The value of the comprehension is ``result``.
+    """
 
     id: int
-    at: int
+    offset: int
     range: Node
     variable: str
-    second: str
-    """The other variable of a fold over two, or nothing."""
+    second_variable: str
+    """The second iteration variable; empty in a one-variable comprehension."""
     accumulator: str
     init: Node
     condition: Node
     step: Node
     result: Node
 
-    def binds(self) -> bool:
-        """Whether the fold only gives its accumulator's value a name within its result."""
+    def is_binding(self) -> bool:
+        """Return whether this comprehension never loops and only binds a variable for use in its result."""
         return (
             isinstance(self.range, ListLiteral)
             and not self.range.elements
@@ -135,18 +139,18 @@ class Comprehension:
 
 
 @dataclass(slots=True, eq=False)
-class Broken:
-    """What stands where nothing could be parsed."""
+class ErrorNode:
+    """A placeholder for input that could not be parsed."""
 
     id: int
-    at: int
+    offset: int
 
 
-Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | Broken
+Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | ErrorNode
 
 
 @record(frozen=False)
-class Ids:
+class IdGenerator:
     """Gives every node a number of its own."""
 
     last: int = field(default=0)
@@ -158,7 +162,7 @@ class Ids:
 
 
 def children(node: Node) -> Iterator[Node]:
-    """The nodes right below, in the order in which they are visited."""
+    """Yield the direct children of a node."""
     match node:
         case Select():
             yield node.operand
@@ -171,8 +175,8 @@ def children(node: Node) -> Iterator[Node]:
                 yield entry.key
                 yield entry.value
         case ObjectLiteral():
-            for initial in node.fields:
-                yield initial.value
+            for initializer in node.fields:
+                yield initializer.value
         case Comprehension():
             yield from (node.range, node.init, node.condition, node.step, node.result)
         case _:
@@ -180,7 +184,7 @@ def children(node: Node) -> Iterator[Node]:
 
 
 def walk(node: Node) -> Iterator[Node]:
-    """A node and all below it."""
+    """Yield a node and all its descendants in pre-order."""
     pending = [node]
     while pending:
         current = pending.pop()
@@ -188,18 +192,18 @@ def walk(node: Node) -> Iterator[Node]:
         pending.extend(reversed(list(children(current))))
 
 
-def free_names(node: Node, bound: frozenset[str] = frozenset()) -> Iterator[Ident]:
-    """The names in an expression that no fold in it gives a meaning."""
+def free_identifiers(node: Node, bound: frozenset[str] = frozenset()) -> Iterator[Ident]:
+    """Yield the identifiers that no enclosing comprehension binds."""
     if isinstance(node, Ident):
         if node.name not in bound:
             yield node
     elif isinstance(node, Comprehension):
-        yield from free_names(node.range, bound)
-        yield from free_names(node.init, bound)
-        within = bound | {node.variable, node.second, node.accumulator}
+        yield from free_identifiers(node.range, bound)
+        yield from free_identifiers(node.init, bound)
+        in_loop = bound | {node.variable, node.second_variable, node.accumulator}
         for part in (node.condition, node.step):
-            yield from free_names(part, within)
-        yield from free_names(node.result, bound | {node.accumulator})
+            yield from free_identifiers(part, in_loop)
+        yield from free_identifiers(node.result, bound | {node.accumulator})
     else:
         for child in children(node):
-            yield from free_names(child, bound)
+            yield from free_identifiers(child, bound)

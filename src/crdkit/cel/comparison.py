@@ -1,4 +1,4 @@
-"""When values are equal, and which comes first."""
+"""Equality and ordering of CEL values."""
 
 from __future__ import annotations
 
@@ -23,88 +23,89 @@ from crdkit.cel.values import (
 )
 
 _NUMBERS: Final = frozenset({int, Uint, float})
-_PLAIN: Final = frozenset({str, bytes, bool, Timestamp, Duration})
+_NON_NUMERIC_SCALARS: Final = frozenset({str, bytes, bool, Timestamp, Duration})
 
 
-def equal(one: Value, other: Value) -> bool:
-    """Whether two values of any kinds are equal. Raises `EvaluationError` where a library's type refuses the other kind."""
-    kind, other_kind = one.__class__, other.__class__
-    if kind in _PLAIN:
-        return bool(kind is other_kind and one == other)
-    if one is None or other is None:
-        return one is other
+def equal(left: Value, right: Value) -> bool:
+    """Return whether two values are equal. Raises `EvaluationError` if a library type rejects the other operand."""
+    kind, right_kind = left.__class__, right.__class__
+    if kind in _NON_NUMERIC_SCALARS:
+        return bool(kind is right_kind and left == right)
+    if left is None or right is None:
+        return left is right
     if kind in _NUMBERS:
-        return other_kind in _NUMBERS and _numbers_equal(one, other)
-    if isinstance(one, LISTS):
-        return _lists_equal(one, other)
-    if isinstance(one, MAPS):
-        return _maps_equal(one, other)
+        return right_kind in _NUMBERS and _numbers_equal(left, right)
+    if isinstance(left, LISTS):
+        return _lists_equal(left, right)
+    if isinstance(left, MAPS):
+        return _maps_equal(left, right)
     if kind is Optional:
-        return other_kind is Optional and _optionals_equal(one, other)
+        return right_kind is Optional and _optionals_equal(left, right)
     if kind is Type:
-        return other_kind is Type and bool(one.name == other.name)
-    return isinstance(one, Opaque) and one.equals(other)
+        return right_kind is Type and bool(left.name == right.name)
+    return isinstance(left, Opaque) and left.equals(right)
 
 
-def _numbers_equal(one: Value, other: Value) -> bool:
-    if one.__class__ is float or other.__class__ is float:
-        return float(one) == float(other)
-    return bool(one == other)
+def _numbers_equal(left: Value, right: Value) -> bool:
+    if left.__class__ is float or right.__class__ is float:
+        return float(left) == float(right)
+    return bool(left == right)
 
 
-def _maybe_equal(one: Value, other: Value) -> bool:
-    """Whether two elements do not differ: elements that cannot be compared do not."""
+def _elements_equal(left: Value, right: Value) -> bool:
+    """Compare two container elements; cel-go does not count a failed comparison as a difference."""
     try:
-        return equal(one, other)
+        return equal(left, right)
     except EvaluationError:
         return True
 
 
-def _lists_equal(one: Value, other: Value) -> bool:
-    if isinstance(one, ListValue) and (own := one.equals(other)) is not None:
-        return own
-    if not isinstance(other, LISTS):
+def _lists_equal(left: Value, right: Value) -> bool:
+    if isinstance(left, ListValue) and (result := left.equals(right)) is not None:
+        return result
+    if not isinstance(right, LISTS):
         return False
-    return len(one) == len(other) and all(_maybe_equal(first, second) for first, second in zip(one, other, strict=True))
+    return len(left) == len(right) and all(
+        _elements_equal(first, second) for first, second in zip(left, right, strict=True)
+    )
 
 
-def _maps_equal(one: Value, other: Value) -> bool:
-    if isinstance(one, MapValue) and (own := one.equals(other)) is not None:
-        return own
-    if not isinstance(other, MAPS) or len(one) != len(other):
+def _maps_equal(left: Value, right: Value) -> bool:
+    if isinstance(left, MapValue) and (result := left.equals(right)) is not None:
+        return result
+    if not isinstance(right, MAPS) or len(left) != len(right):
         return False
-    for key in one:
-        found = find(other, key)
-        if found is MISSING or not _maybe_equal(find(one, key), found):
+    for key in left:
+        found = find(right, key)
+        if found is MISSING or not _elements_equal(find(left, key), found):
             return False
     return True
 
 
-def _optionals_equal(one: Optional, other: Optional) -> bool:
-    if one is NONE or other is NONE:
-        return one is other
-    return equal(one.value, other.value)
+def _optionals_equal(left: Optional, right: Optional) -> bool:
+    if left is NONE or right is NONE:
+        return left is right
+    return equal(left.value, right.value)
 
 
-def compare(one: Value, other: Value) -> int:
-    """Less than, equal to or greater than zero, as ``one`` comes before, beside or behind ``other``.
+def compare(left: Value, right: Value) -> int:
+    """Return -1, 0 or 1 as ``left`` is less than, equal to or greater than ``right``.
 
-    Raises `EvaluationError` for kinds that have no order with each other, and for NaN.
+    Raises `EvaluationError` for NaN and for types that cannot be ordered.
     """
-    kind, other_kind = one.__class__, other.__class__
-    if kind in _NUMBERS and other_kind in _NUMBERS:
-        return _compare_numbers(one, other)
-    if kind is not other_kind or kind not in _PLAIN:
+    kind, right_kind = left.__class__, right.__class__
+    if kind in _NUMBERS and right_kind in _NUMBERS:
+        return _compare_numbers(left, right)
+    if kind is not right_kind or kind not in _NON_NUMERIC_SCALARS:
         raise no_such_overload()
     if kind is Timestamp or kind is Duration:
-        one, other = one.nanos, other.nanos
-    return -1 if one < other else int(one != other)
+        left, right = left.nanos, right.nanos
+    return -1 if left < right else int(left != right)
 
 
-def _compare_numbers(one: Value, other: Value) -> int:
-    if one.__class__ is float or other.__class__ is float:
-        one, other = float(one), float(other)
-        if one != one or other != other:  # noqa: PLR0124 (NaN)
-            msg = "NaN values cannot be ordered"
-            raise EvaluationError(msg)
-    return -1 if one < other else int(one > other)
+def _compare_numbers(left: Value, right: Value) -> int:
+    if left.__class__ is float or right.__class__ is float:
+        left, right = float(left), float(right)
+        if left != left or right != right:  # noqa: PLR0124 (NaN)
+            raise EvaluationError("NaN values cannot be ordered")
+    return -1 if left < right else int(left > right)

@@ -1,7 +1,7 @@
-"""What evaluating costs, as one rule per function: applied to sizes at run time, to intervals of sizes when estimating.
+"""Cost rules for function calls: the static cost estimate and the actual cost at run time.
 
-Costs and sizes are unsigned 64-bit numbers that saturate at `MAX_COST`. Where the real server's two rules differ, a `Cost`
-states both.
+Costs and sizes are unsigned 64-bit integers that saturate at `MAX_COST`. See
+https://kubernetes.io/docs/reference/using-api/cel/#resource-constraints.
 """
 
 from __future__ import annotations
@@ -16,52 +16,52 @@ from crdkit.meta.records import record
 
 MAX_COST: Final = 2**64 - 1
 STRING_FACTOR: Final = 0.1
-"""What looking at one character of a string costs."""
+"""The cost of traversing one character of a string."""
 PATTERN_FACTOR: Final = 0.25
-"""What one character of a pattern multiplies the cost of matching with."""
+"""The cost factor for each character of a regular expression."""
 
 
 def scale(size: int, factor: float) -> int:
-    """``size * factor``, rounded up."""
+    """Return ``size * factor``, rounded up."""
     scaled = float(size) * factor
     return MAX_COST if scaled >= 2.0**64 else math.ceil(scaled)
 
 
-def added(one: int, other: int) -> int:
-    """The sum."""
+def saturating_add(one: int, other: int) -> int:
+    """Return the sum of two costs, capped at `MAX_COST`."""
     return min(one + other, MAX_COST)
 
 
-def tenths(size: int) -> int:
-    """The cost of going through that many characters."""
+def string_cost(size: int) -> int:
+    """Return the cost of traversing a string of ``size`` characters."""
     return scale(size, STRING_FACTOR)
 
 
-def quarters(size: int) -> int:
-    """What matching a pattern of that length multiplies the cost with."""
+def regex_cost(size: int) -> int:
+    """Return the cost factor for a regular expression of ``size`` characters."""
     return scale(size, PATTERN_FACTOR)
 
 
 class Interval(NamedTuple):
-    """The least and the most that a cost or a size can be."""
+    """The minimum and maximum of an estimated cost or size."""
 
     low: int
     high: int
 
     def plus(self, other: Interval) -> Interval:
-        """The sum."""
+        """Add two intervals."""
         return Interval(min(self.low + other.low, MAX_COST), min(self.high + other.high, MAX_COST))
 
     def times(self, other: Interval) -> Interval:
-        """The product."""
+        """Multiply two intervals."""
         return Interval(min(self.low * other.low, MAX_COST), min(self.high * other.high, MAX_COST))
 
     def scaled(self, factor: float) -> Interval:
-        """The product with a factor, rounded up."""
+        """Multiply both bounds by a factor, rounding up."""
         return Interval(scale(self.low, factor), scale(self.high, factor))
 
     def union(self, other: Interval) -> Interval:
-        """What covers both."""
+        """Return the smallest interval that contains both intervals."""
         return Interval(min(self.low, other.low), max(self.high, other.high))
 
 
@@ -71,36 +71,31 @@ ONE: Final = Interval(1, 1)
 
 
 class Operand(Protocol):
-    """An argument of a call as the estimator sees it; the target of a member call is the first."""
+    """A call argument as seen by the cost estimator. The target of a member call is its first argument."""
 
     @property
     def size(self) -> Interval:
-        """Its size, `UNKNOWN` if nothing bounds it."""
-        ...
+        """The estimated size, or `UNKNOWN`."""
 
     @property
     def computed(self) -> Interval | None:
-        """Its size if something bounds it."""
-        ...
+        """The estimated size, or None if it is unknown."""
 
     @property
     def type(self) -> Type:
-        """Its checked type."""
-        ...
+        """The checked type."""
 
     @property
     def literal(self) -> Any:
-        """The literal written there; None if there is none (or null is written)."""
-        ...
+        """The value if the argument is a literal, otherwise None."""
 
     @property
     def element(self) -> Interval | None:
-        """The size of the elements of a list, `UNKNOWN` if nothing bounds it; None if its type has no parameter."""
-        ...
+        """The estimated size of a list's elements; None if the type has no parameters."""
 
 
-Site = Sequence[Operand]
-Estimate = Callable[[Site], Interval]
+CallSite = Sequence[Operand]
+Estimate = Callable[[CallSite], Interval]
 Actual = Callable[[Sequence[Value], Value], int]
 
 
@@ -111,26 +106,26 @@ class Cost:
     ``actual`` gets the arguments and the result (an `EvaluationError` in place of what failed). ``fixed`` repeats a
     cost that depends on nothing. ``by_name``: the run-time rule also holds where operands of type dyn leave the
     overload open; otherwise such a call costs 1. ``inline`` is ``actual`` as Python source for generated code, over the
-    sizes ``{0}``, ``{1}`` of the arguments and the tables ``TENTHS`` and ``QUARTERS``.
+    sizes ``{0}``, ``{1}`` of the arguments and the tables ``STRING_COSTS`` and ``REGEX_COSTS``.
     """
 
     estimate: Estimate
     actual: Actual
     fixed: int | None = None
-    by_name: bool = True
+    dynamic: bool = True
     inline: str | None = None
 
 
 def fixed(cost: int) -> Cost:
-    """The same whatever the arguments."""
+    """Return a cost rule that does not depend on the arguments."""
     interval = Interval(cost, cost)
     return Cost(lambda _: interval, lambda _arguments, _result: cost, fixed=cost)
 
 
-def by_sizes(rule: Callable[..., int], *, by_name: bool = True, inline: str | None = None) -> Cost:
-    """One rule over the sizes of all arguments, growing with each: ``by_sizes(lambda text, part: tenths(text) * tenths(part))``."""
+def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:
+    """Return a cost rule computed from the sizes of all arguments; ``rule`` must be monotonic in each."""
 
-    def estimate(site: Site) -> Interval:
+    def estimate(site: CallSite) -> Interval:
         sizes = [operand.size for operand in site]
         return Interval(
             min(rule(*[size.low for size in sizes]), MAX_COST), min(rule(*[size.high for size in sizes]), MAX_COST)
@@ -139,26 +134,26 @@ def by_sizes(rule: Callable[..., int], *, by_name: bool = True, inline: str | No
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         return rule(*map(size_of, arguments))
 
-    return Cost(estimate, actual, by_name=by_name, inline=inline)
+    return Cost(estimate, actual, dynamic=dynamic, inline=inline)
 
 
-def traversal(position: int, factor: float = STRING_FACTOR, *, by_name: bool = True) -> Cost:
-    """Going through the argument at that position once."""
+def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = True) -> Cost:
+    """Return the cost rule for traversing the argument at ``position`` once."""
 
-    def estimate(site: Site) -> Interval:
+    def estimate(site: CallSite) -> Interval:
         return site[position].size.scaled(factor)
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         return math.ceil(size_of(arguments[position]) * factor)
 
-    inline = f"TENTHS[{{{position}}}]" if factor == STRING_FACTOR else None
-    return Cost(estimate, actual, by_name=by_name, inline=inline)
+    inline = f"STRING_COSTS[{{{position}}}]" if factor == STRING_FACTOR else None
+    return Cost(estimate, actual, dynamic=dynamic, inline=inline)
 
 
 def same_size(position: int) -> Estimate:
-    """The result is as large as the argument at that position."""
+    """Return a size estimator for a result that is as large as the argument at ``position``."""
     return lambda site: site[position].size
 
 
 CONSTANT: Final = fixed(1)
-"""The cost of a call that no rule says more about."""
+"""The default cost of a call."""

@@ -25,11 +25,11 @@ if TYPE_CHECKING:
     from crdkit.cel.interpreter.plans import Form
     from crdkit.cel.macros import Macro
 
-Code = Callable[..., Value]
-C = TypeVar("C", bound=Code)
+Implementation = Callable[..., Value]
+C = TypeVar("C", bound=Implementation)
 LiteralCheck = Callable[["Call", Mapping[int, Type]], Iterator[tuple["Node", str]]]
 """Looks at the literals of a checked call, given the types of all nodes by id; yields where something is wrong, and what."""
-Preparation = Callable[[str], Code]
+Preparation = Callable[[str], Implementation]
 """Turns a literal string argument into code over the other arguments; raises `EvaluationError` if it is wrong."""
 
 
@@ -43,7 +43,7 @@ class Overload:
     member: bool
     cost: Cost = CONSTANT
     size: Estimate | None = None
-    code: Code | None = None
+    impl: Implementation | None = None
     inline: str | None = None
     """The code as Python source for generated code, over arguments ``{0}``, ``{1}`` of exactly the declared kinds."""
     checked: bool = False
@@ -56,11 +56,11 @@ class Function:
 
     name: str
     overloads: list[Overload] = field(default_factory=list)
-    dispatch: Code | None = None
+    dispatch: Implementation | None = None
     """Code for all overloads at once, which looks at the kinds of its arguments itself."""
-    folds: bool = False
+    foldable: bool = False
     """Whether a call with one constant argument is evaluated when the program is made."""
-    prepared: tuple[int, Preparation] | None = None
+    precompiler: tuple[int, Preparation] | None = None
     """The position of an argument that is worked out when the program is made if it is a literal, and how."""
     check: LiteralCheck | None = None
     mixed_literals: bool = False
@@ -69,7 +69,7 @@ class Function:
     """What a call costs whose arguments are of one and the same type of such a name."""
     logical: bool = False
     """Whether it takes booleans, and each argument that is none is told by itself."""
-    stops: bool = False
+    variadic: bool = False
     """Whether even a call of few arguments stops, uncharged, at the first that fails."""
     form: Form | None = None
     """How a call is planned whose arguments are not simply all evaluated first."""
@@ -81,13 +81,13 @@ class Function:
             self.name,
             [overload for overload in self.overloads if overload.id not in replaced] + other.overloads,
             other.dispatch or self.dispatch,
-            self.folds or other.folds,
-            other.prepared or self.prepared,
+            self.foldable or other.foldable,
+            other.precompiler or self.precompiler,
             other.check or self.check,
             self.mixed_literals or other.mixed_literals,
             self.type_costs | other.type_costs,
             self.logical or other.logical,
-            self.stops or other.stops,
+            self.variadic or other.variadic,
             other.form or self.form,
         )
 
@@ -128,20 +128,20 @@ class Library:
         return self._adding(name, Overload(id, tuple(arguments), result, member=True, cost=cost, size=size))
 
     def _adding(self, name: str, overload: Overload) -> Callable[[C], C]:
-        def add(code: C) -> C:
-            self.named(name).overloads.append(replace(overload, code=code))
-            return code
+        def add(impl: C) -> C:
+            self.named(name).overloads.append(replace(overload, impl=impl))
+            return impl
 
         return add
 
     def operator(self, name: str, *overloads: Overload) -> Callable[[C], C]:
         """Declare a function whose one code looks at the kinds of its arguments itself."""
 
-        def add(code: C) -> C:
+        def add(impl: C) -> C:
             function = self.named(name)
             function.overloads += overloads
-            function.dispatch = code
-            return code
+            function.dispatch = impl
+            return impl
 
         return add
 
@@ -149,21 +149,21 @@ class Library:
         """State what ``==`` of two values of a type costs; otherwise that depends on their sizes."""
         self.named("_==_").type_costs[type_.name] = cost
 
-    def folded(self, *names: str) -> None:
+    def fold_constants(self, *names: str) -> None:
         """Evaluate calls with one constant argument when the program is made; an error then refuses the program."""
         for name in names:
-            self.named(name).folds = True
+            self.named(name).foldable = True
 
-    def prepared(self, name: str, position: int) -> Callable[[Preparation], Preparation]:
+    def precompiler(self, name: str, position: int) -> Callable[[Preparation], Preparation]:
         """Work out a literal argument when the program is made: a bad pattern refuses the program, a good one is compiled once."""
 
         def add(prepare: Preparation) -> Preparation:
-            self.named(name).prepared = (position, prepare)
+            self.named(name).precompiler = (position, prepare)
             return prepare
 
         return add
 
-    def literal_check(self, name: str) -> Callable[[LiteralCheck], LiteralCheck]:
+    def validator(self, name: str) -> Callable[[LiteralCheck], LiteralCheck]:
         """Refuse calls with wrong literals when they are compiled."""
 
         def add(check: LiteralCheck) -> LiteralCheck:

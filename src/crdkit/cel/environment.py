@@ -1,10 +1,4 @@
-"""What expressions may call on a cluster of a Kubernetes version, and how they are compiled.
-
->>> from crdkit.cel.environment import environment
->>> from crdkit.cel.types import INT
->>> checked = environment(V1_36).compile("size * 2 > 3", {"size": INT})
->>> checked.type, checked.estimate(sizes), checked.program().evaluate({"size": 2})
-"""
+"""The CEL environment of a Kubernetes version: the functions it offers, and compiling expressions against them."""
 
 from __future__ import annotations
 
@@ -13,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Final
 
 from crdkit.cel import stdlib
-from crdkit.cel.ast import Node, free_names
+from crdkit.cel.ast import Node, free_identifiers
 from crdkit.cel.checker.checker import Checked, Declarations, check
 from crdkit.cel.checker.cost_estimator import SizeHints, UnknownSizes, estimate
 from crdkit.cel.checker.validators import check_literals
@@ -48,7 +42,7 @@ from crdkit.cel.types import (
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 
-_BASE: Final = (
+_STANDARD_LIBRARY: Final = (
     stdlib.LOGIC,
     stdlib.COMPARISONS,
     stdlib.ARITHMETIC,
@@ -67,7 +61,7 @@ _TYPE_NAMES: Final = {
 
 @record
 class Expression:
-    """A compiled expression."""
+    """A parsed and type-checked expression."""
 
     checked: Checked
     functions: Mapping[str, Function]
@@ -75,43 +69,43 @@ class Expression:
 
     @property
     def type(self) -> Type:
-        """The type of its value."""
+        """The type of the expression's result."""
         return self.checked.type(self.checked.root)
 
     @property
     def root(self) -> Node:
-        """Its nodes."""
+        """The root of the checked syntax tree."""
         return self.checked.root
 
     @property
     def variables(self) -> frozenset[str]:
-        """The variables that it refers to."""
+        """The names of the variables that the expression references."""
         return frozenset(
             ident.name.removeprefix(".")
-            for ident in free_names(self.root)
+            for ident in free_identifiers(self.root)
             if self.checked.type(ident).kind is not Kind.TYPE
         )
 
     def estimate(self, sizes: SizeHints | None = None) -> Interval:
-        """The least and the most that evaluating it may cost; ``sizes`` bounds its variables."""
+        """Return the minimum and maximum cost of evaluation; ``sizes`` bounds the sizes of the variables."""
         return estimate(self.checked, self.functions, sizes or UnknownSizes())
 
     def program(self) -> Program:
-        """What evaluates it. Raises `ProgramError`."""
-        return Program(plan(self.checked, self.functions), self._hasten if self.layout else None)
+        """Plan the expression for evaluation. Raises `ProgramError` if a constant subexpression fails."""
+        return Program(plan(self.checked, self.functions), self._generate if self.layout else None)
 
-    def _hasten(self) -> Evaluate | None:
+    def _generate(self) -> Evaluate | None:
         return None if self.layout is None else generate(self.checked, self.functions, self.layout)
 
 
 class Environment:
-    """The functions, macros and types of some libraries."""
+    """The functions, macros and types of the standard library and the given libraries."""
 
     def __init__(self, libraries: Iterable[Library]) -> None:
         self._functions: dict[str, Function] = {}
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
-        for library in (*_BASE, *libraries):
+        for library in (*_STANDARD_LIBRARY, *libraries):
             self._add(library)
 
     def _add(self, library: Library) -> None:
@@ -121,9 +115,9 @@ class Environment:
         self._macros |= {macro.key: macro for macro in library.macros}
         self._types |= {type_.name: type_ for type_ in library.types}
 
-    def compile(self, text: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
-        """Parse and check an expression over these variables. Raises `CompileError`."""
-        parsed = parse(text, self._macros)
+    def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
+        """Parse and type-check an expression with the given variables. Raises `CompileError`."""
+        parsed = parse(source, self._macros)
         checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
         issues = checked.issues or check_literals(checked, self._functions)
         if issues:
@@ -133,10 +127,10 @@ class Environment:
 
 @functools.cache
 def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
-    """What a rule may use on a cluster of that version.
+    """Return the environment for a Kubernetes version.
 
-    A rule that a request adds gets what the version before already had, so that the cluster can be rolled back; a
-    ``stored`` one, and one that is evaluated, gets everything.
+    New expressions may only use libraries that the previous version had, so that a cluster can be rolled back.
+    ``stored`` expressions may use all of them.
     """
     known = version if stored else version.previous
     return _environment(tuple(libraries(known, version)))
@@ -144,5 +138,5 @@ def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
 
 @functools.cache
 def _environment(libraries: tuple[Library, ...]) -> Environment:
-    """One for all who may use the same."""
+    """Return a shared environment for a set of libraries."""
     return Environment(libraries)

@@ -1,41 +1,41 @@
-"""What the room refuses: a text that does not compile, a program that cannot be made, an evaluation that fails."""
+"""Errors raised while compiling, planning and evaluating CEL expressions."""
 
 from __future__ import annotations
 
 
 class CelError(Exception):
-    """The base of the room's own exceptions; ``str`` is the text that a real server shows."""
+    """The base class of CEL errors; ``str()`` is kube-apiserver's message."""
 
     cost: int = 0
-    """What evaluating had cost when it failed."""
+    """The cost that the evaluation had accrued when it failed."""
 
 
 class CompileError(CelError):
-    """The text does not parse or check. ``str`` is the report with positions and carets, one error after the other."""
+    """An expression does not parse or type-check. The message lists each issue with its source location."""
 
 
 class ProgramError(CelError):
-    """A checked expression that no program can be made of: a constant part of it fails (``int('x')``)."""
+    """A checked expression cannot be planned because a constant part of it fails, as in ``int('x')``."""
 
 
 class EvaluationError(CelError):
-    """Evaluating came to an error value. ``&&`` and ``||`` may absorb it."""
+    """A CEL error value. ``&&`` and ``||`` ignore it if the other operand decides the result."""
 
 
-class Panicked(CelError):
-    """What crashes the real server's evaluator: the evaluation ends there, and nothing absorbs it."""
+class Panic(CelError):
+    """An operation that makes cel-go panic. It always ends the evaluation."""
 
-    def __init__(self, text: str) -> None:
-        super().__init__(f"internal error: {text}")
+    def __init__(self, message: str) -> None:
+        super().__init__(f"internal error: {message}")
 
 
 class CostLimitExceeded(CelError):
-    """Evaluating was stopped because it cost more than its limit. Nothing absorbs it."""
+    """An evaluation exceeded its cost limit. It always ends the evaluation."""
 
     def __init__(self) -> None:
         super().__init__("operation cancelled: actual cost limit exceeded")
 
 
 def no_such_overload() -> EvaluationError:
-    """The error of an operator whose operands' kinds do not go together."""
+    """Return the error for operands whose types do not match any overload."""
     return EvaluationError("no such overload")

@@ -5,13 +5,13 @@ from __future__ import annotations
 from crdkit.cel.values import Value
 
 
-class Growing(list[Value]):
+class MutableList(list[Value]):
     """A list in the making."""
 
     __slots__ = ()
 
 
-class GrowingMap(dict[Value, Value]):
+class MutableMap(dict[Value, Value]):
     """A map with string keys in the making."""
 
     __slots__ = ()

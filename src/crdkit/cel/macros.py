@@ -1,6 +1,6 @@
-"""Macros: calls that become other expressions while parsing.
+"""Macros: calls that the parser expands into other expressions, mostly comprehensions.
 
-An expansion may share the nodes it is given; what it makes itself stands where the macro was called.
+An expansion may reuse its argument nodes. New nodes get the source offset of the macro call.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from crdkit.cel.ast import (
     Entry,
     FieldValue,
     Ident,
-    Ids,
+    IdGenerator,
     ListLiteral,
     Literal,
     MapLiteral,
@@ -32,11 +32,11 @@ _OLD_ACCUMULATOR: Final = "__result__"
 
 
 Names = tuple[str, str]
-"""The variables of a fold; the second is nothing for a fold over one."""
+"""The iteration variables of a comprehension; the second is empty if there is only one."""
 
 
 class MacroError(Exception):
-    """A macro's arguments are not what it takes."""
+    """A macro was called with an invalid argument, which is ``node``."""
 
     def __init__(self, node: Node, message: str) -> None:
         super().__init__(message)
@@ -44,55 +44,57 @@ class MacroError(Exception):
 
 
 @record
-class Maker:
-    """Makes the nodes of an expansion."""
+class NodeFactory:
+    """Creates the nodes of a macro expansion."""
 
-    ids: Ids
-    at: int
+    ids: IdGenerator
+    offset: int
 
     def literal(self, value: Value) -> Literal:
-        """A constant."""
-        return Literal(self.ids.next(), self.at, value)
+        """Create a literal."""
+        return Literal(self.ids.next(), self.offset, value)
 
     def ident(self, name: str) -> Ident:
-        """A name."""
-        return Ident(self.ids.next(), self.at, name)
+        """Create an identifier."""
+        return Ident(self.ids.next(), self.offset, name)
 
     def accumulator(self) -> Ident:
-        """The name of what is gathered."""
+        """Create a reference to the accumulator."""
         return self.ident(ACCUMULATOR)
 
     def list(self, *elements: Node) -> ListLiteral:
-        """A list."""
-        return ListLiteral(self.ids.next(), self.at, [*elements])
+        """Create a list literal."""
+        return ListLiteral(self.ids.next(), self.offset, [*elements])
 
     def map(self) -> MapLiteral:
-        """An empty map."""
-        return MapLiteral(self.ids.next(), self.at, [])
+        """Create an empty map literal."""
+        return MapLiteral(self.ids.next(), self.offset, [])
 
     def call(self, function: str, *arguments: Node) -> Call:
-        """A call of a global function."""
-        return Call(self.ids.next(), self.at, function, None, [*arguments])
+        """Create a call of a global function."""
+        return Call(self.ids.next(), self.offset, function, None, [*arguments])
 
     def member(self, function: str, target: Node, *arguments: Node) -> Call:
-        """A call of a member function."""
-        return Call(self.ids.next(), self.at, function, target, [*arguments])
+        """Create a call of a member function."""
+        return Call(self.ids.next(), self.offset, function, target, [*arguments])
 
     def test(self, operand: Node, field: str) -> Select:
         """Whether a field is there."""
-        return Select(self.ids.next(), self.at, operand, field, test=True)
+        return Select(self.ids.next(), self.offset, operand, field, test_only=True)
 
-    def fold(self, over: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node) -> Comprehension:
-        """A fold that gathers in the accumulator."""
+    def comprehension(
+        self, iter_range: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node
+    ) -> Comprehension:
+        """Create a comprehension that uses the standard accumulator."""
         return Comprehension(
-            self.ids.next(), self.at, over, names[0], names[1], ACCUMULATOR, init, condition, step, result
+            self.ids.next(), self.offset, iter_range, names[0], names[1], ACCUMULATOR, init, condition, step, result
         )
 
     def bind(self, name: str, value: Node, result: Node) -> Comprehension:
-        """``result`` with a name for ``value``."""
+        """Create an expression that evaluates ``result`` with ``name`` bound to ``value``."""
         return Comprehension(
             self.ids.next(),
-            self.at,
+            self.offset,
             self.list(),
             _UNUSED,
             "",
@@ -104,29 +106,29 @@ class Maker:
         )
 
     def copy(self, node: Node) -> Node:
-        """The same expression with nodes of its own."""
-        fresh = self.ids.next()
+        """Return a deep copy of an expression with new node IDs."""
+        new_id = self.ids.next()
         match node:
             case Select():
-                return replace(node, id=fresh, operand=self.copy(node.operand))
+                return replace(node, id=new_id, operand=self.copy(node.operand))
             case Call():
                 target = None if node.target is None else self.copy(node.target)
                 return replace(
-                    node, id=fresh, target=target, arguments=[self.copy(argument) for argument in node.arguments]
+                    node, id=new_id, target=target, arguments=[self.copy(argument) for argument in node.arguments]
                 )
             case ListLiteral():
-                return replace(node, id=fresh, elements=[self.copy(element) for element in node.elements])
+                return replace(node, id=new_id, elements=[self.copy(element) for element in node.elements])
             case MapLiteral():
-                return replace(node, id=fresh, entries=[self._copy_entry(entry) for entry in node.entries])
+                return replace(node, id=new_id, entries=[self._copy_entry(entry) for entry in node.entries])
             case ObjectLiteral():
-                return replace(node, id=fresh, fields=[self._copy_field(field) for field in node.fields])
+                return replace(node, id=new_id, fields=[self._copy_field(field) for field in node.fields])
             case Comprehension():
                 return Comprehension(
-                    fresh, node.at, self.copy(node.range), node.variable, node.second, node.accumulator,
+                    new_id, node.offset, self.copy(node.range), node.variable, node.second_variable, node.accumulator,
                     self.copy(node.init), self.copy(node.condition), self.copy(node.step), self.copy(node.result),
                 )  # fmt: skip
             case _:
-                return replace(node, id=fresh)
+                return replace(node, id=new_id)
 
     def _copy_entry(self, entry: Entry) -> Entry:
         return replace(entry, id=self.ids.next(), key=self.copy(entry.key), value=self.copy(entry.value))
@@ -135,13 +137,13 @@ class Maker:
         return replace(field, id=self.ids.next(), value=self.copy(field.value))
 
 
-Expand = Callable[[Maker, Node, Sequence[Node]], Node | None]
-"""Makes an expansion of the target (for a global macro: of nothing that may be used) and the arguments; None: a plain call."""
+Expand = Callable[[NodeFactory, Node, Sequence[Node]], Node | None]
+"""Expands a macro call, given its target (a placeholder for a global macro) and its arguments."""
 
 
 @record
 class Macro:
-    """A macro is known by its name, the number of its arguments, and whether it has a target."""
+    """A macro, identified by its name, its argument count and whether it is called on a target."""
 
     name: str
     arguments: int
@@ -150,18 +152,18 @@ class Macro:
 
     @property
     def key(self) -> tuple[str, int, bool]:
-        """What a call is looked up under."""
+        """The key under which the parser looks the macro up."""
         return self.name, self.arguments, self.member
 
 
-def _simple_name(argument: Node, otherwise: str) -> str:
+def _simple_name(argument: Node, message: str) -> str:
     if not isinstance(argument, Ident):
-        raise MacroError(argument, otherwise)
+        raise MacroError(argument, message)
     return argument.name
 
 
-def _variable(argument: Node, otherwise: str) -> str:
-    name = _simple_name(argument, otherwise)
+def _variable(argument: Node, message: str) -> str:
+    name = _simple_name(argument, message)
     _check_accumulator(argument, name)
     return name
 
@@ -171,15 +173,15 @@ def _check_accumulator(argument: Node, name: str) -> None:
         raise MacroError(argument, "iteration variable overwrites accumulator variable")
 
 
-def _one(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
+def _one_variable(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
     return (_variable(arguments[0], "argument must be a simple name"), ""), arguments[1:]
 
 
-def _one_transformed(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
+def _transform_variable(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
     return (_variable(arguments[0], "argument is not an identifier"), ""), arguments[1:]
 
 
-def _two(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
+def _two_variables(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
     first = _simple_name(arguments[0], "argument must be a simple name")
     second = _simple_name(arguments[1], "argument must be a simple name")
     if first == second:
@@ -189,110 +191,120 @@ def _two(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
     return (first, second), arguments[2:]
 
 
-Split = Callable[[Sequence[Node]], tuple[Names, Sequence[Node]]]
+SplitArguments = Callable[[Sequence[Node]], tuple[Names, Sequence[Node]]]
 
 
-def _all(split: Split) -> Expand:
-    def expand(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _all(split: SplitArguments) -> Expand:
+    def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
         names, (predicate,) = split(arguments)
-        init = make.literal(True)
-        condition = make.call("@not_strictly_false", make.accumulator())
-        step = make.call("_&&_", make.accumulator(), predicate)
-        return make.fold(target, names, init=init, condition=condition, step=step, result=make.accumulator())
+        init = factory.literal(True)
+        condition = factory.call("@not_strictly_false", factory.accumulator())
+        step = factory.call("_&&_", factory.accumulator(), predicate)
+        return factory.comprehension(
+            target, names, init=init, condition=condition, step=step, result=factory.accumulator()
+        )
 
     return expand
 
 
-def _exists(split: Split) -> Expand:
-    def expand(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _exists(split: SplitArguments) -> Expand:
+    def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
         names, (predicate,) = split(arguments)
-        init = make.literal(False)
-        condition = make.call("@not_strictly_false", make.call("!_", make.accumulator()))
-        step = make.call("_||_", make.accumulator(), predicate)
-        return make.fold(target, names, init=init, condition=condition, step=step, result=make.accumulator())
+        init = factory.literal(False)
+        condition = factory.call("@not_strictly_false", factory.call("!_", factory.accumulator()))
+        step = factory.call("_||_", factory.accumulator(), predicate)
+        return factory.comprehension(
+            target, names, init=init, condition=condition, step=step, result=factory.accumulator()
+        )
 
     return expand
 
 
-def _exists_one(split: Split) -> Expand:
-    def expand(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _exists_one(split: SplitArguments) -> Expand:
+    def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
         names, (predicate,) = split(arguments)
-        more = make.call("_+_", make.accumulator(), make.literal(1))
-        step = make.call("_?_:_", predicate, more, make.accumulator())
-        result = make.call("_==_", make.accumulator(), make.literal(1))
-        return make.fold(target, names, init=make.literal(0), condition=make.literal(True), step=step, result=result)
+        increment = factory.call("_+_", factory.accumulator(), factory.literal(1))
+        step = factory.call("_?_:_", predicate, increment, factory.accumulator())
+        result = factory.call("_==_", factory.accumulator(), factory.literal(1))
+        return factory.comprehension(
+            target, names, init=factory.literal(0), condition=factory.literal(True), step=step, result=result
+        )
 
     return expand
 
 
-def _gathered(make: Maker, target: Node, names: Names, *, init: Node, filters: Sequence[Node], step: Node) -> Node:
+def _collect(
+    factory: NodeFactory, target: Node, names: Names, *, init: Node, filters: Sequence[Node], step: Node
+) -> Node:
     for predicate in filters:
-        step = make.call("_?_:_", predicate, step, make.accumulator())
-    return make.fold(target, names, init=init, condition=make.literal(True), step=step, result=make.accumulator())
+        step = factory.call("_?_:_", predicate, step, factory.accumulator())
+    return factory.comprehension(
+        target, names, init=init, condition=factory.literal(True), step=step, result=factory.accumulator()
+    )
 
 
-def _map(split: Split) -> Expand:
-    def expand(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _map(split: SplitArguments) -> Expand:
+    def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
         names, (*filters, transform) = split(arguments)
-        step = make.call("_+_", make.accumulator(), make.list(transform))
-        return _gathered(make, target, names, init=make.list(), filters=filters, step=step)
+        step = factory.call("_+_", factory.accumulator(), factory.list(transform))
+        return _collect(factory, target, names, init=factory.list(), filters=filters, step=step)
 
     return expand
 
 
-def _filter(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
-    names, filters = _one_transformed(arguments)
-    step = make.call("_+_", make.accumulator(), make.list(arguments[0]))
-    return _gathered(make, target, names, init=make.list(), filters=filters, step=step)
+def _filter(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
+    names, filters = _transform_variable(arguments)
+    step = factory.call("_+_", factory.accumulator(), factory.list(arguments[0]))
+    return _collect(factory, target, names, init=factory.list(), filters=filters, step=step)
 
 
-def _transform_map(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
-    names, (*filters, transform) = _two(arguments)
-    step = make.call("cel.@mapInsert", make.accumulator(), make.ident(names[0]), transform)
-    return _gathered(make, target, names, init=make.map(), filters=filters, step=step)
+def _transform_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
+    names, (*filters, transform) = _two_variables(arguments)
+    step = factory.call("cel.@mapInsert", factory.accumulator(), factory.ident(names[0]), transform)
+    return _collect(factory, target, names, init=factory.map(), filters=filters, step=step)
 
 
-def _transform_entries(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
-    names, (*filters, transform) = _two(arguments)
-    step = make.call("cel.@mapInsert", make.accumulator(), transform)
-    return _gathered(make, target, names, init=make.map(), filters=filters, step=step)
+def _transform_entries(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
+    names, (*filters, transform) = _two_variables(arguments)
+    step = factory.call("cel.@mapInsert", factory.accumulator(), transform)
+    return _collect(factory, target, names, init=factory.map(), filters=filters, step=step)
 
 
-def _has(make: Maker, _target: Node, arguments: Sequence[Node]) -> Node:
+def _has(factory: NodeFactory, _target: Node, arguments: Sequence[Node]) -> Node:
     tested = arguments[0]
-    if not isinstance(tested, Select) or tested.test:
+    if not isinstance(tested, Select) or tested.test_only:
         raise MacroError(tested, "invalid argument to has() macro")
-    return make.test(tested.operand, tested.field)
+    return factory.test(tested.operand, tested.field)
 
 
-def _opt_map(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _opt_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
     name = _simple_name(arguments[0], "optMap() variable name must be a simple identifier")
-    bound = make.bind(name, make.member("value", make.copy(target)), arguments[1])
-    there = make.member("hasValue", target)
-    return make.call("_?_:_", there, make.call("optional.of", bound), make.call("optional.none"))
+    bound = factory.bind(name, factory.member("value", factory.copy(target)), arguments[1])
+    has_value = factory.member("hasValue", target)
+    return factory.call("_?_:_", has_value, factory.call("optional.of", bound), factory.call("optional.none"))
 
 
-def _opt_flat_map(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def _opt_flat_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
     name = _simple_name(arguments[0], "optFlatMap() variable name must be a simple identifier")
-    bound = make.bind(name, make.member("value", make.copy(target)), arguments[1])
-    there = make.member("hasValue", target)
-    return make.call("_?_:_", there, bound, make.call("optional.none"))
+    bound = factory.bind(name, factory.member("value", factory.copy(target)), arguments[1])
+    has_value = factory.member("hasValue", target)
+    return factory.call("_?_:_", has_value, bound, factory.call("optional.none"))
 
 
-def map_over(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
+def expand_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
     """What the ``map`` macro makes; other macros are made of it."""
-    expanded = _map(_one_transformed)(make, target, arguments)
+    expanded = _map(_transform_variable)(factory, target, arguments)
     assert expanded is not None
     return expanded
 
 
 STANDARD: Final = (
     Macro("has", 1, False, _has),
-    Macro("all", 2, True, _all(_one)),
-    Macro("exists", 2, True, _exists(_one)),
-    Macro("exists_one", 2, True, _exists_one(_one)),
-    Macro("map", 2, True, _map(_one_transformed)),
-    Macro("map", 3, True, _map(_one_transformed)),
+    Macro("all", 2, True, _all(_one_variable)),
+    Macro("exists", 2, True, _exists(_one_variable)),
+    Macro("exists_one", 2, True, _exists_one(_one_variable)),
+    Macro("map", 2, True, _map(_transform_variable)),
+    Macro("map", 3, True, _map(_transform_variable)),
     Macro("filter", 2, True, _filter),
 )
 OPTIONAL: Final = (
@@ -300,12 +312,12 @@ OPTIONAL: Final = (
     Macro("optFlatMap", 2, True, _opt_flat_map),
 )
 TWO_VARIABLES: Final = (
-    Macro("all", 3, True, _all(_two)),
-    Macro("exists", 3, True, _exists(_two)),
-    Macro("existsOne", 3, True, _exists_one(_two)),
-    Macro("exists_one", 3, True, _exists_one(_two)),
-    Macro("transformList", 3, True, _map(_two)),
-    Macro("transformList", 4, True, _map(_two)),
+    Macro("all", 3, True, _all(_two_variables)),
+    Macro("exists", 3, True, _exists(_two_variables)),
+    Macro("existsOne", 3, True, _exists_one(_two_variables)),
+    Macro("exists_one", 3, True, _exists_one(_two_variables)),
+    Macro("transformList", 3, True, _map(_two_variables)),
+    Macro("transformList", 4, True, _map(_two_variables)),
     Macro("transformMap", 3, True, _transform_map),
     Macro("transformMap", 4, True, _transform_map),
     Macro("transformMapEntry", 3, True, _transform_entries),

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from crdkit.cel.codegen.generator import Evaluate
-from crdkit.cel.codegen.writer import Fallback, TooDear
+from crdkit.cel.codegen.writer import Fallback, OverLimit
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.interpreter.planner import Plan
 from crdkit.cel.interpreter.plans import UNSET, Frame
@@ -48,7 +48,7 @@ class Program:
         if self._fast is not None:
             try:
                 found = self._fast(bindings, limit)
-            except TooDear as error:
+            except OverLimit as error:
                 if limit < PER_CALL_LIMIT:  # who set that asks no more than whether it was passed
                     raise CostLimitExceeded from error
             except (Fallback, CelError, LookupError):

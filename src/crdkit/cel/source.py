@@ -1,4 +1,4 @@
-"""The text of an expression, and how errors at places in it are printed."""
+"""The source of an expression, and error reports that point into it."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from typing import Final
 
 from crdkit.meta.records import record
 
-NOWHERE: Final = -1
-"""The offset of an error that no place in the text can be given."""
-BEFORE: Final = -2
-"""The offset of what could not be read, which is told to be before the first character."""
+NO_LOCATION: Final = -1
+"""The offset of an issue that has no source location."""
+BEFORE_START: Final = -2
+"""The offset of a node that could not be parsed; cel-go reports it as line 1, column 0."""
 MAX_ERRORS: Final = 100
 _MAX_SNIPPET: Final = 16384
 _DOT, _WIDE_DOT = ".", "\uff0e"
@@ -19,14 +19,14 @@ _CARET, _WIDE_CARET = "^", "\uff3e"
 
 @record
 class Issue:
-    """One error: where it is, as an offset in code points, and what it is."""
+    """A compile error and its source offset in code points."""
 
-    at: int
+    offset: int
     message: str
 
 
 class Source:
-    """A text and the offsets of its lines; only LF ends a line."""
+    """The source of an expression, with the offsets of its lines. Only LF ends a line."""
 
     __slots__ = ("_starts", "text")
 
@@ -38,17 +38,17 @@ class Source:
             self._starts.append(position + 1)
             position = text.find("\n", position + 1)
 
-    def position(self, at: int) -> tuple[int, int]:
-        """Line (from 1) and column (from 0) of an offset."""
-        if at == NOWHERE:
+    def position(self, offset: int) -> tuple[int, int]:
+        """Return the 1-based line and 0-based column of an offset."""
+        if offset == NO_LOCATION:
             return -1, -1
-        if at == BEFORE:
+        if offset == BEFORE_START:
             return 1, -1
-        line = bisect_right(self._starts, at)
-        return line, at - self._starts[line - 1]
+        line = bisect_right(self._starts, offset)
+        return line, offset - self._starts[line - 1]
 
     def line(self, number: int) -> str | None:
-        """The text of a line (from 1), without its end."""
+        """Return a line by its 1-based number, without the line break; None if it does not exist."""
         if not 1 <= number <= len(self._starts):
             return None
         start = self._starts[number - 1]
@@ -56,15 +56,15 @@ class Source:
         return self.text[start:] if end < 0 else self.text[start:end]
 
     def report(self, issues: list[Issue]) -> str:
-        """The text of all errors, in order of place; those past the first hundred found are only counted."""
-        kept = sorted(issues[:MAX_ERRORS], key=lambda issue: self.position(issue.at))
-        texts = [self._print(issue) for issue in kept]
+        """Format issues in source order. Issues beyond `MAX_ERRORS` are only counted."""
+        kept = sorted(issues[:MAX_ERRORS], key=lambda issue: self.position(issue.offset))
+        messages = [self._format(issue) for issue in kept]
         if len(issues) > MAX_ERRORS:
-            texts.append(f"{len(issues) - MAX_ERRORS} more errors were truncated")
-        return "\n".join(texts)
+            messages.append(f"{len(issues) - MAX_ERRORS} more errors were truncated")
+        return "\n".join(messages)
 
-    def _print(self, issue: Issue) -> str:
-        line, column = self.position(issue.at)
+    def _format(self, issue: Issue) -> str:
+        line, column = self.position(issue.offset)
         text = f"ERROR: <input>:{line}:{column + 1}: {issue.message}"
         snippet = self.line(line)
         if snippet is None or len(snippet.encode("utf-8", "surrogatepass")) > _MAX_SNIPPET:

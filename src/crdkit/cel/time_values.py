@@ -1,4 +1,4 @@
-"""Moments: RFC 3339 as Go reads and prints it."""
+"""Parsing and formatting of timestamps and durations, and the calendar arithmetic behind them."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from crdkit.cel.values import Duration, Timestamp
 from crdkit.gocompat.fmt import format_float
 
 NANOS: Final = 1_000_000_000
-"""Nanoseconds of a second."""
+"""Nanoseconds per second."""
 MIN_SECONDS: Final = -62135596800
-"""0001-01-01T00:00:00Z in seconds since 1970."""
+"""0001-01-01T00:00:00Z as Unix time."""
 MAX_SECONDS: Final = 253402300799
-"""9999-12-31T23:59:59Z, likewise."""
+"""9999-12-31T23:59:59Z as Unix time."""
 DAY: Final = 86400
 
 
@@ -27,25 +27,25 @@ class TimestampRangeError(ValueError):
     """A moment outside the years 1 to 9999."""
 
 
-def parse_timestamp(text: str) -> Timestamp:
+def parse_timestamp(string: str) -> Timestamp:
     """Raises `ValueError`; `TimestampRangeError` for what can be read but is out of range."""
-    value = read_timestamp(text)
+    value = read_timestamp(string)
     if not MIN_SECONDS <= value.nanos // NANOS <= MAX_SECONDS:
-        raise TimestampRangeError(text)
+        raise TimestampRangeError(string)
     return value
 
 
-def read_timestamp(text: str) -> Timestamp:
+def read_timestamp(string: str) -> Timestamp:
     """Likewise, in whatever year. Raises `ValueError`."""
-    found = _RFC3339.match(text)
-    if found is None:
-        raise ValueError(text)
-    year, month, day, hour, minute, second = (int(part) for part in found.group(1, 2, 3, 4, 5, 6))
+    match = _RFC3339.match(string)
+    if match is None:
+        raise ValueError(string)
+    year, month, day, hour, minute, second = (int(part) for part in match.group(1, 2, 3, 4, 5, 6))
     if not (1 <= month <= 12 and 1 <= day <= _month_length(year, month) and hour < 24 and minute < 60 and second < 60):
-        raise ValueError(text)
-    offset = _offset(found)
+        raise ValueError(string)
+    offset = _parse_offset(match)
     seconds = days_from_civil(year, month, day) * DAY + hour * 3600 + minute * 60 + second - offset
-    return Timestamp(seconds * NANOS + int(((found[7] or "") + "000000000")[:9]), offset)
+    return Timestamp(seconds * NANOS + int(((match[7] or "") + "000000000")[:9]), offset)
 
 
 def _month_length(year: int, month: int) -> int:
@@ -53,25 +53,25 @@ def _month_length(year: int, month: int) -> int:
     return 29 if month == 2 and leap else _DAYS[month - 1]
 
 
-def _offset(found: re.Match[str]) -> int:
-    if not found[8]:
+def _parse_offset(match: re.Match[str]) -> int:
+    if not match[8]:
         return 0
-    hours, minutes = int(found[9]), int(found[10])
+    hours, minutes = int(match[9]), int(match[10])
     if hours > 24 or minutes > 60:
-        raise ValueError(found[0])
-    return (hours * 3600 + minutes * 60) * (-1 if found[8] == "-" else 1)
+        raise ValueError(match[0])
+    return (hours * 3600 + minutes * 60) * (-1 if match[8] == "-" else 1)
 
 
 def format_timestamp(value: Timestamp) -> str:
-    """In the zone that it was written in, with as many digits as it needs."""
+    """Format a timestamp as RFC 3339 with its original offset and no trailing zeros."""
     seconds, nanos = divmod(value.nanos, NANOS)
     days, rest = divmod(seconds + value.offset, DAY)
     year, month, day = civil_from_days(days)
     fraction = f".{nanos:09d}".rstrip("0") if nanos else ""
-    return f"{year:04d}-{month:02d}-{day:02d}T{rest // 3600:02d}:{rest // 60 % 60:02d}:{rest % 60:02d}{fraction}{_zone(value.offset)}"
+    return f"{year:04d}-{month:02d}-{day:02d}T{rest // 3600:02d}:{rest // 60 % 60:02d}:{rest % 60:02d}{fraction}{_format_offset(value.offset)}"
 
 
-def _zone(offset: int) -> str:
+def _format_offset(offset: int) -> str:
     if not offset:
         return "Z"
     minutes = abs(offset) // 60
@@ -79,7 +79,7 @@ def _zone(offset: int) -> str:
 
 
 def format_seconds(value: Duration) -> str:
-    """Its seconds, with as many digits as a double has."""
+    """Format a duration as CEL's ``string()`` does, such as ``90.5s``."""
     seconds = abs(value.nanos) // NANOS
     nanos = abs(value.nanos) % NANOS
     total = float(seconds) + nanos / 1e9

@@ -1,7 +1,7 @@
-"""The types of the language: what the checker reasons about and what ``type(x)`` gives.
+"""CEL types, as used by the checker and returned by ``type(x)``.
 
-A type is a kind, a name and parameters; two types are the same if all three are. The parameters of types met while
-evaluating are left out: ``type([1])`` is `LIST`, whatever its elements.
+Two types are equal if their kinds, names and parameters are. Run-time types have no parameters: ``type([1])`` is
+`LIST`.
 """
 
 from __future__ import annotations
@@ -10,13 +10,15 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import Any, Final, Protocol, runtime_checkable
 
+from typing_extensions import override
+
 from crdkit.meta.records import record
 
 
 class Kind(Enum):
-    """What sort of thing a type is."""
+    """The category of a type."""
 
-    __hash__ = object.__hash__  # that of enumerations is Python code, and kinds are looked up in sets all the time
+    __hash__ = object.__hash__  # faster than Enum's; the checker often looks kinds up in sets
 
     BOOL = auto()
     INT = auto()
@@ -41,21 +43,21 @@ class Kind(Enum):
 
 @record
 class Type:
-    """One type. ``name`` is how it is known while evaluating; ``str`` is how messages print it."""
+    """A CEL type. ``name`` is its run-time name; ``str()`` is the form used in compile errors."""
 
     kind: Kind
     name: str
     parameters: tuple[Type, ...] = ()
 
     def __str__(self) -> str:
-        if text := _PRINTED.get(self.kind):
-            return text
+        if name := _DISPLAY_NAMES.get(self.kind):
+            return name
         if not self.parameters:
             return self.name
         return f"{self.name}({', '.join(map(str, self.parameters))})"
 
 
-_PRINTED: Final = {
+_DISPLAY_NAMES: Final = {
     Kind.NULL: "null",
     Kind.TIMESTAMP: "timestamp",
     Kind.DURATION: "duration",
@@ -81,78 +83,75 @@ OPTIONAL: Final = Type(Kind.OPAQUE, "optional_type")
 
 
 def list_of(element: Type) -> Type:
-    """``list(element)``."""
+    """Return the type ``list(element)``."""
     return Type(Kind.LIST, "list", (element,))
 
 
 def map_of(key: Type, value: Type) -> Type:
-    """``map(key, value)``."""
+    """Return the type ``map(key, value)``."""
     return Type(Kind.MAP, "map", (key, value))
 
 
 def type_of_type(type_: Type) -> Type:
-    """``type(type_)``: the type of an identifier that names a type."""
+    """Return ``type(type_)``, the type of an identifier that names a type."""
     return Type(Kind.TYPE, "type", (type_,))
 
 
 def optional_of(type_: Type) -> Type:
-    """``optional_type(type_)``."""
+    """Return the type ``optional_type(type_)``."""
     return Type(Kind.OPAQUE, "optional_type", (type_,))
 
 
 def opaque(name: str, *parameters: Type) -> Type:
-    """A type of a library's own whose values only its functions understand (``net.IP``)."""
+    """Return an abstract type that only a library's functions operate on, such as ``net.IP``."""
     return Type(Kind.OPAQUE, name, parameters)
 
 
 def object_type(name: str) -> Type:
-    """A type with fields; a `TypeProvider` tells which."""
+    """Return an object type, whose fields a `TypeProvider` declares."""
     return Type(Kind.OBJECT, name)
 
 
 def wrapper_of(type_: Type) -> Type:
-    """A primitive or null."""
+    """Return the nullable protobuf wrapper type of a primitive type."""
     return Type(Kind.WRAPPER, "wrapper", (type_,))
 
 
 def parameter(name: str) -> Type:
-    """A type that a signature leaves open: the ``A`` of ``list(A)``."""
+    """Return a type parameter, such as the ``A`` in ``list(A)``."""
     return Type(Kind.PARAMETER, name)
 
 
 def is_optional(type_: Type) -> bool:
-    """Whether the values of the type are optionals."""
+    """Return whether a type is an optional type."""
     return type_.kind is Kind.OPAQUE and type_.name == OPTIONAL.name
 
 
 class TypeProvider(Protocol):
-    """Who knows the object types of an expression; the room itself knows none."""
+    """Declares the object types that an expression may use."""
 
     def find_type(self, name: str) -> Type | None:
-        """The type of that name, as it may be written in an expression."""
-        ...
+        """Return the type with the given name, or None."""
 
     def find_field(self, type_name: str, field: str) -> Type | None:
-        """The type of a field of an object type."""
-        ...
+        """Return the type of an object type's field, or None if there is no such field."""
 
 
 @runtime_checkable
 class MessageProvider(TypeProvider, Protocol):
-    """A provider whose types are also written as messages: ``Object{spec: …}``."""
+    """A type provider that also constructs objects from literals such as ``Object{spec: ...}``."""
 
     def make(self, type_name: str, fields: Mapping[str, Any]) -> Any:
-        """The value of a message with these fields. Raises `EvaluationError`."""
-        ...
+        """Create an object with the given fields. Raises `EvaluationError`."""
 
 
 class NoTypes:
-    """The provider of an environment without object types."""
+    """A type provider without any object types."""
 
+    @override
     def find_type(self, name: str) -> Type | None:
-        """No name is known."""
         return None
 
+    @override
     def find_field(self, type_name: str, field: str) -> Type | None:
-        """No type has fields."""
         return None

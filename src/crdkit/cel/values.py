@@ -1,8 +1,8 @@
-"""The values of the language, as Python holds them while evaluating.
+"""The Python representation of CEL values.
 
-``int``, ``float``, ``str``, ``bytes``, ``bool`` and ``None`` stand for themselves. A list is a ``list`` or another
-`ListValue`, a map a `dict` with string keys or another `MapValue`. The rest has classes here (`Uint`, `Timestamp`,
-`Duration`, `Optional`) or, if a library brings its own type, a subclass of `Opaque` there. A type is its `Type`.
+``int``, ``float``, ``str``, ``bytes``, ``bool`` and ``None`` represent themselves. A list is a ``list`` or a
+`ListValue`, and a map is a ``dict`` with string keys or a `MapValue`. A type is a `Type`. Libraries add their own types
+by subclassing `Opaque`.
 """
 
 from __future__ import annotations
@@ -12,24 +12,26 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field
 from typing import Any, ClassVar, Final, TypeAlias
 
+from typing_extensions import override
+
 from crdkit.cel import types
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.types import Type
 from crdkit.meta.records import record
 
 Value: TypeAlias = Any
-"""Any value of the language; what an overload's code gets and returns is as its signature says."""
+"""Any CEL value."""
 
 
 class Uint(int):
-    """An unsigned integer; arithmetic on it gives plain integers, so results are wrapped again."""
+    """An unsigned integer. Python arithmetic returns an ``int``, so results must be wrapped again."""
 
     __slots__ = ()
 
 
 @record
 class Timestamp:
-    """A moment: nanoseconds since 1970-01-01 UTC. ``offset`` (seconds) is that of the zone it was written in."""
+    """A point in time, in nanoseconds since the Unix epoch, with its original UTC offset in seconds."""
 
     nanos: int
     offset: int = field(default=0, compare=False)
@@ -37,13 +39,13 @@ class Timestamp:
 
 @record
 class Duration:
-    """A span of time in nanoseconds."""
+    """A length of time in nanoseconds."""
 
     nanos: int
 
 
 class Optional:
-    """A value that may be there; `NONE` is the one that is not."""
+    """An optional value; the empty optional is `NONE`."""
 
     __slots__ = ("value",)
 
@@ -51,28 +53,28 @@ class Optional:
         self.value = value
 
     def held(self) -> Value:
-        """The value. Raises the `EvaluationError` that is there in its place."""
+        """Return the value, or raise it if it is an `EvaluationError`."""
         if self.value.__class__ is EvaluationError:
             raise self.value
         return self.value
 
 
 NONE: Final = Optional(None)
-"""``optional.none()``, known by identity: an optional of null is another object."""
+"""``optional.none()``. Compare by identity: ``optional.of(null)`` is a different object."""
 
 
 class Opaque(ABC):
-    """A value of a type that a library brings along."""
+    """A value of a type that a library defines."""
 
     __slots__ = ()
     cel_type: ClassVar[Type]
 
     @abstractmethod
     def equals(self, other: Value) -> bool:
-        """Whether ``self == other``. Raises `no_such_overload` where the real type refuses another kind."""
+        """Return whether ``self == other``. May raise `EvaluationError` if ``other`` has another type."""
 
     def size(self) -> int:
-        """How large the value counts in costs."""
+        """Return the size that cost rules use for this value."""
         return 1
 
 
@@ -115,7 +117,7 @@ class ListValue(ABC):
 
 
 class MapValue(ABC):
-    """A map that is not a Python dict with string keys."""
+    """A map that is not represented as a ``dict`` with string keys."""
 
     __slots__ = ()
 
@@ -124,30 +126,30 @@ class MapValue(ABC):
 
     @abstractmethod
     def __iter__(self) -> Iterator[Value]:
-        """The keys."""
+        """Iterate over the keys."""
 
     @abstractmethod
     def find(self, key: Value) -> Value:
-        """The value under a key, or `MISSING`. May raise `EvaluationError`."""
+        """Return the value for a key, or `MISSING`. May raise `EvaluationError`."""
 
     def equals(self, other: Value) -> bool | None:
-        """Whether the map equals any other value by rules of its own; None: entry by entry."""
+        """Return whether ``self == other``, or None to use the standard entry-by-entry comparison."""
         return None
 
 
 class ConcatList(list[Value]):
-    """A list that is one behind another: to what takes values out of an expression these are another kind of list."""
+    """The result of concatenating two lists, which cel-go converts to native values differently."""
 
     __slots__ = ()
 
 
 class StringList(list[Value]):
-    """A list that a function made of a text."""
+    """A list of strings returned by a string function, which cel-go converts to native values differently."""
 
     __slots__ = ()
 
 
-_WITH_MEMBERS: Final = (str, Timestamp, Duration)
+_RECEIVER_TYPES: Final = (str, Timestamp, Duration)
 LISTS: Final = (list, ListValue)
 MAPS: Final = (dict, MapValue)
 
@@ -159,20 +161,20 @@ class Missing:
 
 
 MISSING: Final = Missing()
-"""What `MapValue.find` returns for a key that is not there; never a value of the language."""
+"""The result of looking up a key that does not exist. It is never a CEL value."""
 
-_SAME_NUMBER: Final[dict[type, tuple[type, ...]]] = {int: (Uint,), Uint: (int,), float: (int, Uint)}
-"""Under which other kinds a number is looked for that is no key itself."""
+_NUMERIC_KEY_FALLBACKS: Final[dict[type, tuple[type, ...]]] = {int: (Uint,), Uint: (int,), float: (int, Uint)}
+"""The other numeric types under which a missing numeric key is looked up."""
 
 
-class LiteralMap(MapValue):
-    """A map whose keys are not all strings: ``1``, ``1u`` and ``true`` are different keys, though ``1u`` finds ``1``."""
+class GenericMap(MapValue):
+    """A map with keys of any type. ``1``, ``1u`` and ``true`` are distinct keys, but ``1u`` also finds ``1``."""
 
     __slots__ = ("_entries",)
 
     def __init__(self, entries: Iterable[tuple[Value, Value]]) -> None:
         self._entries: dict[tuple[type, Value], tuple[Value, Value]] = {
-            _hashed(key): (key, value) for key, value in entries
+            _hash_key(key): (key, value) for key, value in entries
         }
 
     def __len__(self) -> int:
@@ -181,18 +183,18 @@ class LiteralMap(MapValue):
     def __iter__(self) -> Iterator[Value]:
         return iter([key for key, _ in self._entries.values()])
 
+    @override
     def find(self, key: Value) -> Value:
-        """As the key stands, else as the same number of another kind."""
-        found = self._entries.get(_hashed(key))
+        found = self._entries.get(_hash_key(key))
         if found is None:
-            for other in _SAME_NUMBER.get(key.__class__, ()):
+            for other in _NUMERIC_KEY_FALLBACKS.get(key.__class__, ()):
                 if (found := self._entries.get((other, key))) is not None:
                     break
         return MISSING if found is None else found[1]
 
 
-def _hashed(key: Value) -> tuple[type, Value]:
-    """What an entry is kept under: lists and maps are keys by identity."""
+def _hash_key(key: Value) -> tuple[type, Value]:
+    """Return the dictionary key for a map key; lists and maps are compared by identity."""
     return key.__class__, id(key) if isinstance(key, (*LISTS, *MAPS)) else key
 
 
@@ -214,7 +216,7 @@ _TYPES: Final[dict[type, Type]] = {
 
 
 def type_of(value: Value) -> Type:
-    """The type of a value while evaluating, without parameters."""
+    """Return the run-time type of a value."""
     if (known := _TYPES.get(value.__class__)) is not None:
         return known
     if isinstance(value, Opaque):
@@ -223,17 +225,16 @@ def type_of(value: Value) -> Type:
         return types.LIST
     if isinstance(value, MapValue | dict):
         return types.MAP
-    msg = f"not a value: {value.__class__.__name__}"
-    raise TypeError(msg)
+    raise TypeError(f"not a value: {value.__class__.__name__}")
 
 
 def unknown_operator(name: str, operand: Value) -> EvaluationError:
-    """The error of an operator that the first operand's kind does not know; kinds with member functions do not name it."""
-    return no_such_overload() if isinstance(operand, _WITH_MEMBERS) else EvaluationError(f"no such overload: {name}")
+    """Return the error for an unsupported operator; cel-go omits its name for types with member functions."""
+    return no_such_overload() if isinstance(operand, _RECEIVER_TYPES) else EvaluationError(f"no such overload: {name}")
 
 
 def size_of(value: Value) -> int:
-    """How large a value counts in costs: characters, bytes, elements, entries; 1 for what has no size."""
+    """Return the size that cost rules use: the length of a string, bytes, list or map, and 1 for a scalar."""
     if isinstance(value, str | bytes | list | dict | ListValue | MapValue):
         return len(value)
     if isinstance(value, Optional) and value is not NONE:
@@ -242,14 +243,14 @@ def size_of(value: Value) -> int:
 
 
 def find(container: Value, key: Value) -> Value:
-    """The value under a key of any map, or `MISSING`."""
+    """Return the value for a key in any kind of map, or `MISSING`."""
     if isinstance(container, dict):
         return container.get(key, MISSING) if key.__class__ is str else MISSING
     return container.find(key)
 
 
 def make_map(entries: Sequence[tuple[Value, Value]]) -> Value:
-    """A map of these entries, of which a later one wins."""
+    """Create a map from key-value pairs; the last of duplicate keys wins."""
     if all(key.__class__ is str for key, _ in entries):
         return dict(entries)
-    return LiteralMap(entries)
+    return GenericMap(entries)

@@ -1,11 +1,11 @@
-"""The messages of protobuf that every expression knows: ``google.protobuf.Int32Value{value: 1}`` is the int itself."""
+"""The protobuf well-known types, whose literals evaluate to CEL values: ``google.protobuf.Int32Value{value: 1}``."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from crdkit.cel.stdlib.arithmetic import moment
+from crdkit.cel.stdlib.arithmetic import checked_timestamp
 from crdkit.cel.time_values import NANOS
 from crdkit.cel.types import (
     BOOL,
@@ -28,7 +28,7 @@ from crdkit.meta.records import record
 
 @record
 class Message:
-    """What is written as a message, and the value it stands for."""
+    """A well-known message: its CEL type, its fields, and the function that converts them to a value."""
 
     type: Type
     fields: Mapping[str, Type]
@@ -70,7 +70,7 @@ MESSAGES: Final = {
     "google.protobuf.StringValue": _wrapper(STRING, ""),
     "google.protobuf.UInt32Value": _wrapper(UINT, Uint(0)),
     "google.protobuf.UInt64Value": _wrapper(UINT, Uint(0)),
-    "google.protobuf.Timestamp": Message(TIMESTAMP, _TIME, lambda fields: moment(_nanos(fields), 0)),
+    "google.protobuf.Timestamp": Message(TIMESTAMP, _TIME, lambda fields: checked_timestamp(_nanos(fields), 0)),
     "google.protobuf.Duration": Message(DURATION, _TIME, lambda fields: Duration(_nanos(fields))),
     "google.protobuf.Value": Message(DYN, _ONE_OF, _value),
     "google.protobuf.ListValue": Message(_LIST, {"values": _LIST}, lambda fields: fields.get("values", [])),

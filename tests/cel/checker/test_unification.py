@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
-from crdkit.cel.checker.unification import Substitutions, surely_differ
+from crdkit.cel.checker.unification import Substitutions, primitives_conflict
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -28,7 +28,7 @@ TYPES = (*PLAIN, DYN, NULL, list_of(INT), list_of(STRING), map_of(STRING, INT), 
 
 def test_types_that_surely_differ_do_not_fit() -> None:
     for one, other in product(product(TYPES, repeat=2), repeat=2):
-        if surely_differ(one, other):
+        if primitives_conflict(one, other):
             assert Substitutions().assign(one, other) is None
-    assert surely_differ((INT, INT), (INT, STRING))
-    assert not surely_differ((DYN, INT), (STRING, INT))
+    assert primitives_conflict((INT, INT), (INT, STRING))
+    assert not primitives_conflict((DYN, INT), (STRING, INT))

@@ -5,7 +5,7 @@ import pytest
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.extensions.format_clauses import format_values
 from crdkit.cel.types import INT
-from crdkit.cel.values import Duration, LiteralMap, Optional, Timestamp, Uint, Value
+from crdkit.cel.values import Duration, GenericMap, Optional, Timestamp, Uint, Value
 
 
 @pytest.mark.parametrize(
@@ -16,7 +16,7 @@ from crdkit.cel.values import Duration, LiteralMap, Optional, Timestamp, Uint, V
         ("%s %s %s", [b"ab", None, INT], "ab null int"),
         ("%s", [["a", b"b", 1.5, float("nan"), [None]]], '["a", b"b", 1.500000, "NaN", [null]]'),
         ("%s", [{"b": 1, "a": [True]}], '{"a":[true], "b":1}'),
-        ("%s", [LiteralMap([(10, 1), (2, 2)])], "{10:1, 2:2}"),
+        ("%s", [GenericMap([(10, 1), (2, 2)])], "{10:1, 2:2}"),
         ("%s", [[Duration(1_500_000_000), Timestamp(0)]], '[duration("1.5s"), timestamp("1970-01-01T00:00:00Z")]'),
         ("%d %x %X %o %b", [-5, -255, Uint(255), 8, True], "-5 -ff FF 10 1"),
         ("%x %X", ["hé", b"\x01\xff"], "68c3a9 01FF"),
@@ -58,7 +58,7 @@ def test_values(text: str, values: list[Value], written: str) -> None:
         ("%d", ["a"], "error during formatting: decimal clause can only be used on integers, was given string"),
         ("%f", [1], "error during formatting: fixed-point clause can only be used on doubles, was given int"),
         ("%s", [[Optional(1)]], "error during formatting: no formatting function for optional_type"),
-        ("%s", [LiteralMap([(1.5, 1)])], "error during formatting: no formatting function for map key of type double"),
+        ("%s", [GenericMap([(1.5, 1)])], "error during formatting: no formatting function for map key of type double"),
         (
             "%s",
             [b"\xff"],

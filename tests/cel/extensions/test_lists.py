@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.costs import MAX_COST
-from crdkit.cel.errors import CostLimitExceeded, Panicked
+from crdkit.cel.errors import CostLimitExceeded, Panic
 from crdkit.meta.version import V1_33
 from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
 
@@ -49,7 +49,7 @@ def test_they_came_with_1_34() -> None:
 
 
 def test_a_failing_key_ends_the_evaluation_as_it_crashes_the_real_server() -> None:
-    with pytest.raises(Panicked, match="missing method Add"):
+    with pytest.raises(Panic, match="missing method Add"):
         compiled("[0, 1].sortBy(x, 1 / x) == [] || true").program().evaluate({})
 
 

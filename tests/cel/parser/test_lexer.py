@@ -12,7 +12,7 @@ def kinds(text: str) -> list[str]:
 
 def errors(text: str) -> list[tuple[int, str]]:
     return [
-        (issue.at, issue.message.removeprefix("Syntax error: token recognition error at: "))
+        (issue.offset, issue.message.removeprefix("Syntax error: token recognition error at: "))
         for issue in tokenize(text).issues()
     ]
 
@@ -58,4 +58,4 @@ def test_what_no_token_begins_with_is_told_up_to_the_character_that_does_not_fit
 
 def test_the_last_token_is_the_end() -> None:
     last = tokenize("ab ").tokens[-1]
-    assert (last.kind, last.at, last.text) == (Kind.EOF, 3, "<EOF>")
+    assert (last.kind, last.offset, last.text) == (Kind.EOF, 3, "<EOF>")

@@ -1,1 +1,1 @@
-"""Type checking: names resolved, a type for every node, the overloads that each call may mean."""
+"""Static analysis: name and overload resolution, type checking, literal validation and cost estimation."""

@@ -1,4 +1,4 @@
-"""The checker: gives every node a type and every name and call what it means."""
+"""The type checker: resolves names and overloads, and assigns a type to every node."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import field
 from typing import Final, cast
 
 from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
-from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_error, most_general, surely_differ
+from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_error, most_general, primitives_conflict
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.parser.parser import Parsed
 from crdkit.cel.source import Issue
@@ -36,23 +36,23 @@ OPTIONAL_SELECT: Final = "_?._"
 
 @record(frozen=False)
 class Checked:
-    """A checked expression: its nodes (names resolved to whole ones), their types, what its calls may mean."""
+    """A checked expression: its syntax tree, and the types and candidate overloads by node ID."""
 
     root: Node
     types: dict[int, Type]
     overloads: dict[int, list[Overload]] = field(default_factory=dict)
     issues: list[Issue] = field(default_factory=list)
     make: Callable[[str, Mapping[str, Value]], Value] | None = None
-    """Makes messages of the provider's types, if it has any."""
+    """Constructs objects of the provider's types, if the provider supports that."""
 
     def type(self, node: Node) -> Type:
-        """The type of a node."""
+        """Return the type of a node."""
         return self.types[node.id]
 
 
 @record
 class Declarations:
-    """What an expression may refer to."""
+    """The functions, types and variables that an expression may reference."""
 
     functions: Mapping[str, Function]
     types: Mapping[str, Type]
@@ -60,7 +60,7 @@ class Declarations:
     provider: TypeProvider
 
     def global_name(self, name: str) -> Type | None:
-        """The type of what a name means outside all folds: a variable, or the type of a type."""
+        """Return the type of a global identifier, which is a variable or a type name; None if it is undeclared."""
         name = name.removeprefix(".")
         if (variable := self.variables.get(name)) is not None:
             return variable
@@ -68,12 +68,12 @@ class Declarations:
         return None if found is None else type_of_type(found)
 
     def named_type(self, name: str) -> Type | None:
-        """The type of that name."""
+        """Return the type with the given name, or None."""
         return self.types.get(name) or self.provider.find_type(name)
 
 
 def check(parsed: Parsed, declarations: Declarations) -> Checked:
-    """Check an expression; what is wrong is among its issues."""
+    """Type-check an expression. Errors are returned in `Checked.issues`. Raises `TooComplex`."""
     return _Checker(declarations).run(parsed.root)
 
 
@@ -81,15 +81,15 @@ class _Checker:
     def __init__(self, declarations: Declarations) -> None:
         self._declarations = declarations
         self._scopes: list[dict[str, Type]] = []
-        self._known = Substitutions()
+        self._substitutions = Substitutions()
         self._types: dict[int, Type] = {}
         self._overloads: dict[int, list[Overload]] = {}
         self._issues: list[Issue] = []
-        self._open = 0
+        self._parameter_count = 0
 
     def run(self, root: Node) -> Checked:
         root = self._check(root)
-        types = {node: self._known.resolve(type_, open_to_dyn=True) for node, type_ in self._types.items()}
+        types = {node: self._substitutions.resolve(type_, unbound_to_dyn=True) for node, type_ in self._types.items()}
         provider = self._declarations.provider
         make = cast("MessageProvider", provider).make if issubclass(type(provider), MessageProvider) else None
         return Checked(root, types, self._overloads, self._issues, make)
@@ -97,6 +97,7 @@ class _Checker:
     # Nodes: each method sets the node's type and gives what it is replaced by.
 
     def _check(self, node: Node) -> Node:
+        """Record the type of a node and return the node that replaces it."""
         match node:
             case Ident():
                 return self._ident(node)
@@ -111,7 +112,7 @@ class _Checker:
             case MapLiteral():
                 self._map(node)
             case Comprehension():
-                self._fold(node)
+                self._comprehension(node)
             case ObjectLiteral():
                 self._object(node)
             case _:
@@ -128,10 +129,10 @@ class _Checker:
         return node
 
     def _resolve(self, name: str) -> tuple[str, Type] | None:
-        # the language means the dot to pass a fold's variables over, but the real checker finds them all the same
-        plain = name.removeprefix(".")
-        found = self._local(plain) or self._declarations.global_name(plain)
-        return None if found is None else (plain, found)
+        # By the specification a leading dot skips comprehension variables, but cel-go finds them anyway.
+        unqualified = name.removeprefix(".")
+        found = self._local(unqualified) or self._declarations.global_name(unqualified)
+        return None if found is None else (unqualified, found)
 
     def _local(self, name: str) -> Type | None:
         for scope in reversed(self._scopes):
@@ -144,20 +145,20 @@ class _Checker:
             name = ".".join(names)
             if (found := self._declarations.global_name(name)) is not None:
                 self._types[node.id] = found
-                return Ident(node.id, node.at, name.removeprefix("."))
+                return Ident(node.id, node.offset, name.removeprefix("."))
         node.operand = self._check(node.operand)
         result = self._field(node, node.operand, node.field, optional=False)
-        self._types[node.id] = BOOL if node.test else self._known.resolve(result)
+        self._types[node.id] = BOOL if node.test_only else self._substitutions.resolve(result)
         return node
 
     def _field(self, node: Node, operand: Node, name: str, *, optional: bool) -> Type:
-        target = self._known.resolve(self._types[operand.id])
+        target = self._substitutions.resolve(self._types[operand.id])
         if is_optional(target) and target.parameters:
             target, optional = target.parameters[0], True
-        result = self._plain_field(node, target, name)
+        result = self._selected_type(node, target, name)
         return optional_of(result) if optional else result
 
-    def _plain_field(self, node: Node, target: Type, name: str) -> Type:
+    def _selected_type(self, node: Node, target: Type, name: str) -> Type:
         if target.kind is Kind.MAP:
             return target.parameters[1]
         if target.kind is Kind.OBJECT:
@@ -165,7 +166,7 @@ class _Checker:
         if target.kind is Kind.PARAMETER:
             self._assign(DYN, target)
         elif not is_dyn_or_error(target):
-            self._say(node, f"type '{target}' does not support field selection")
+            self._report(node, f"type '{target}' does not support field selection")
         return DYN
 
     def _field_type(self, node: Node, type_name: str, name: str) -> Type:
@@ -173,9 +174,9 @@ class _Checker:
         if found is not None:
             return found
         if self._declarations.named_type(type_name) is None:
-            self._say(node, f"unexpected failed resolution of '{type_name}'")
+            self._report(node, f"unexpected failed resolution of '{type_name}'")
         else:
-            self._say(node, f"undefined field '{name}'")
+            self._report(node, f"undefined field '{name}'")
         return ERROR
 
     def _call(self, node: Call) -> None:
@@ -206,10 +207,10 @@ class _Checker:
         operand, name = node.arguments
         operand = node.arguments[0] = self._check(operand)
         if not isinstance(name, Literal):
-            self._say(name, f"unsupported optional field selection: {name}")
+            self._report(name, f"unsupported optional field selection: {name}")
             return
         self._types[name.id] = type_of(name.value)
-        self._types[node.id] = self._known.resolve(self._field(node, operand, name.value, optional=True))
+        self._types[node.id] = self._substitutions.resolve(self._field(node, operand, name.value, optional=True))
         self._overloads[node.id] = self._declarations.functions[OPTIONAL_SELECT].overloads[:1]
 
     def _resolve_call(self, node: Call, function: Function) -> None:
@@ -236,22 +237,22 @@ class _Checker:
         self._types[node.id] = result
 
     def _match(self, overload: Overload, types: Sequence[Type]) -> Type | None:
-        """The type of the result if the overload takes such arguments."""
-        if len(types) != len(overload.arguments) or surely_differ(types, overload.arguments):
+        """Return the result type if the overload accepts these argument types, otherwise None."""
+        if len(types) != len(overload.arguments) or primitives_conflict(types, overload.arguments):
             return None
-        wanted, result = self._instantiate(overload)
-        assigned = self._known.assign(types, wanted)
+        expected, result = self._instantiate(overload)
+        assigned = self._substitutions.assign(types, expected)
         if assigned is None:
             return None
-        self._known = assigned
+        self._substitutions = assigned
         return assigned.resolve(result)
 
     def _instantiate(self, overload: Overload) -> tuple[Sequence[Type], Type]:
-        """The signature with parameters of its own."""
+        """Return an overload's argument and result types with fresh type parameters."""
         names = _parameters((*overload.arguments, overload.result))
         if not names:
             return overload.arguments, overload.result
-        fresh = Substitutions({name: self._fresh() for name in names})
+        fresh = Substitutions({name: self._new_parameter() for name in names})
         return [fresh.resolve(argument) for argument in overload.arguments], fresh.resolve(overload.result)
 
     def _logical(self, node: Call, function: Function, operands: Sequence[Node], types: Sequence[Type]) -> None:
@@ -264,9 +265,9 @@ class _Checker:
         self._overloads[node.id] = function.overloads
 
     def _no_overload(self, node: Call, name: str, types: Sequence[Type]) -> None:
-        shown = [str(self._known.resolve(type_, open_to_dyn=True)) for type_ in types]
-        text = f"({', '.join(shown)})" if node.target is None else f"{shown[0]}.({', '.join(shown[1:])})"
-        self._say(node, f"found no matching overload for '{name}' applied to '{text}'")
+        names = [str(self._substitutions.resolve(type_, unbound_to_dyn=True)) for type_ in types]
+        detail = f"({', '.join(names)})" if node.target is None else f"{names[0]}.({', '.join(names[1:])})"
+        self._report(node, f"found no matching overload for '{name}' applied to '{detail}'")
 
     def _list(self, node: ListLiteral) -> None:
         joined: Type | None = None
@@ -276,7 +277,7 @@ class _Checker:
             if index in node.optional:
                 type_ = self._unwrap(element, type_)
             joined = self._join(joined, type_)
-        self._types[node.id] = list_of(self._fresh() if joined is None else joined)
+        self._types[node.id] = list_of(self._new_parameter() if joined is None else joined)
 
     def _map(self, node: MapLiteral) -> None:
         keys: Type | None = None
@@ -290,7 +291,7 @@ class _Checker:
                 type_ = self._unwrap(entry.value, type_)
             values = self._join(values, type_)
         if keys is None or values is None:
-            keys, values = self._fresh(), self._fresh()
+            keys, values = self._new_parameter(), self._new_parameter()
         self._types[node.id] = map_of(keys, values)
 
     def _unwrap(self, node: Node, type_: Type) -> Type:
@@ -315,28 +316,28 @@ class _Checker:
             return
         node.type_name = name
         if message is None and found.kind is not Kind.OBJECT:
-            self._say(node, f"'{found.name}' is not a message type")
+            self._report(node, f"'{found.name}' is not a message type")
             found = ERROR
         self._types[node.id] = found
-        for initial in node.fields:
-            initial.value = self._check(initial.value)
-            wanted = ERROR if found is ERROR else self._initial_type(initial.at, name, initial.field)
-            type_ = self._types[initial.value.id]
-            if initial.optional:
-                type_ = self._unwrap(initial.value, type_)
-            if not self._assign(wanted, type_):
-                text = f"expected type of field '{initial.field}' is '{wanted}' but provided type is '{type_}'"
-                self._issues.append(Issue(initial.at, text))
+        for initializer in node.fields:
+            initializer.value = self._check(initializer.value)
+            expected = ERROR if found is ERROR else self._initializer_type(initializer.offset, name, initializer.field)
+            type_ = self._types[initializer.value.id]
+            if initializer.optional:
+                type_ = self._unwrap(initializer.value, type_)
+            if not self._assign(expected, type_):
+                detail = f"expected type of field '{initializer.field}' is '{expected}' but provided type is '{type_}'"
+                self._issues.append(Issue(initializer.offset, detail))
 
-    def _initial_type(self, at: int, type_name: str, name: str) -> Type:
+    def _initializer_type(self, offset: int, type_name: str, name: str) -> Type:
         message = MESSAGES.get(type_name)
         found = self._declarations.provider.find_field(type_name, name) if message is None else message.fields.get(name)
         if found is None:
-            self._issues.append(Issue(at, f"undefined field '{name}'"))
+            self._issues.append(Issue(offset, f"undefined field '{name}'"))
             return ERROR
         return found
 
-    def _fold(self, node: Comprehension) -> None:
+    def _comprehension(self, node: Comprehension) -> None:
         node.range = self._check(node.range)
         node.init = self._check(node.init)
         accumulated = self._types[node.init.id]
@@ -349,58 +350,60 @@ class _Checker:
         self._scopes.pop()
         node.result = self._check(node.result)
         self._scopes.pop()
-        self._types[node.id] = self._known.resolve(self._types[node.result.id])
+        self._types[node.id] = self._substitutions.resolve(self._types[node.result.id])
 
     def _variables(self, node: Comprehension) -> dict[str, Type]:
-        over = self._known.resolve(self._types[node.range.id])
-        if over.kind is Kind.LIST:
-            first, second = (INT, over.parameters[0]) if node.second else (over.parameters[0], DYN)
-        elif over.kind is Kind.MAP:
-            first, second = over.parameters
-        elif over.kind in (Kind.DYN, Kind.ERROR, Kind.PARAMETER):
-            self._assign(DYN, over)
+        range_type = self._substitutions.resolve(self._types[node.range.id])
+        if range_type.kind is Kind.LIST:
+            first, second = (INT, range_type.parameters[0]) if node.second_variable else (range_type.parameters[0], DYN)
+        elif range_type.kind is Kind.MAP:
+            first, second = range_type.parameters
+        elif range_type.kind in (Kind.DYN, Kind.ERROR, Kind.PARAMETER):
+            self._assign(DYN, range_type)
             first = second = DYN
         else:
-            text = f"expression of type '{over}' cannot be range of a comprehension (must be list, map, or dynamic)"
-            self._say(node.range, text)
+            detail = (
+                f"expression of type '{range_type}' cannot be range of a comprehension (must be list, map, or dynamic)"
+            )
+            self._report(node.range, detail)
             first = second = ERROR
         variables = {node.variable: first}
-        if node.second:
-            variables[node.second] = second
+        if node.second_variable:
+            variables[node.second_variable] = second
         return variables
 
     # Helpers.
 
-    def _fresh(self) -> Type:
-        fresh = type_parameter(f"_var{self._open}")
-        self._open += 1
+    def _new_parameter(self) -> Type:
+        fresh = type_parameter(f"_var{self._parameter_count}")
+        self._parameter_count += 1
         return fresh
 
     def _assign(self, to: Type, type_: Type) -> bool:
-        assigned = self._known.assign((to,), (type_,))
+        assigned = self._substitutions.assign((to,), (type_,))
         if assigned is None:
             return False
-        self._known = assigned
+        self._substitutions = assigned
         return True
 
-    def _expect(self, node: Node, wanted: Type) -> None:
-        if not self._assign(wanted, self._types[node.id]):
-            self._mismatch(node, wanted, self._types[node.id])
+    def _expect(self, node: Node, expected: Type) -> None:
+        if not self._assign(expected, self._types[node.id]):
+            self._mismatch(node, expected, self._types[node.id])
 
-    def _mismatch(self, node: Node, wanted: Type, found: Type) -> None:
-        self._say(node, f"expected type '{wanted}' but found '{found}'")
+    def _mismatch(self, node: Node, expected: Type, found: Type) -> None:
+        self._report(node, f"expected type '{expected}' but found '{found}'")
 
     def _undeclared(self, node: Node, name: str) -> None:
-        self._say(node, f"undeclared reference to '{name}' (in container '')")
+        self._report(node, f"undeclared reference to '{name}' (in container '')")
 
-    def _say(self, node: Node, message: str) -> None:
-        self._issues.append(Issue(node.at, message))
+    def _report(self, node: Node, message: str) -> None:
+        self._issues.append(Issue(node.offset, message))
 
 
 def _qualifiers(node: Node) -> list[str] | None:
-    """The names of ``a.b.c``."""
+    """Return the parts of a qualified name such as ``a.b.c``, or None for any other expression."""
     names: list[str] = []
-    while isinstance(node, Select) and not node.test:
+    while isinstance(node, Select) and not node.test_only:
         names.append(node.field)
         node = node.operand
     if not isinstance(node, Ident):

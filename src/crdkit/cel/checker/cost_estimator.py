@@ -1,8 +1,8 @@
-"""What evaluating an expression may cost at least and at most, before there are values.
+"""Static cost estimation: the minimum and maximum cost of a checked expression.
 
-Costs are summed over the nodes. What a call costs depends on the sizes of its operands, and the size of a node is, in
-this order: what was worked out for it, what a literal has, what its *path* promises (``self.list.@items.name``; whoever
-knows the schema knows how long that can get), 1 if its type has no size, what was known of the variable, else anything.
+The cost of a call depends on the sizes of its operands. The size of a node is the first of these that is known: the
+size computed for it, the size of a literal, the hint for its path (such as ``self.list.@items.name``), 1 for a scalar,
+and the size of the comprehension variable that it names.
 """
 
 from __future__ import annotations
@@ -34,18 +34,17 @@ _LIST_COST: Final = Interval(10, 10)
 _MAP_COST: Final = Interval(30, 30)
 _OBJECT_COST: Final = Interval(40, 40)
 _SCALARS: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DURATION, Kind.TIMESTAMP})
-_SELECTED: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})
+_SELECTABLE: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})
 _EMPTY: Final = Interval(MAX_COST, 0)
 
 Path = tuple[str, ...]
 
 
 class SizeHints(Protocol):
-    """Who knows how large the values under a path can be."""
+    """A source of size bounds for variables and their fields, such as a schema."""
 
     def size_of(self, path: Path) -> Interval | None:
-        """The bounds of a path, whose first part is a variable; None if nothing is known."""
-        ...
+        """Return the size bounds for a path that starts with a variable name, or None if they are unknown."""
 
 
 class UnknownSizes:
@@ -57,34 +56,34 @@ class UnknownSizes:
 
 
 def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHints) -> Interval:
-    """The bounds of what evaluating an expression costs."""
+    """Return the minimum and maximum cost of evaluating an expression."""
     return _Estimator(checked, functions, hints).cost(checked.root)
 
 
 @record
-class _Entries:
-    """The sizes of the keys and values of a container."""
+class _EntrySizes:
+    """The estimated sizes of a container's keys and values."""
 
     kind: Kind
     key: Interval
     value: Interval
 
-    def union(self, other: _Entries) -> _Entries:
-        return _Entries(self.kind, self.key.union(other.key), self.value.union(other.value))
+    def union(self, right: _EntrySizes) -> _EntrySizes:
+        return _EntrySizes(self.kind, self.key.union(right.key), self.value.union(right.value))
 
 
 @record
 class _Local:
-    """What is known of the variable of a fold."""
+    """The path and estimated sizes of a comprehension variable."""
 
     path: Path
     size: Interval | None
-    entries: _Entries | None = None
+    entries: _EntrySizes | None = None
 
 
 @record
 class _Argument:
-    """An operand of a call: what cost rules may ask about."""
+    """A call argument as presented to cost rules."""
 
     estimator: _Estimator
     node: Node
@@ -114,7 +113,7 @@ class _Estimator:
     hints: SizeHints
     paths: dict[int, Path] = field(default_factory=dict)
     sizes: dict[int, Interval] = field(default_factory=dict)
-    entries: dict[int, _Entries] = field(default_factory=dict)
+    entries: dict[int, _EntrySizes] = field(default_factory=dict)
     locals: dict[str, list[_Local]] = field(default_factory=dict)
 
     # Costs.
@@ -136,17 +135,17 @@ class _Estimator:
             case MapLiteral():
                 return self.map(node)
             case ObjectLiteral():
-                return _total(self.cost(initial.value) for initial in node.fields).plus(_OBJECT_COST)
+                return _total(self.cost(initializer.value) for initializer in node.fields).plus(_OBJECT_COST)
             case Comprehension():
-                return self.bind(node) if node.binds() else self.fold(node)
+                return self.bind(node) if node.is_binding() else self.comprehension(node)
             case _:
                 return ZERO
 
     def select(self, node: Select) -> Interval:
         cost = self.cost(node.operand)
-        if node.test:
+        if node.test_only:
             return cost
-        if self.checked.type(node.operand).kind in _SELECTED:
+        if self.checked.type(node.operand).kind in _SELECTABLE:
             cost = cost.plus(ONE)
         self.paths[node.id] = (*self.path(node.operand), node.field)
         return cost
@@ -177,56 +176,58 @@ class _Estimator:
             total = total.union(cost)
             if result is not None:
                 size = result if size is None else size.union(result)
-            size = self.indexed(node, overload, size)
+            size = self.index_size(node, overload, size)
             if size is None:
                 size = self.known_size(node)
         if size is not None:
             self.sizes[node.id] = size
         return total
 
-    def indexed(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
-        """The size of what an index gives; notes its path."""
-        below = _INDEXED.get(overload.id)
-        if below is None:
+    def index_size(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
+        """Return the result size of an index operation and record its path; return ``size`` for other calls."""
+        step = _INDEX_STEPS.get(overload.id)
+        if step is None:
             return size
         entries = self.known_entries(node.arguments[0])
-        self.paths[node.id] = (*self.path(node.arguments[0]), below)
+        self.paths[node.id] = (*self.path(node.arguments[0]), step)
         return None if entries is None else entries.value
 
     def overload(
         self, node: Call, overload: Overload, arguments: list[_Argument], costs: list[Interval]
     ) -> tuple[Interval, Interval | None]:
-        """The cost with that of the arguments (but not of a target), and the size of the result."""
+        """Return the cost of one overload, including its arguments but not its target, and its result size."""
         if overload.id in ("logical_and", "logical_or"):
             return Interval(costs[0].low, costs[0].plus(costs[1]).high), None
         if overload.id == "conditional":
-            return self.choice(node, arguments, costs)
+            return self.conditional(node, arguments, costs)
         rule = overload.cost
         if (types := self.functions[node.function].type_costs) and arguments[0].type == arguments[1].type:
             rule = types.get(arguments[0].type.name, rule)
         if overload.id in _CONCATENATIONS:
-            self.concatenated(node)
+            self.merge_entry_sizes(node)
         size = None if overload.size is None else overload.size(arguments)
         return rule.estimate(arguments).plus(_total(costs)), size
 
-    def choice(self, node: Call, arguments: list[_Argument], costs: list[Interval]) -> tuple[Interval, Interval | None]:
-        _, yes, no = arguments
-        one, other = self.known_entries(yes.node), self.known_entries(no.node)
-        if one is not None and other is not None:
-            self.entries[node.id] = one.union(other)
-        return costs[0].plus(costs[1].union(costs[2])), yes.size.union(no.size)
+    def conditional(
+        self, node: Call, arguments: list[_Argument], costs: list[Interval]
+    ) -> tuple[Interval, Interval | None]:
+        _, if_true, if_false = arguments
+        left, right = self.known_entries(if_true.node), self.known_entries(if_false.node)
+        if left is not None and right is not None:
+            self.entries[node.id] = left.union(right)
+        return costs[0].plus(costs[1].union(costs[2])), if_true.size.union(if_false.size)
 
-    def concatenated(self, node: Call) -> None:
-        one, other = (self.known_entries(argument) for argument in node.arguments)
-        if one is not None and other is not None:
-            self.entries[node.id] = one.union(other)
+    def merge_entry_sizes(self, node: Call) -> None:
+        left, right = (self.known_entries(argument) for argument in node.arguments)
+        if left is not None and right is not None:
+            self.entries[node.id] = left.union(right)
 
     def list(self, node: ListLiteral) -> Interval:
         cost, size = _LIST_COST, _EMPTY if node.elements else ZERO
         for element in node.elements:
             cost = cost.plus(self.cost(element))
             size = size.union(self.size(element))
-        self.entries[node.id] = _Entries(Kind.LIST, ONE, size)
+        self.entries[node.id] = _EntrySizes(Kind.LIST, ONE, size)
         return cost
 
     def map(self, node: MapLiteral) -> Interval:
@@ -236,49 +237,49 @@ class _Estimator:
             cost = cost.plus(self.cost(entry.key)).plus(self.cost(entry.value))
             key = key.union(self.size(entry.key))
             value = value.union(self.size(entry.value))
-        self.entries[node.id] = _Entries(Kind.MAP, key, value)
+        self.entries[node.id] = _EntrySizes(Kind.MAP, key, value)
         return cost
 
-    def fold(self, node: Comprehension) -> Interval:
+    def comprehension(self, node: Comprehension) -> Interval:
         cost = self.cost(node.range).plus(self.cost(node.init))
-        self.push(node.accumulator, self.bound(node.init))
+        self.push(node.accumulator, self.local_for(node.init))
         for name, local in self.variables(node).items():
             self.push(name, local)
-        each = self.cost(node.condition).plus(self.cost(node.step))
+        per_iteration = self.cost(node.condition).plus(self.cost(node.step))
         self.pop(node.variable)
-        if node.second:
-            self.pop(node.second)
+        if node.second_variable:
+            self.pop(node.second_variable)
         cost = cost.plus(self.cost(node.result))
         self.pop(node.accumulator)
-        rounds = self.size(node.range)
-        self.gathered(node, rounds)
-        return cost.plus(rounds.times(each))
+        iterations = self.size(node.range)
+        self.record_result_size(node, iterations)
+        return cost.plus(iterations.times(per_iteration))
 
-    def gathered(self, node: Comprehension, rounds: Interval) -> None:
-        """Note how large the result of a fold is."""
+    def record_result_size(self, node: Comprehension, iterations: Interval) -> None:
+        """Record the size of a comprehension's result."""
         if isinstance(node.init, Literal):
             size = self.known_size(node.init)
             if size is not None:
                 self.sizes[node.id] = size
         elif isinstance(node.init, ListLiteral | MapLiteral):
-            self.sizes[node.id] = rounds
+            self.sizes[node.id] = iterations
             entries = self.known_entries(node.step)
             if entries is not None:
                 self.entries[node.id] = entries
 
     def variables(self, node: Comprehension) -> dict[str, _Local]:
-        """What is known of the variables of a fold."""
+        """Return the paths and sizes of a comprehension's iteration variables."""
         entries, path = self.known_entries(node.range), self.path(node.range)
         is_list = (self.checked.type(node.range).kind if entries is None else entries.kind) is Kind.LIST
         keys = _Local((*path, "@indices" if is_list else "@keys"), None if entries is None else entries.key)
         values = _Local((*path, "@items" if is_list else "@values"), None if entries is None else entries.value)
-        if node.second:
-            return {node.variable: keys, node.second: values}
+        if node.second_variable:
+            return {node.variable: keys, node.second_variable: values}
         return {node.variable: values if is_list else keys}
 
     def bind(self, node: Comprehension) -> Interval:
         cost = self.cost(node.range).plus(self.cost(node.init))
-        self.push(node.accumulator, self.bound(node.init))
+        self.push(node.accumulator, self.local_for(node.init))
         cost = cost.plus(self.cost(node.result))
         self.pop(node.accumulator)
         self.copy_sizes(node, node.result)
@@ -303,7 +304,7 @@ class _Estimator:
         local = self.local(node.name) if isinstance(node, Ident) else None
         return None if local is None else local.size
 
-    def known_entries(self, node: Node) -> _Entries | None:
+    def known_entries(self, node: Node) -> _EntrySizes | None:
         if (entries := self.entries.get(node.id)) is not None:
             return entries
         local = self.local(node.name) if isinstance(node, Ident) else None
@@ -313,11 +314,11 @@ class _Estimator:
         size = self.hints.size_of((*path, "@items")) if path else self.hints.size_of(())
         return UNKNOWN if size is None else size
 
-    def copy_sizes(self, to: Node, of: Node) -> None:
-        if (size := self.known_size(of)) is not None:
-            self.sizes[to.id] = size
-        if (entries := self.known_entries(of)) is not None:
-            self.entries[to.id] = entries
+    def copy_sizes(self, target: Node, origin: Node) -> None:
+        if (size := self.known_size(origin)) is not None:
+            self.sizes[target.id] = size
+        if (entries := self.known_entries(origin)) is not None:
+            self.entries[target.id] = entries
 
     # Paths and variables.
 
@@ -332,7 +333,7 @@ class _Estimator:
             path = ()
         return _Argument(self, node, self.known_size(node), self.checked.type(node), path)
 
-    def bound(self, node: Node) -> _Local:
+    def local_for(self, node: Node) -> _Local:
         return _Local(self.path(node), self.known_size(node), self.known_entries(node))
 
     def local(self, name: str) -> _Local | None:
@@ -346,7 +347,7 @@ class _Estimator:
         self.locals[name].pop()
 
 
-_INDEXED: Final = {"index_list": "@items", "index_map": "@values"}
+_INDEX_STEPS: Final = {"index_list": "@items", "index_map": "@values"}
 _CONCATENATIONS: Final = frozenset({"add_list", "add_string", "add_bytes"})
 
 

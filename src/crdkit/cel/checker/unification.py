@@ -1,4 +1,4 @@
-"""Which types go where others are wanted, and what the open parameters of signatures stand for meanwhile."""
+"""Type assignability, and the unification of type parameters."""
 
 from __future__ import annotations
 
@@ -11,59 +11,58 @@ _NULLABLE: Final = frozenset(
     {Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.ANY, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER}
 )
 _COMPOUND: Final = frozenset({Kind.OPAQUE, Kind.LIST, Kind.MAP})
-_WILD: Final = frozenset({Kind.DYN, Kind.ANY, Kind.ERROR})
-_PLAIN: Final = frozenset(
+_WILDCARDS: Final = frozenset({Kind.DYN, Kind.ANY, Kind.ERROR})
+_PRIMITIVES: Final = frozenset(
     {Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.STRING, Kind.BYTES, Kind.TIMESTAMP, Kind.DURATION}
 )
-"""Values of one of these are of no other."""
 
 
 def is_dyn(type_: Type) -> bool:
-    """Whether values of any type may be there."""
+    """Return whether a type allows any value."""
     return type_.kind is Kind.DYN or type_.kind is Kind.ANY
 
 
 def is_dyn_or_error(type_: Type) -> bool:
-    """Likewise, or there has been an error."""
-    return type_.kind in _WILD
+    """Return whether a type allows any value or results from an earlier error."""
+    return type_.kind in _WILDCARDS
 
 
-def surely_differ(one: Sequence[Type], other: Sequence[Type]) -> bool:
-    """Whether there is a plain type in the one where another is in the other. A no may be wrong."""
-    for mine, theirs in zip(one, other, strict=True):
-        if mine.kind is not theirs.kind and mine.kind in _PLAIN and theirs.kind in _PLAIN:
+def primitives_conflict(left: Sequence[Type], right: Sequence[Type]) -> bool:
+    """Return whether two signatures have different primitive types at some position, which rules out a match."""
+    for first, second in zip(left, right, strict=True):
+        if first.kind is not second.kind and first.kind in _PRIMITIVES and second.kind in _PRIMITIVES:
             return True
     return False
 
 
-def unwrapped(type_: Type) -> Type:
-    """The primitive that a wrapper makes nullable, or the type itself."""
+def _unwrap(type_: Type) -> Type:
+    """Return the primitive type of a wrapper type; return any other type unchanged."""
     return type_.parameters[0] if type_.kind is Kind.WRAPPER else type_
 
 
 class Substitutions:
-    """What type parameters stand for. Trying whether types fit may only add to a copy."""
+    """The types bound to type parameters. Raises `TooComplex` after ``max_steps`` steps of work."""
 
-    __slots__ = ("_known",)
+    __slots__ = ("_bindings",)
 
-    def __init__(self, known: dict[Type, Type] | None = None) -> None:
-        self._known: dict[Type, Type] = {} if known is None else known
+    def __init__(self, bound: dict[Type, Type] | None = None) -> None:
+        self._bindings: dict[Type, Type] = {} if bound is None else bound
 
     def assign(self, to: Sequence[Type], types: Sequence[Type]) -> Substitutions | None:
         """What is known if each of ``types`` goes where ``to`` is wanted; None if it does not."""
-        attempt = Substitutions(self._known.copy())
+        attempt = Substitutions(self._bindings.copy())
         return attempt if attempt._assignable_all(to, types) else None
 
-    def resolve(self, type_: Type, *, open_to_dyn: bool = False) -> Type:
+    def resolve(self, type_: Type, *, unbound_to_dyn: bool = False) -> Type:
         """The type with its parameters replaced by what they stand for; those that are open stay, or become dyn."""
         while type_.kind is Kind.PARAMETER:
-            known = self._known.get(type_)
-            if known is None:
-                return DYN if open_to_dyn else type_
-            type_ = known
+            bound = self._bindings.get(type_)
+            if bound is None:
+                return DYN if unbound_to_dyn else type_
+            type_ = bound
         if not type_.parameters:
             return type_
-        parameters = [self.resolve(parameter, open_to_dyn=open_to_dyn) for parameter in type_.parameters]
+        parameters = [self.resolve(parameter, unbound_to_dyn=unbound_to_dyn) for parameter in type_.parameters]
         match type_.kind:
             case Kind.LIST:
                 return list_of(parameters[0])
@@ -79,83 +78,83 @@ class Substitutions:
     def _assignable_all(self, to: Sequence[Type], types: Sequence[Type]) -> bool:
         if len(to) != len(types):
             return False
-        for one, other in zip(to, types, strict=True):  # noqa: SIM110 (a generator takes twice as long)
-            if not self._assignable(one, other):
+        for left, right in zip(to, types, strict=True):  # noqa: SIM110 (a generator takes twice as long)
+            if not self._assignable(left, right):
                 return False
         return True
 
-    def _assignable(self, one: Type, other: Type) -> bool:
-        if other.kind is Kind.PARAMETER:
-            valid, known = self._substitutes(one, other)
-            if valid or known:
+    def _assignable(self, left: Type, right: Type) -> bool:
+        if right.kind is Kind.PARAMETER:
+            valid, bound = self._unify(left, right)
+            if valid or bound:
                 return valid
-        if one.kind is Kind.PARAMETER:
-            return self._substitutes(other, one)[0]
-        if one.kind in _WILD or other.kind in _WILD:
+        if left.kind is Kind.PARAMETER:
+            return self._unify(right, left)[0]
+        if left.kind in _WILDCARDS or right.kind in _WILDCARDS:
             return True
-        if one.kind is Kind.NULL:
-            return other.kind in _NULLABLE
-        if other.kind is Kind.NULL:
-            return one.kind in _NULLABLE
-        return self._same_kind(one, other)
+        if left.kind is Kind.NULL:
+            return right.kind in _NULLABLE
+        if right.kind is Kind.NULL:
+            return left.kind in _NULLABLE
+        return self._same_kind(left, right)
 
-    def _same_kind(self, one: Type, other: Type) -> bool:
-        if one.kind is Kind.WRAPPER or other.kind is Kind.WRAPPER:
-            return unwrapped(one) == unwrapped(other)
-        if one.kind is Kind.TYPE:
-            return other.kind is Kind.TYPE
-        if one.kind in _COMPOUND:
+    def _same_kind(self, left: Type, right: Type) -> bool:
+        if left.kind is Kind.WRAPPER or right.kind is Kind.WRAPPER:
+            return _unwrap(left) == _unwrap(right)
+        if left.kind is Kind.TYPE:
+            return right.kind is Kind.TYPE
+        if left.kind in _COMPOUND:
             return (
-                one.kind is other.kind
-                and one.name == other.name
-                and self._assignable_all(one.parameters, other.parameters)
+                left.kind is right.kind
+                and left.name == right.name
+                and self._assignable_all(left.parameters, right.parameters)
             )
-        return one == other
+        return left == right
 
-    def _substitutes(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
-        """Whether a parameter can stand for the type, and whether it stood for one before."""
+    def _unify(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
+        """Try to bind a parameter to a type; return whether that succeeded and whether it was already bound."""
         if type_ == parameter:
             return True, True
-        known = self._known.get(parameter)
-        if known is None:
-            if not self._free_of(parameter, type_):
+        bound = self._bindings.get(parameter)
+        if bound is None:
+            if not self._absent_from(parameter, type_):
                 return False, False
-            self._known[parameter] = type_
+            self._bindings[parameter] = type_
             return True, False
-        if type_ == known:
+        if type_ == bound:
             return True, True
-        if not self._assignable(type_, known):
+        if not self._assignable(type_, bound):
             return False, True
-        general = most_general(type_, known)
-        if self._free_of(parameter, general):
-            self._known[parameter] = general
+        general = most_general(type_, bound)
+        if self._absent_from(parameter, general):
+            self._bindings[parameter] = general
         return True, True
 
-    def _free_of(self, parameter: Type, within: Type) -> bool:
+    def _absent_from(self, parameter: Type, within: Type) -> bool:
         if parameter == within:
             return False
         if within.kind is Kind.PARAMETER:
-            known = self._known.get(within)
-            return known is None or self._free_of(parameter, known)
-        return all(self._free_of(parameter, inner) for inner in within.parameters)
+            bound = self._bindings.get(within)
+            return bound is None or self._absent_from(parameter, bound)
+        return all(self._absent_from(parameter, inner) for inner in within.parameters)
 
 
-def most_general(one: Type, other: Type) -> Type:
-    """The wider of two types that go together."""
-    return one if _at_most_as_specific(one, other) else other
+def most_general(left: Type, right: Type) -> Type:
+    """Return the more general of two compatible types."""
+    return left if _at_most_as_specific(left, right) else right
 
 
-def _at_most_as_specific(one: Type, other: Type) -> bool:
-    if is_dyn(one) or one.kind is Kind.PARAMETER:
+def _at_most_as_specific(left: Type, right: Type) -> bool:
+    if is_dyn(left) or left.kind is Kind.PARAMETER:
         return True
-    if is_dyn(other) or other.kind is Kind.PARAMETER or one.kind is not other.kind:
+    if is_dyn(right) or right.kind is Kind.PARAMETER or left.kind is not right.kind:
         return False
-    if one.kind is Kind.TYPE:
+    if left.kind is Kind.TYPE:
         return True
-    if one.kind in _COMPOUND:
+    if left.kind in _COMPOUND:
         return (
-            one.name == other.name
-            and len(one.parameters) == len(other.parameters)
-            and all(_at_most_as_specific(*pair) for pair in zip(one.parameters, other.parameters, strict=True))
+            left.name == right.name
+            and len(left.parameters) == len(right.parameters)
+            and all(_at_most_as_specific(*pair) for pair in zip(left.parameters, right.parameters, strict=True))
         )
-    return one == other
+    return left == right

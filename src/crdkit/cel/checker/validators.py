@@ -1,4 +1,4 @@
-"""What is checked once an expression has types: that literals are of one type, and literals given to functions."""
+"""Validators that run after type checking: homogeneous list and map literals, and literal function arguments."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from crdkit.cel.types import Kind, Type
 
 
 def check_literals(checked: Checked, functions: Mapping[str, Function]) -> list[Issue]:
-    """The errors about literals of an expression that has no others."""
-    uniform = _Uniform(checked, functions)
-    issues = [Issue(node.at, message) for node, message in _check_arguments(checked, functions)]
-    uniform.visit(checked.root)
-    return issues + uniform.lists + uniform.maps
+    """Return the issues with the literals of a well-typed expression."""
+    validator = _HomogeneityValidator(checked, functions)
+    issues = [Issue(node.offset, message) for node, message in _check_arguments(checked, functions)]
+    validator.visit(checked.root)
+    return issues + validator.lists + validator.maps
 
 
 def _check_arguments(checked: Checked, functions: Mapping[str, Function]) -> Iterator[tuple[Node, str]]:
@@ -27,8 +27,8 @@ def _check_arguments(checked: Checked, functions: Mapping[str, Function]) -> Ite
                 yield from function.check(node, checked.types)
 
 
-class _Uniform:
-    """List and map literals are of one type each, but within the arguments of some functions."""
+class _HomogeneityValidator:
+    """Finds list and map literals that mix types, except in calls of functions that allow it."""
 
     def __init__(self, checked: Checked, functions: Mapping[str, Function]) -> None:
         self.checked = checked
@@ -84,5 +84,5 @@ def _equivalent(one: Type, other: Type) -> bool:
     return all(_equivalent(*pair) for pair in zip(one.parameters, other.parameters, strict=True))
 
 
-def _mismatch(node: Node, wanted: Type, found: Type) -> Issue:
-    return Issue(node.at, f"expected type '{wanted}' but found '{found}'")
+def _mismatch(node: Node, expected: Type, actual: Type) -> Issue:
+    return Issue(node.offset, f"expected type '{expected}' but found '{actual}'")

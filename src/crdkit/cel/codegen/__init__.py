@@ -1,6 +1,5 @@
-"""Python source for expressions that are evaluated often: the straight way through them.
+"""Python code generation for expressions that are evaluated often.
 
-Generated code knows only the case in which all goes well: where a value is missing, is of another kind than declared,
-or an operation fails, it gives up by raising `Leave`, and the closures evaluate the expression again from the start.
-So it needs no rules for errors, and both agree on every value and every cost.
+Generated code handles only the successful path. If a value is missing or has the wrong type, or an operation fails, it
+raises `Fallback` and the interpreter evaluates the expression from the start. Both give the same value and cost.
 """

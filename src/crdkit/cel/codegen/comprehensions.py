@@ -1,4 +1,4 @@
-"""Folds as loops: the macros ``all``, ``exists``, ``exists_one``, ``map`` and ``filter`` over one variable."""
+"""Generates loops for the one-variable macros ``all``, ``exists``, ``exists_one``, ``map`` and ``filter``."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from crdkit.cel.ast import ACCUMULATOR, Call, Comprehension, Ident, ListLiteral, Literal, Node
-from crdkit.cel.codegen.operands import SCALARS, Atom, ensure
-from crdkit.cel.codegen.writer import Unfit
+from crdkit.cel.codegen.operands import SCALARS, Operand, guard_type
+from crdkit.cel.codegen.writer import Unsupported
 from crdkit.cel.types import BOOL, Kind
 from crdkit.meta.records import record
 
@@ -17,100 +17,103 @@ if TYPE_CHECKING:
 
 @record
 class _Quantifier:
-    """``all`` or ``exists``: what decides it, what looking whether to go on costs, and what is asked of each element."""
+    """An ``all`` or ``exists``: the value that ends it, the cost of its loop condition, and its predicate."""
 
-    decides: bool
+    short_circuit_on: bool
     condition: int
     predicate: Node
 
 
-def write_fold(generator: Generator, node: Comprehension) -> Atom:
-    """The loop of a fold. Raises `Unfit` for one that no known macro made."""
-    if node.second or node.accumulator != ACCUMULATOR:
-        raise Unfit
-    over = generator.node(node.range)
-    if over.type.kind not in (Kind.LIST, Kind.MAP) or (over.type.kind is Kind.MAP and not over.raw):
-        raise Unfit
+def emit_comprehension(generator: Generator, node: Comprehension) -> Operand:
+    """Emit the loop for a comprehension. Raises `Unsupported` unless it comes from a known macro."""
+    if node.second_variable or node.accumulator != ACCUMULATOR:
+        raise Unsupported
+    iter_range = generator.node(node.range)
+    if iter_range.type.kind not in (Kind.LIST, Kind.MAP) or (iter_range.type.kind is Kind.MAP and not iter_range.raw):
+        raise Unsupported
     if isinstance(node.init, ListLiteral):
-        return _Loop(generator, node, over).gather()
+        return _Loop(generator, node, iter_range).collect()
     if isinstance(node.init, Literal) and node.init.value.__class__ is int:
-        return _Loop(generator, node, over).count()
+        return _Loop(generator, node, iter_range).count()
     quantifier = _quantifier(node)
     if quantifier is None:
-        raise Unfit
-    return _Loop(generator, node, over).quantify(quantifier)
+        raise Unsupported
+    return _Loop(generator, node, iter_range).quantify(quantifier)
 
 
 @record
 class _Loop:
     generator: Generator
     node: Comprehension
-    over: Atom
+    iter_range: Operand
 
-    def element(self) -> Atom:
-        """The variable of the loop; what it holds is looked at first."""
-        over = self.over
-        atom = Atom(self.generator.source.name(), over.type.parameters[0], raw=over.raw)
-        if not over.raw and atom.type not in SCALARS:
-            raise Unfit
-        return atom
+    def element(self) -> Operand:
+        """Allocate the iteration variable."""
+        iter_range = self.iter_range
+        var = Operand(self.generator.writer.name(), iter_range.type.parameters[0], raw=iter_range.raw)
+        if not iter_range.raw and var.type not in SCALARS:
+            raise Unsupported
+        return var
 
-    def ask(self, element: Atom, node: Node, then: Callable[[], None]) -> None:
-        """Go on only for elements of which a predicate holds."""
+    def emit_if(self, element: Operand, node: Node, then: Callable[[], None]) -> None:
+        """Emit ``then`` under the condition ``node``."""
         generator = self.generator
         predicate = generator.condition(node)
-        with generator.source.block(f"if {predicate.name}:"):
+        with generator.writer.block(f"if {predicate.name}:"):
             then()
 
-    def each(self, element: Atom, body: Callable[[], None], *, cost: int = 0, until: str = "") -> None:
-        """The loop: ``cost`` is charged for looking at each element, ahead of the test whether to go on."""
-        source = self.generator.source
-        with source.block(f"for {element.name} in {self.over.name}:"):
-            source.charge(cost)
+    def emit_loop(self, element: Operand, body: Callable[[], None], *, cost: int = 0, until: str = "") -> None:
+        """Emit the loop, charging ``cost`` for each element before testing the exit condition ``until``."""
+        writer = self.generator.writer
+        with writer.block(f"for {element.name} in {self.iter_range.name}:"):
+            writer.charge(cost)
             if until:
-                with source.block(f"if {until}:"):
-                    source.line("break")
+                with writer.block(f"if {until}:"):
+                    writer.line("break")
             if element.raw:
-                ensure(source, element)
-            with self.generator.naming(self.node.variable, element):
+                guard_type(writer, element)
+            with self.generator.bind(self.node.variable, element):
                 body()
-            source.watch_cost()
+            writer.check_limits()
 
-    def quantify(self, quantifier: _Quantifier) -> Atom:
-        """``all`` and ``exists``: the next element is still looked at once all is decided."""
-        source, generator = self.generator.source, self.generator
-        result, element = source.let(str(not quantifier.decides)), self.element()
-        decided = f"{'' if quantifier.decides else 'not '}{result}"
+    def quantify(self, quantifier: _Quantifier) -> Operand:
+        """Emit ``all`` or ``exists``.
+
+        As in cel-go, the loop condition is charged once more after the result is known.
+        """
+        writer, generator = self.generator.writer, self.generator
+        result, element = writer.let(str(not quantifier.short_circuit_on)), self.element()
+        decided = f"{'' if quantifier.short_circuit_on else 'not '}{result}"
 
         def body() -> None:
-            source.charge(1)
+            writer.charge(1)
             predicate = generator.condition(quantifier.predicate)
-            source.line(f"{result} = {predicate.name}")
+            writer.line(f"{result} = {predicate.name}")
 
-        self.each(element, body, cost=quantifier.condition, until=decided)
-        source.charge(1)
-        return Atom(result, BOOL)
+        self.emit_loop(element, body, cost=quantifier.condition, until=decided)
+        writer.charge(1)
+        return Operand(result, BOOL)
 
-    def count(self) -> Atom:
-        """``exists_one``."""
+    def count(self) -> Operand:
+        """Emit ``exists_one``."""
         step = self.node.step
         if not isinstance(step, Call) or step.function != "_?_:_":
-            raise Unfit
-        source = self.generator.source
-        counted, element = source.let("0"), self.element()
+            raise Unsupported
+        writer = self.generator.writer
+        counted, element = writer.let("0"), self.element()
 
-        def more() -> None:
-            source.charge(2)
-            source.line(f"{counted} += 1")
+        def increment() -> None:
+            writer.charge(2)
+            writer.line(f"{counted} += 1")
 
-        self.each(element, lambda: self.ask(element, step.arguments[0], more))
-        source.charge(2)
-        return Atom(source.let(f"{counted} == 1"), BOOL)
+        self.emit_loop(element, lambda: self.emit_if(element, step.arguments[0], increment))
+        writer.charge(2)
+        return Operand(writer.let(f"{counted} == 1"), BOOL)
 
-    def gather(self) -> Atom:
-        """``map`` and ``filter``: a list."""
-        source, element = self.generator.source, self.element()
-        gathered = source.let("[]")
+    def collect(self) -> Operand:
+        """Emit ``map`` or ``filter``."""
+        writer, element = self.generator.writer, self.element()
+        collected = writer.let("[]")
         step, predicate = self.node.step, None
         if isinstance(step, Call) and step.function == "_?_:_":
             predicate, step = step.arguments[0], step.arguments[1]
@@ -118,23 +121,23 @@ class _Loop:
         raws: list[bool] = []
 
         def append() -> None:
-            source.charge(2 if isinstance(transformed, Literal) else 12)
-            atom = self.generator.node(transformed)
-            raws.append(not atom.is_value)
-            source.line(f"{gathered}.append({atom.name})")
+            writer.charge(2 if isinstance(transformed, Literal) else 12)
+            var = self.generator.node(transformed)
+            raws.append(not var.is_value)
+            writer.line(f"{collected}.append({var.name})")
 
-        self.each(element, append if predicate is None else lambda: self.ask(element, predicate, append))
-        source.charge(1)
-        return Atom(gathered, self.generator.type(self.node), raw=raws[0])
+        self.emit_loop(element, append if predicate is None else lambda: self.emit_if(element, predicate, append))
+        writer.charge(1)
+        return Operand(collected, self.generator.type(self.node), raw=raws[0])
 
 
 def _appended(step: Node) -> Node:
-    """The ``t`` of ``accumulator + [t]``."""
+    """Return the ``t`` of the step ``accumulator + [t]``."""
     if isinstance(step, Call) and step.function == "_+_" and isinstance(step.arguments[1], ListLiteral):
         elements = step.arguments[1]
         if len(elements.elements) == 1 and not elements.optional and _is_accumulator(step.arguments[0]):
             return elements.elements[0]
-    raise Unfit
+    raise Unsupported
 
 
 def _is_accumulator(node: Node) -> bool:
@@ -147,8 +150,8 @@ def _quantifier(node: Comprehension) -> _Quantifier | None:
         return None
     match step.function:
         case "_&&_":
-            return _Quantifier(decides=False, condition=2, predicate=step.arguments[1])
+            return _Quantifier(short_circuit_on=False, condition=2, predicate=step.arguments[1])
         case "_||_":
-            return _Quantifier(decides=True, condition=3, predicate=step.arguments[1])
+            return _Quantifier(short_circuit_on=True, condition=3, predicate=step.arguments[1])
         case _:
             return None

@@ -1,24 +1,24 @@
-"""What generated code holds in its variables, and how it makes sure of that."""
+"""The variables of generated code, and the run-time guards on their types."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from crdkit.cel.codegen.writer import Source, Unfit
+from crdkit.cel.codegen.writer import CodeWriter, Unsupported
 from crdkit.cel.types import BOOL, BYTES, DOUBLE, INT, STRING, UINT, Kind, Type
 from crdkit.cel.values import Uint
 from crdkit.meta.records import record
 
 SCALARS: Final = frozenset({STRING, INT, BOOL, DOUBLE})
-"""Types whose JSON is the value itself."""
+"""The types whose JSON form is also their CEL value."""
 SIZED: Final = frozenset({Kind.STRING, Kind.BYTES, Kind.LIST, Kind.MAP})
 LITERALS: Final = {str: STRING, int: INT, bool: BOOL, float: DOUBLE, bytes: BYTES, Uint: UINT}
 _CLASSES: Final = {STRING: "str", INT: "int", BOOL: "bool", DOUBLE: "float"}
 
 
 @record
-class Atom:
-    """A Python name and what it holds: a value, or JSON that would have to become one first (``raw``)."""
+class Operand:
+    """A Python variable in generated code and its CEL type. A ``raw`` operand holds unconverted JSON."""
 
     name: str
     type: Type
@@ -26,18 +26,18 @@ class Atom:
 
     @property
     def is_value(self) -> bool:
-        """Whether it can be given to code that takes values."""
+        """Whether the operand can be passed to a function implementation as it is."""
         return not self.raw or self.type in SCALARS
 
 
-def ensure(source: Source, atom: Atom) -> Atom:
-    """Leave unless the JSON is of the declared kind."""
-    if (kind := _CLASSES.get(atom.type)) is None:
-        if atom.type.kind in (Kind.OBJECT, Kind.MAP):
+def guard_type(writer: CodeWriter, var: Operand) -> Operand:
+    """Emit a guard that falls back to the interpreter unless the operand has its declared type."""
+    if (kind := _CLASSES.get(var.type)) is None:
+        if var.type.kind in (Kind.OBJECT, Kind.MAP):
             kind = "dict"
-        elif atom.type.kind is Kind.LIST:
+        elif var.type.kind is Kind.LIST:
             kind = "list"
         else:
-            raise Unfit
-    source.leave_if(f"{atom.name}.__class__ is not {kind}")
-    return atom
+            raise Unsupported
+    writer.fall_back_if(f"{var.name}.__class__ is not {kind}")
+    return var

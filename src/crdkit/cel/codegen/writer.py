@@ -1,4 +1,4 @@
-"""The lines of a function in the making: names for values, constants by name, and costs gathered before they are added."""
+"""Builds and compiles the source of one generated function."""
 
 from __future__ import annotations
 
@@ -6,117 +6,122 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
-from crdkit.cel.costs import quarters, tenths
+from crdkit.cel.costs import regex_cost, string_cost
 from crdkit.meta.records import record
 
-_DEEPEST: Final = 20
-"""Python allows so many loops within each other, and more of other blocks."""
-_TABLED: Final = 4096
-TENTHS: Final = [tenths(size) for size in range(_TABLED)]
-"""What going through so many characters costs; longer texts are left to the closures."""
-QUARTERS: Final = [quarters(size) for size in range(_TABLED)]
+_MAX_NESTING: Final = 20
+"""Python's limit on statically nested blocks."""
+_TABLE_SIZE: Final = 4096
+STRING_COSTS: Final = [string_cost(size) for size in range(_TABLE_SIZE)]
+"""Precomputed costs by length. A longer string raises `IndexError` and is left to the interpreter."""
+REGEX_COSTS: Final = [regex_cost(size) for size in range(_TABLE_SIZE)]
 
 
 class Fallback(Exception):
-    """The straight way does not lead on."""
+    """Generated code met a case that only the interpreter handles."""
 
 
-class TooDear(Fallback):
-    """The limit is passed."""
+class OverLimit(Fallback):
+    """Generated code exceeded its cost limit."""
 
 
-class Unfit(Exception):
-    """A part of an expression that generated code has no way for."""
+class Unsupported(Exception):
+    """An expression uses something that the code generator does not support."""
 
 
 @record
-class Mark:
-    """How far a function has been written."""
+class Checkpoint:
+    """A position in the generated source that the writer can roll back to."""
 
     lines: int
     indent: int
     cost: int
 
 
-class Source:
-    """One function, with a variable ``cost`` and one called ``limit``: it leaves the straight way soon after that is passed."""
+class CodeWriter:
+    """The source of a function that accumulates ``cost`` and takes a cost ``limit``."""
 
     def __init__(self) -> None:
         self.lines: list[str] = []
-        self.globals: dict[str, Any] = {"Leave": Fallback, "TooDear": TooDear, "TENTHS": TENTHS, "QUARTERS": QUARTERS}
+        self.globals: dict[str, Any] = {
+            "Fallback": Fallback,
+            "OverLimit": OverLimit,
+            "STRING_COSTS": STRING_COSTS,
+            "REGEX_COSTS": REGEX_COSTS,
+        }
         self._indent = 1
         self._names = 0
         self._cost = 0
 
-    def line(self, text: str) -> None:
-        """Add a line."""
-        self.lines.append(" " * self._indent + text)
+    def line(self, code: str) -> None:
+        """Emit a line at the current indentation."""
+        self.lines.append(" " * self._indent + code)
 
     def name(self) -> str:
-        """A name that is not used yet."""
+        """Allocate a variable name."""
         self._names += 1
         return f"v{self._names}"
 
     def let(self, expression: str) -> str:
-        """Give the value of a Python expression a name."""
+        """Assign a Python expression to a new variable and return its name."""
         name = self.name()
         self.line(f"{name} = {expression}")
         return name
 
     def constant(self, value: Any) -> str:
-        """A name for a value that is known; what users wrote gets into the code no other way."""
+        """Return a global name for a constant. This is the only way that user input enters generated code."""
         name = f"C{len(self.globals)}"
         self.globals[name] = value
         return name
 
-    def leave_if(self, condition: str) -> None:
-        """Give up where that is so."""
-        self.line(f"if {condition}: raise Leave")
+    def fall_back_if(self, condition: str) -> None:
+        """Emit a fallback to the interpreter under a Python condition."""
+        self.line(f"if {condition}: raise Fallback")
 
-    def watch_cost(self) -> None:
-        """Give up where the limit is passed; in loops, which can go on for long."""
-        self.settle()
-        self.line("if cost > limit: raise TooDear")
+    def check_limits(self) -> None:
+        """Emit the cost and time checks that end each loop iteration."""
+        self.flush_cost()
+        self.line("if cost > limit: raise OverLimit")
 
     def charge(self, cost: int) -> None:
-        """Add to the cost."""
+        """Add a constant to the pending cost."""
         self._cost += cost
 
-    def settle(self) -> None:
-        """Write down what has been charged so far; ahead of every fork in the road."""
+    def flush_cost(self) -> None:
+        """Emit the pending cost. This must precede every branch."""
         if self._cost:
             self.line(f"cost += {self._cost}")
             self._cost = 0
 
     @contextmanager
     def block(self, head: str) -> Iterator[None]:
-        """The lines under an ``if``, ``else`` or ``for``. Raises `Unfit` where they would be nested too deeply."""
-        if self._indent >= _DEEPEST:
-            raise Unfit
-        self.settle()
+        """Indent the body of an ``if``, ``else`` or ``for``. Raises `Unsupported` if it nests too deeply."""
+        if self._indent >= _MAX_NESTING:
+            raise Unsupported
+        self.flush_cost()
         self.line(head)
         self._indent += 1
         start = len(self.lines)
         yield
-        self.settle()
+        self.flush_cost()
         if len(self.lines) == start:
             self.line("pass")
         self._indent -= 1
 
-    def mark(self) -> Mark:
-        """Remember how far the function is written."""
-        return Mark(len(self.lines), self._indent, self._cost)
+    def checkpoint(self) -> Checkpoint:
+        """Return the current position, for `rollback`."""
+        return Checkpoint(len(self.lines), self._indent, self._cost)
 
-    def back_to(self, mark: Mark) -> None:
-        """Forget what was written since."""
-        del self.lines[mark.lines :]
-        self._indent, self._cost = mark.indent, mark.cost
+    def rollback(self, checkpoint: Checkpoint) -> None:
+        """Discard everything emitted since a checkpoint."""
+        del self.lines[checkpoint.lines :]
+        self._indent, self._cost = checkpoint.indent, checkpoint.cost
 
     def function(self, result: str, parameters: str) -> Any:
-        """The function: ``result`` is what it returns."""
-        self.settle()
+        """Compile and return the function, which returns the Python expression ``result``."""
+        self.flush_cost()
         self.line(f"return {result}")
-        text = "\n".join([f"def evaluate({parameters}):", " cost = 0", *self.lines])
+        code = "\n".join([f"def evaluate({parameters}):", " cost = 0", *self.lines])
         namespace = self.globals
-        exec(compile(text, "<cel>", "exec"), namespace)  # noqa: S102 (made of names and constants only)
+        exec(compile(code, "<cel>", "exec"), namespace)  # noqa: S102 (made of names and constants only)
         return namespace["evaluate"]

@@ -1,6 +1,6 @@
-"""``'%s and %.2f'.format([...])``: how a text with clauses is read, and how values are written in it.
+"""Parsing and rendering of the clauses in ``'%s and %.2f'.format([...])``.
 
-It prints as the real server does with the locale en_US: groups of thousands, ``∞``, and powers of ten.
+Numbers are formatted for the en_US locale, as in kube-apiserver: with thousands separators, ``∞`` and ``×10³``.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from functools import lru_cache
 from typing import Final, TypeAlias
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.conversions import string_of_bytes, string_of_double
+from crdkit.cel.stdlib.conversions import bytes_to_string, double_to_string
 from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, find, type_of
@@ -21,17 +21,17 @@ from crdkit.meta.records import record
 
 _REMEMBERED: Final = 256
 _DEFAULT_PRECISION: Final = 6
-_GREATEST_PRECISION: Final = 1_000_000
-"""Go's printer gives up on a clause with a greater one."""
-_BYTE: Final = 255
-"""The real server keeps the least number of digits in a byte: of more digits, those that must be there are few."""
-_FINEST: Final = 1074
-"""No double has more digits behind the point."""
+_MAX_PRECISION: Final = 1_000_000
+"""Go's formatter rejects a larger precision."""
+_BYTE_MASK: Final = 255
+"""Go stores the minimum number of fraction digits in a byte, so larger precisions wrap around."""
+_MAX_FRACTION_DIGITS: Final = 1074
+"""No double has more digits after the decimal point."""
 _SUPERSCRIPTS: Final = str.maketrans("-0123456789", "⁻⁰¹²³⁴⁵⁶⁷⁸⁹")
 _INFINITIES: Final = {"NaN": math.nan, "Infinity": math.inf, "-Infinity": -math.inf}
 _PRECISION: Final = re.compile(r"\.([0-9]*)")
 
-REFUSED: Final = {
+TYPE_ERRORS: Final = {
     "s": "string clause can only be used on strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps",
     "d": "decimal clause can only be used on integers",
     "f": "fixed-point clause can only be used on doubles",
@@ -41,71 +41,75 @@ REFUSED: Final = {
     "X": "only integers, byte buffers, and strings can be formatted as hex",
     "o": "octal clause can only be used on integers",
 }
-"""What is said of each clause when it meets a value that it cannot be used on, before the value's type."""
+"""The error message for each verb when its argument has an unsupported type."""
 
 
 class FormatError(ValueError):
-    """A text has a broken clause, or too few or wrong values; ``str`` is the real server's text."""
+    """A format string is malformed or does not match its arguments; ``str()`` is cel-go's message."""
 
 
 @record
 class Clause:
-    """Where a value goes."""
+    """A formatting clause such as ``%.2f``."""
 
     verb: str
     precision: int | None
 
 
 @record
-class Broken:
-    """A clause that nothing can be made of; it ends the text."""
+class MalformedClause:
+    """A clause that could not be parsed; the rest of the format string is ignored."""
 
-    why: str
+    message: str
     at_end: bool = False
 
 
-Segment: TypeAlias = str | Clause | Broken
+Segment: TypeAlias = str | Clause | MalformedClause
 Render: TypeAlias = Callable[[Clause, int], str]
 
 
 @lru_cache(maxsize=_REMEMBERED)
-def parse(text: str) -> tuple[Segment, ...]:
+def parse(template: str) -> tuple[Segment, ...]:
     """The clauses of a text and what stands between them, up to the first that is broken."""
     segments: list[Segment] = []
     position = 0
-    while (start := text.find("%", position)) >= 0:
-        segments.append(text[position:start])
-        if text.startswith("%%", start):
+    while (start := template.find("%", position)) >= 0:
+        segments.append(template[position:start])
+        if template.startswith("%%", start):
             segments.append("%")
             position = start + 2
             continue
-        if start + 1 == len(text):
-            return (*segments, Broken("unexpected end of string", at_end=True))
-        segment, position = _clause(text, start + 1)
+        if start + 1 == len(template):
+            return (*segments, MalformedClause("unexpected end of string", at_end=True))
+        segment, position = _parse_clause(template, start + 1)
         segments.append(segment)
-        if isinstance(segment, Broken):
+        if isinstance(segment, MalformedClause):
             return tuple(segments)
-    segments.append(text[position:])
+    segments.append(template[position:])
     return tuple(segment for segment in segments if segment)
 
 
-def _clause(text: str, position: int) -> tuple[Segment, int]:
+def _parse_clause(template: str, position: int) -> tuple[Segment, int]:
     precision = None
-    if match := _PRECISION.match(text, position):
-        why, precision = _precision(match[1])
+    if match := _PRECISION.match(template, position):
+        message, precision = _parse_precision(match[1])
         position = match.end()
-        if position == len(text):
-            why = "could not find end of precision specifier"
-        if why:
-            return Broken(f"could not parse formatting clause: error while parsing precision: {why}"), position
-    verb = text[position]
-    if verb not in REFUSED:
-        shown = chr(verb.encode("utf-8", "surrogatepass")[0])  # the real server looks at bytes
-        return Broken(f'could not parse formatting clause: unrecognized formatting clause "{shown}"'), position
+        if position == len(template):
+            message = "could not find end of precision specifier"
+        if message:
+            return MalformedClause(
+                f"could not parse formatting clause: error while parsing precision: {message}"
+            ), position
+    verb = template[position]
+    if verb not in TYPE_ERRORS:
+        first_byte = chr(verb.encode("utf-8", "surrogatepass")[0])  # cel-go reports only the first byte
+        return MalformedClause(
+            f'could not parse formatting clause: unrecognized formatting clause "{first_byte}"'
+        ), position
     return Clause(verb, precision), position + 1
 
 
-def _precision(digits: str) -> tuple[str, int]:
+def _parse_precision(digits: str) -> tuple[str, int]:
     if not digits:
         return 'error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax', 0
     if len(digits.lstrip("0")) > 18:
@@ -116,65 +120,63 @@ def _precision(digits: str) -> tuple[str, int]:
     return "", int(digits)
 
 
-def interpolate(text: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
-    """The text with its clauses rendered, and how many there were. Raises `FormatError`.
+def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
+    """Return the rendered format string and its number of clauses. Raises `FormatError`.
 
-    Of a text that ends within a clause, it is first said that its value is missing, but only when it is evaluated.
+    For a trailing ``%``, evaluation reports a missing argument first, while the compile-time check reports the syntax.
     """
     parts: list[str] = []
     index = 0
-    for segment in parse(text):
+    for segment in parse(template):
         if isinstance(segment, str):
             parts.append(segment)
             continue
-        if index >= count and (evaluating or not (isinstance(segment, Broken) and segment.at_end)):
-            msg = f"index {index} out of range"
-            raise FormatError(msg)
-        if isinstance(segment, Broken):
-            raise FormatError(segment.why)
+        if index >= count and (evaluating or not (isinstance(segment, MalformedClause) and segment.at_end)):
+            raise FormatError(f"index {index} out of range")
+        if isinstance(segment, MalformedClause):
+            raise FormatError(segment.message)
         parts.append(render(segment, index))
         index += 1
     return "".join(parts), index
 
 
-def format_values(text: str, values: Value) -> str:
-    """The text with values in the places of its clauses. Raises `EvaluationError`."""
+def format_values(template: str, values: Value) -> str:
+    """Substitute a list of values into a format string. Raises `EvaluationError`."""
 
     def render(clause: Clause, index: int) -> str:
         try:
-            return _WRITERS[clause.verb](values[index], clause)
+            return _FORMATTERS[clause.verb](values[index], clause)
         except FormatError as error:
-            msg = f"error during formatting: {error}"
-            raise FormatError(msg) from error
+            raise FormatError(f"error during formatting: {error}") from error
 
     try:
-        return interpolate(text, len(values), render)[0]
+        return interpolate(template, len(values), render)[0]
     except FormatError as error:
         raise EvaluationError(str(error)) from error
 
 
-def _refusal(clause: Clause, value: Value) -> FormatError:
-    return FormatError(f"{REFUSED[clause.verb]}, was given {type_of(value).name}")
+def _type_error(clause: Clause, value: Value) -> FormatError:
+    return FormatError(f"{TYPE_ERRORS[clause.verb]}, was given {type_of(value).name}")
 
 
-def _string(value: Value, clause: Clause) -> str:
-    if (written := _plain(value)) is not None:
-        return written
+def _format_string(value: Value, clause: Clause) -> str:
+    if (formatted := _format_scalar(value)) is not None:
+        return formatted
     if value.__class__ is float:
-        return string_of_double(value)
+        return double_to_string(value)
     if value.__class__ is Timestamp:
         return format_timestamp(value)
     if value.__class__ is Duration:
         return format_seconds(value)
     if isinstance(value, LISTS):
-        return _list(value)
+        return _format_list(value)
     if isinstance(value, MAPS):
-        return _map(value)
-    raise _refusal(clause, value)
+        return _format_map(value)
+    raise _type_error(clause, value)
 
 
-def _plain(value: Value) -> str | None:
-    """What reads the same in a text and in a list within it, but for quotes."""
+def _format_scalar(value: Value) -> str | None:
+    """Format a value that looks the same inside a list, apart from quotes; return None for other values."""
     kind = value.__class__
     if kind is str:
         return str(value)
@@ -188,114 +190,111 @@ def _plain(value: Value) -> str | None:
         return str(value.name)
     if kind is bytes:
         try:
-            return string_of_bytes(value)
+            return bytes_to_string(value)
         except EvaluationError as error:
-            msg = f'could not convert argument "{error}" to string'
-            raise FormatError(msg) from error
+            raise FormatError(f'could not convert argument "{error}" to string') from error
     return None
 
 
-def _element(value: Value) -> str:
-    """A value within a list or map, as a literal would be written."""
+def _format_literal(value: Value) -> str:
+    """Format an element of a list or map in literal syntax."""
     kind = value.__class__
-    written = _plain(value)
-    if written is not None:
-        return quote(written) if kind is str else f"b{quote(written)}" if kind is bytes else written
+    formatted = _format_scalar(value)
+    if formatted is not None:
+        return quote(formatted) if kind is str else f"b{quote(formatted)}" if kind is bytes else formatted
     if kind is float:
-        return f"{value:.6f}" if math.isfinite(value) else quote(string_of_double(value))
+        return f"{value:.6f}" if math.isfinite(value) else quote(double_to_string(value))
     if kind is Timestamp:
         return f"timestamp({quote(format_timestamp(value))})"
     if kind is Duration:
         return f"duration({quote(format_seconds(value))})"
     if isinstance(value, LISTS):
-        return _list(value)
+        return _format_list(value)
     if isinstance(value, MAPS):
-        return _map(value)
-    msg = f"no formatting function for {type_of(value).name}"
-    raise FormatError(msg)
+        return _format_map(value)
+    raise FormatError(f"no formatting function for {type_of(value).name}")
 
 
-def _list(values: Value) -> str:
-    return f"[{', '.join(map(_element, values))}]"
+def _format_list(values: Value) -> str:
+    return f"[{', '.join(map(_format_literal, values))}]"
 
 
-def _map(values: Value) -> str:
+def _format_map(values: Value) -> str:
     entries = []
     for key in values:
-        if key.__class__ not in _KEYS:
-            msg = f"no formatting function for map key of type {type_of(key).name}"
-            raise FormatError(msg)
-        entries.append((_element(key), _element(find(values, key))))
+        if key.__class__ not in _KEY_TYPES:
+            raise FormatError(f"no formatting function for map key of type {type_of(key).name}")
+        entries.append((_format_literal(key), _format_literal(find(values, key))))
     entries.sort(key=lambda entry: entry[0])
     return "{" + ", ".join(f"{key}:{value}" for key, value in entries) + "}"
 
 
-_KEYS: Final = frozenset({str, bool, int, Uint})
+_KEY_TYPES: Final = frozenset({str, bool, int, Uint})
 
 
-def _decimal(value: Value, clause: Clause) -> str:
-    return str(_integer(value, clause))
+def _format_decimal(value: Value, clause: Clause) -> str:
+    return str(_as_integer(value, clause))
 
 
-def _octal(value: Value, clause: Clause) -> str:
-    return f"{_integer(value, clause):o}"
+def _format_octal(value: Value, clause: Clause) -> str:
+    return f"{_as_integer(value, clause):o}"
 
 
-def _binary(value: Value, clause: Clause) -> str:
-    return str(int(value)) if value.__class__ is bool else f"{_integer(value, clause):b}"
+def _format_binary(value: Value, clause: Clause) -> str:
+    return str(int(value)) if value.__class__ is bool else f"{_as_integer(value, clause):b}"
 
 
-def _hex(value: Value, clause: Clause) -> str:
+def _format_hex(value: Value, clause: Clause) -> str:
     if value.__class__ is str:
         value = value.encode("utf-8", "surrogatepass")
-    written = value.hex() if value.__class__ is bytes else f"{_integer(value, clause):x}"
-    return written.upper() if clause.verb == "X" else str(written)
+    formatted = value.hex() if value.__class__ is bytes else f"{_as_integer(value, clause):x}"
+    return formatted.upper() if clause.verb == "X" else str(formatted)
 
 
-def _integer(value: Value, clause: Clause) -> int:
+def _as_integer(value: Value, clause: Clause) -> int:
     if value.__class__ is int or value.__class__ is Uint:
         return int(value)
-    raise _refusal(clause, value)
+    raise _type_error(clause, value)
 
 
-def _double(value: Value, clause: Clause) -> float:
+def _as_double(value: Value, clause: Clause) -> float:
     if value.__class__ is float:
         return float(value)
     if value.__class__ is str and value in _INFINITIES:
         return _INFINITIES[value]
-    raise _refusal(clause, value)
+    raise _type_error(clause, value)
 
 
-def _special(value: float) -> str:
+def _format_non_finite(value: float) -> str:
     return "NaN" if math.isnan(value) else "∞" if value > 0 else "-∞"
 
 
-def _fixed(value: Value, clause: Clause) -> str:
-    number = _double(value, clause)
+def _format_fixed(value: Value, clause: Clause) -> str:
+    number = _as_double(value, clause)
     precision = _DEFAULT_PRECISION if clause.precision is None else clause.precision
-    if precision > _GREATEST_PRECISION:
+    if precision > _MAX_PRECISION:
         return "%!(NOVERB)"
     if not math.isfinite(number):
-        return _special(number)
-    if precision <= _BYTE:
+        return _format_non_finite(number)
+    if precision <= _BYTE_MASK:
         return f"{number:,.{precision}f}"
-    digits = f"{number:,.{min(precision, _FINEST)}f}".rstrip("0")
-    missing = (precision & _BYTE) - len(digits.partition(".")[2])
+    digits = f"{number:,.{min(precision, _MAX_FRACTION_DIGITS)}f}".rstrip("0")
+    missing = (precision & _BYTE_MASK) - len(digits.partition(".")[2])
     return (digits + "0" * missing).removesuffix(".")
 
 
-def _scientific(value: Value, clause: Clause) -> str:
-    """Six digits behind the point whatever the precision: the real server takes that for the least width."""
-    number = _double(value, clause)
+def _format_scientific(value: Value, clause: Clause) -> str:
+    """Format with six fraction digits; cel-go uses the precision as the minimum width instead."""
+    number = _as_double(value, clause)
     width = _DEFAULT_PRECISION if clause.precision is None else clause.precision
-    if width > _GREATEST_PRECISION:
+    if width > _MAX_PRECISION:
         return "%!(NOVERB)"
     if not math.isfinite(number):
-        return _special(number).rjust(width)
+        return _format_non_finite(number).rjust(width)
     mantissa, _, exponent = f"{number:.6e}".partition("e")
     return f"{mantissa}×10{exponent.lstrip('+').translate(_SUPERSCRIPTS)}".rjust(width)
 
 
-_WRITERS: Final[dict[str, Callable[[Value, Clause], str]]] = {
-    "s": _string, "d": _decimal, "f": _fixed, "e": _scientific, "b": _binary, "x": _hex, "X": _hex, "o": _octal,
+_FORMATTERS: Final[dict[str, Callable[[Value, Clause], str]]] = {
+    "s": _format_string, "d": _format_decimal, "f": _format_fixed, "e": _format_scientific, "b": _format_binary, "x": _format_hex, "X": _format_hex, "o": _format_octal,
 }  # fmt: skip

@@ -1,4 +1,4 @@
-"""cel-go's own functions on lists, as of version 3 of its extension."""
+"""Version 3 of cel-go's list extension: ``slice``, ``flatten``, ``sort``, ``distinct`` and others."""
 
 from __future__ import annotations
 
@@ -7,41 +7,41 @@ from functools import cmp_to_key
 from typing import Final
 
 from crdkit.cel.ast import Node
-from crdkit.cel.costs import MAX_COST, Cost, Interval, Site
+from crdkit.cel.costs import MAX_COST, CallSite, Cost, Interval
 from crdkit.cel.declarations import Library, Overload
-from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panicked
-from crdkit.cel.indexing import go_name
-from crdkit.cel.libraries.elements import COMPARABLE, COMPARABLE_TYPES, order, same
-from crdkit.cel.macros import Macro, Maker, map_over
+from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panic
+from crdkit.cel.indexing import go_type_name
+from crdkit.cel.libraries.elements import COMPARABLE, COMPARABLE_TYPES, compare_or_tie, equal_or_false
+from crdkit.cel.macros import Macro, NodeFactory, expand_map
 from crdkit.cel.types import BYTES, DYN, INT, STRING, Type, list_of, parameter
 from crdkit.cel.values import LISTS, Value, size_of, type_of
 
 LIBRARY: Final = Library("cel.lib.ext.lists")
 
 _T: Final = list_of(parameter("T"))
-_CALL: Final = 11
-"""Calling a function that makes a list."""
-_LONGEST_RANGE: Final = 1_000_000
-"""To make a longer one costs more than an evaluation may."""
-_HASHED: Final = frozenset({str, bytes, bool, int})
+_BASE_COST: Final = 11
+"""The cost of a call that creates a list."""
+_MAX_RANGE: Final = 1_000_000
+"""A longer range would exceed the cost limit, so it is never built."""
+_HASHABLE: Final = frozenset({str, bytes, bool, int})
 
 
-def _making(factor: float, size: Interval) -> Interval:
-    return size.scaled(factor).plus(Interval(_CALL, _CALL))
+def _list_cost(factor: float, size: Interval) -> Interval:
+    return size.scaled(factor).plus(Interval(_BASE_COST, _BASE_COST))
 
 
-def _whole(literal: Value, otherwise: int) -> int:
-    """The literal as a size; a negative one is none."""
-    return max(int(literal), 0) if literal.__class__ is int else otherwise
+def _literal_size(literal: Value, default: int) -> int:
+    """Return an int literal as a non-negative size, or ``default`` if the argument is not one."""
+    return max(int(literal), 0) if literal.__class__ is int else default
 
 
-def _result_size(_arguments: Sequence[Value], result: Value) -> int:
-    return size_of(result) + _CALL
+def _result_cost(_arguments: Sequence[Value], result: Value) -> int:
+    return size_of(result) + _BASE_COST
 
 
-def _slice_size(site: Site) -> Interval:
-    """The real server's subtraction wraps around."""
-    size = (_whole(site[2].literal, site[0].size.high) - _whole(site[1].literal, 0)) & MAX_COST
+def _slice_size(site: CallSite) -> Interval:
+    """Estimate the size of a slice; the subtraction wraps around, as in cel-go."""
+    size = (_literal_size(site[2].literal, site[0].size.high) - _literal_size(site[1].literal, 0)) & MAX_COST
     return Interval(size, size)
 
 
@@ -50,65 +50,62 @@ def _slice_size(site: Site) -> Interval:
     (_T, INT, INT),
     _T,
     id="list_slice",
-    cost=Cost(lambda site: _making(1, _slice_size(site)), _result_size),
+    cost=Cost(lambda site: _list_cost(1, _slice_size(site)), _result_cost),
     size=_slice_size,
 )
 def slice_list(values: Value, start: int, end: int) -> list[Value]:
-    """The elements from an index up to another: ``[1, 2, 3].slice(0, 2) == [1, 2]``."""
-    why = ""
+    """Return the elements from ``start`` up to ``end``: ``[1, 2, 3].slice(0, 2) == [1, 2]``."""
+    reason = ""
     if start < 0 or end < 0:
-        why = "negative indexes not supported"
+        reason = "negative indexes not supported"
     elif start > end:
-        why = "start index must be less than or equal to end index"
+        reason = "start index must be less than or equal to end index"
     elif len(values) < end:
-        why = f"list is length {len(values)}"
-    if why:
-        msg = f"cannot slice({start}, {end}), {why}"
-        raise EvaluationError(msg)
+        reason = f"list is length {len(values)}"
+    if reason:
+        raise EvaluationError(f"cannot slice({start}, {end}), {reason}")
     return [values[index] for index in range(start, end)]
 
 
-def _flattened(site: Site) -> Interval:
-    depth = _whole(site[1].literal, MAX_COST) if len(site) > 1 else 1
-    return _making(float(depth), site[0].size)
+def _estimate_flatten(site: CallSite) -> Interval:
+    depth = _literal_size(site[1].literal, MAX_COST) if len(site) > 1 else 1
+    return _list_cost(float(depth), site[0].size)
 
 
-def _flattening(arguments: Sequence[Value], _result: Value) -> int:
+def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
     depth = arguments[1] if len(arguments) > 1 else 1
     if depth.__class__ is not int:
-        raise _panic(f"ref.Val is {go_name(depth)}, not types.Int")
+        raise _panic(f"ref.Val is {go_type_name(depth)}, not types.Int")
     cost = int(float(size_of(arguments[0])) * float(depth))
-    return (cost if cost >= 0 else 2**63) + _CALL
+    return (cost if cost >= 0 else 2**63) + _BASE_COST
 
 
-def _panic(text: str) -> Panicked:
-    """The real server's panic where it charges for a call whose argument failed."""
-    return Panicked(f"interface conversion: {text}")
+def _panic(string: str) -> Panic:
+    """Return the panic that cel-go raises when it computes the cost of a call whose argument failed."""
+    return Panic(f"interface conversion: {string}")
 
 
-_FLATTENING: Final = Cost(_flattened, _flattening)
+_FLATTEN_COST: Final = Cost(_estimate_flatten, _flatten_cost)
 
 
 @LIBRARY.operator(
     "flatten",
-    Overload("list_flatten", (list_of(_T),), _T, member=True, cost=_FLATTENING, size=lambda site: site[0].size),
+    Overload("list_flatten", (list_of(_T),), _T, member=True, cost=_FLATTEN_COST, size=lambda site: site[0].size),
     Overload(
         "list_flatten_int",
         (list_of(DYN), INT),
         list_of(DYN),
         member=True,
-        cost=_FLATTENING,
+        cost=_FLATTEN_COST,
         size=lambda site: site[0].size,
     ),
 )
 def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
-    """The elements of lists within the list, down to a depth: ``[[1], [2]].flatten() == [1, 2]``."""
+    """Flatten nested lists up to a depth: ``[[1], [2]].flatten() == [1, 2]``."""
     if not isinstance(values, LISTS) or depth.__class__ is not int or more:
-        msg = f"no such overload: {type_of(values).name}.flatten()"
-        raise EvaluationError(msg)
+        raise EvaluationError(f"no such overload: {type_of(values).name}.flatten()")
     if depth < 0:
-        msg = "level must be non-negative"
-        raise EvaluationError(msg)
+        raise EvaluationError("level must be non-negative")
     flat: list[Value] = []
     for value in values:
         if depth and isinstance(value, LISTS):
@@ -118,8 +115,8 @@ def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
     return flat
 
 
-def _range_size(site: Site) -> Interval:
-    size = _whole(site[0].literal, MAX_COST)
+def _range_size(site: CallSite) -> Interval:
+    size = _literal_size(site[0].literal, MAX_COST)
     return Interval(size, size)
 
 
@@ -128,12 +125,12 @@ def _range_size(site: Site) -> Interval:
     (INT,),
     list_of(INT),
     id="lists_range",
-    cost=Cost(lambda site: _making(1, _range_size(site)), _result_size),
+    cost=Cost(lambda site: _list_cost(1, _range_size(site)), _result_cost),
     size=_range_size,
 )
 def make_range(size: int) -> list[int]:
-    """The numbers from 0 up: ``lists.range(3) == [0, 1, 2]``."""
-    if size > _LONGEST_RANGE:
+    """Return the integers below ``size``: ``lists.range(3) == [0, 1, 2]``."""
+    if size > _MAX_RANGE:
         raise CostLimitExceeded
     return list(range(size))
 
@@ -143,79 +140,77 @@ def make_range(size: int) -> list[int]:
     (_T,),
     _T,
     id="list_reverse",
-    cost=Cost(lambda site: _making(1, site[0].size), _result_size),
+    cost=Cost(lambda site: _list_cost(1, site[0].size), _result_cost),
     size=lambda site: site[0].size,
 )
 def reverse(values: Value) -> list[Value]:
-    """The last element first: ``[1, 2].reverse() == [2, 1]``."""
+    """Reverse a list: ``[1, 2].reverse() == [2, 1]``."""
     return list(values)[::-1]
 
 
-def _squared(position: int) -> Callable[[Site], Interval]:
+def _squared(position: int) -> Callable[[CallSite], Interval]:
     return lambda site: site[position].size.times(site[position].size)
 
 
-def _comparing(position: int, element: Type | None = None, *, by_name: bool = True) -> Cost:
-    """Comparing each element of a list with each, twice."""
+def _quadratic_cost(position: int, element: Type | None = None, *, dynamic: bool = True) -> Cost:
+    """Return the cost rule for comparing all pairs of elements of the list at ``position``."""
     size, factor = _squared(position), 2.1 if element in (STRING, BYTES) else 2.0
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         values = arguments[position]
         if not isinstance(values, LISTS):
-            raise _panic(f"{go_name(values)} is not traits.Lister: missing method Add")
-        text = bool(len(values)) and values[0].__class__ in (str, bytes)
-        return int(float(len(values) ** 2) * (2.1 if text else 2.0)) + _CALL
+            raise _panic(f"{go_type_name(values)} is not traits.Lister: missing method Add")
+        string = bool(len(values)) and values[0].__class__ in (str, bytes)
+        return int(float(len(values) ** 2) * (2.1 if string else 2.0)) + _BASE_COST
 
-    return Cost(lambda site: _making(factor, size(site)), actual, by_name=by_name)
+    return Cost(lambda site: _list_cost(factor, size(site)), actual, dynamic=dynamic)
 
 
-@LIBRARY.member("distinct", (_T,), _T, id="list_distinct", cost=_comparing(0), size=_squared(0))
+@LIBRARY.member("distinct", (_T,), _T, id="list_distinct", cost=_quadratic_cost(0), size=_squared(0))
 def distinct(values: Value) -> Value:
-    """Of equal elements only the first: ``[1, 2, 1].distinct() == [1, 2]``."""
+    """Remove duplicates, keeping the first: ``[1, 2, 1].distinct() == [1, 2]``."""
     elements = list(values)
     kinds = {element.__class__ for element in elements}
-    if len(kinds) == 1 and kinds <= _HASHED:
+    if len(kinds) == 1 and kinds <= _HASHABLE:
         return list(dict.fromkeys(elements))
     unique: list[Value] = []
     for element in elements:
-        if not any(same(element, other) for other in unique):
+        if not any(equal_or_false(element, other) for other in unique):
             unique.append(element)
     return unique
 
 
-_ordered: Final = cmp_to_key(order)
+_sort_key: Final = cmp_to_key(compare_or_tie)
 
 
 def _sorted_by(values: Value, keys: Value) -> Value:
-    """The elements in the order of other elements."""
+    """Sort a list by a parallel list of keys."""
     if len(values) != len(keys):
-        msg = (
+        raise EvaluationError(
             "@sortByAssociatedKeys() expected a list of the same size as the associated keys list, "
             f"but got {len(values)} and {len(keys)} elements respectively"
         )
-        raise EvaluationError(msg)
     keyed = list(keys)
     if not keyed:
         return values
     kind = keyed[0].__class__
     if kind not in COMPARABLE:
-        msg = "list elements must be comparable"
-        raise EvaluationError(msg)
+        raise EvaluationError("list elements must be comparable")
     if any(key.__class__ is not kind for key in keyed):
-        msg = "list elements must have the same type"
-        raise EvaluationError(msg)
-    places = sorted(range(len(keyed)), key=lambda place: _ordered(keyed[place]))
-    return [values[place] for place in places]
+        raise EvaluationError("list elements must have the same type")
+    indexes = sorted(range(len(keyed)), key=lambda index: _sort_key(keyed[index]))
+    return [values[index] for index in indexes]
 
 
 def _check_list(name: str, *arguments: Value) -> None:
     if not isinstance(arguments[0], LISTS):
-        msg = f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})"
-        raise EvaluationError(msg)
+        raise EvaluationError(
+            f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})"
+        )
 
 
 def _overload(name: str, arguments: tuple[Type, ...], position: int, element: Type) -> Overload:
-    cost = _comparing(position, element, by_name=False)
+    cost = _quadratic_cost(position, element, dynamic=False)
     return Overload(name, arguments, arguments[0], member=True, cost=cost, size=_squared(position))
 
 
@@ -223,7 +218,7 @@ def _overload(name: str, arguments: tuple[Type, ...], position: int, element: Ty
     "sort", *(_overload(f"list_{name}_sort", (list_of(type_),), 0, type_) for name, type_ in COMPARABLE_TYPES.items())
 )
 def sort(values: Value) -> Value:
-    """In order: ``[2, 1].sort() == [1, 2]``. Elements must be of one kind that has an order."""
+    """Sort a list whose elements have one comparable type: ``[2, 1].sort() == [1, 2]``."""
     _check_list("sort", values)
     return _sorted_by(values, values)
 
@@ -236,7 +231,7 @@ def sort(values: Value) -> Value:
     ),
 )
 def sort_by_keys(values: Value, keys: Value) -> Value:
-    """What ``sortBy`` becomes."""
+    """Sort a list by the keys that the ``sortBy`` macro computed."""
     _check_list("@sortByAssociatedKeys", values, keys)
     return _sorted_by(values, keys)
 
@@ -244,10 +239,10 @@ def sort_by_keys(values: Value, keys: Value) -> Value:
 _INPUT: Final = "@__sortBy_input__"
 
 
-def _sort_by(make: Maker, target: Node, arguments: Sequence[Node]) -> Node:
-    """``l.sortBy(x, key)`` sorts by ``l.map(x, key)``, whereby ``l`` gets a name."""
-    keys = map_over(make, make.ident(_INPUT), arguments)
-    return make.bind(_INPUT, target, make.member("@sortByAssociatedKeys", make.ident(_INPUT), keys))
+def _sort_by(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
+    """Expand ``l.sortBy(x, key)``: bind ``l`` to a variable and sort it by ``l.map(x, key)``."""
+    keys = expand_map(factory, factory.ident(_INPUT), arguments)
+    return factory.bind(_INPUT, target, factory.member("@sortByAssociatedKeys", factory.ident(_INPUT), keys))
 
 
 LIBRARY.macros.append(Macro("sortBy", 2, True, _sort_by))

@@ -1,4 +1,4 @@
-"""Lists taken for sets: cel-go's extension."""
+"""The cel-go sets extension, which treats lists as sets."""
 
 from __future__ import annotations
 
@@ -6,30 +6,30 @@ from typing import Final
 
 from crdkit.cel.costs import Cost, by_sizes
 from crdkit.cel.declarations import Library
-from crdkit.cel.libraries.elements import contains, each
+from crdkit.cel.libraries.elements import elements_or_errors, list_contains
 from crdkit.cel.types import BOOL, list_of, parameter
 from crdkit.cel.values import Value
 
 LIBRARY: Final = Library("cel.lib.ext.sets")
 
 _LIST: Final = list_of(parameter("T"))
-_ONCE: Final[Cost] = by_sizes(lambda one, other: one * other + 1)
-_TWICE: Final[Cost] = by_sizes(lambda one, other: 2 * one * other + 1)
+_ONE_WAY_COST: Final[Cost] = by_sizes(lambda left, right: left * right + 1)
+_TWO_WAY_COST: Final[Cost] = by_sizes(lambda left, right: 2 * left * right + 1)
 
 
-@LIBRARY.function("sets.contains", (_LIST, _LIST), BOOL, id="list_sets_contains_list", cost=_ONCE)
-def contains_all(one: Value, other: Value) -> bool:
-    """Whether all of the second is in the first: ``sets.contains([1, 2], [2])``."""
-    return all(contains(one, element) for element in each(other))
+@LIBRARY.function("sets.contains", (_LIST, _LIST), BOOL, id="list_sets_contains_list", cost=_ONE_WAY_COST)
+def contains_all(left: Value, right: Value) -> bool:
+    """Return whether the first list contains every element of the second: ``sets.contains([1, 2], [2])``."""
+    return all(list_contains(left, element) for element in elements_or_errors(right))
 
 
-@LIBRARY.function("sets.equivalent", (_LIST, _LIST), BOOL, id="list_sets_equivalent_list", cost=_TWICE)
-def equivalent(one: Value, other: Value) -> bool:
-    """Whether each has all of the other: ``sets.equivalent([1], [1, 1])``."""
-    return contains_all(one, other) and contains_all(other, one)
+@LIBRARY.function("sets.equivalent", (_LIST, _LIST), BOOL, id="list_sets_equivalent_list", cost=_TWO_WAY_COST)
+def equivalent(left: Value, right: Value) -> bool:
+    """Return whether two lists contain the same elements: ``sets.equivalent([1], [1, 1])``."""
+    return contains_all(left, right) and contains_all(right, left)
 
 
-@LIBRARY.function("sets.intersects", (_LIST, _LIST), BOOL, id="list_sets_intersects_list", cost=_ONCE)
-def intersects(one: Value, other: Value) -> bool:
-    """Whether they have something in common: ``sets.intersects([1, 2], [2, 3])``."""
-    return any(contains(other, element) for element in each(one))
+@LIBRARY.function("sets.intersects", (_LIST, _LIST), BOOL, id="list_sets_intersects_list", cost=_ONE_WAY_COST)
+def intersects(left: Value, right: Value) -> bool:
+    """Return whether two lists share an element: ``sets.intersects([1, 2], [2, 3])``."""
+    return any(list_contains(right, element) for element in elements_or_errors(left))

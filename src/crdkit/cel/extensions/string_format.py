@@ -1,4 +1,4 @@
-"""``format`` of cel-go's string extension, and the check of its literals."""
+"""The ``format`` function of cel-go's string extension, and the compile-time validation of its arguments."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Final
 from crdkit.cel.ast import Call, ListLiteral, Literal, MapLiteral, Node
 from crdkit.cel.costs import traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.extensions.format_clauses import REFUSED, Clause, FormatError, format_values, interpolate
+from crdkit.cel.extensions.format_clauses import TYPE_ERRORS, Clause, FormatError, format_values, interpolate
 from crdkit.cel.types import DYN, STRING, Kind, Type, list_of
 from crdkit.cel.values import Value
 
 LIBRARY: Final = Library("cel.lib.ext.strings: format")
 LIBRARY.named("format").mixed_literals = True
-LIBRARY.named("format").stops = True
+LIBRARY.named("format").variadic = True
 
 _INTEGERS: Final = frozenset({Kind.INT, Kind.UINT})
 _FLOATS: Final = frozenset({Kind.DOUBLE, Kind.STRING})
@@ -30,26 +30,26 @@ _ACCEPTED: Final = {
     "X": _INTEGERS | {Kind.STRING, Kind.BYTES},
     "o": _INTEGERS,
 }
-"""The kinds that may be right for a clause; doubles may also be written as ``'NaN'`` or ``'Infinity'``."""
+"""The types that each verb accepts. A double may also be given as ``'NaN'`` or ``'Infinity'``."""
 
 
 @LIBRARY.member("format", (STRING, list_of(DYN)), STRING, id="string_format", cost=traversal(0))
-def format_text(text: str, values: Value) -> str:
+def format_text(string: str, values: Value) -> str:
     """``'%s has %d'.format(['a', 2]) == 'a has 2'``."""
-    return format_values(text, values)
+    return format_values(string, values)
 
 
-class _WrongValue(FormatError):
-    """A value that its clause cannot be used on."""
+class _ArgumentTypeError(FormatError):
+    """An argument has a type that its clause does not accept."""
 
     def __init__(self, node: Node, message: str) -> None:
         super().__init__(message)
         self.node = node
 
 
-@LIBRARY.literal_check("format")
-def check_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
-    """Check a literal text with a literal list of values."""
+@LIBRARY.validator("format")
+def validate_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
+    """Validate a call whose format string and argument list are both literals."""
     if not isinstance(call.target, Literal) or call.target.value.__class__ is not str or len(call.arguments) != 1:
         return
     values = call.arguments[0]
@@ -58,14 +58,14 @@ def check_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, 
     elements = values.elements
 
     def render(clause: Clause, index: int) -> str:
-        if (wrong := _wrong(elements[index], clause.verb, types)) is not None:
-            message = f"error during formatting: {REFUSED[clause.verb]}, was given {types[wrong.id].name}"
-            raise _WrongValue(wrong, message)
+        if (invalid := _find_invalid(elements[index], clause.verb, types)) is not None:
+            message = f"error during formatting: {TYPE_ERRORS[clause.verb]}, was given {types[invalid.id].name}"
+            raise _ArgumentTypeError(invalid, message)
         return ""
 
     try:
         _, clauses = interpolate(call.target.value, len(elements), render, evaluating=False)
-    except _WrongValue as error:
+    except _ArgumentTypeError as error:
         yield error.node, str(error)
     except FormatError as error:
         yield call, str(error)
@@ -74,16 +74,16 @@ def check_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, 
             yield call, f"too many arguments supplied to string.format (expected {clauses}, got {len(elements)})"
 
 
-def _wrong(node: Node, verb: str, types: Mapping[int, Type]) -> Node | None:
-    """The node whose type the clause cannot be used on: this one, or for ``%s`` one within its literal."""
+def _find_invalid(node: Node, verb: str, types: Mapping[int, Type]) -> Node | None:
+    """Return the node whose type a verb does not accept; ``%s`` also checks inside list and map literals."""
     type_ = types[node.id]
     if type_.kind is not Kind.DYN and type_.kind not in _ACCEPTED[verb]:
         return node
     if verb != "s":
         return None
-    within: list[Node] = []
+    nested: list[Node] = []
     if isinstance(node, ListLiteral):
-        within = node.elements
+        nested = node.elements
     elif isinstance(node, MapLiteral):
-        within = [part for entry in node.entries for part in (entry.key, entry.value)]
-    return next((wrong for part in within if (wrong := _wrong(part, verb, types)) is not None), None)
+        nested = [part for entry in node.entries for part in (entry.key, entry.value)]
+    return next((invalid for part in nested if (invalid := _find_invalid(part, verb, types)) is not None), None)

@@ -1,4 +1,4 @@
-"""The string functions of cel-go's extension, as of its version 2. Characters are code points."""
+"""Version 2 of cel-go's string extension. Indexes count code points."""
 
 from __future__ import annotations
 
@@ -6,30 +6,29 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.cel.costs import MAX_COST, Cost, Interval, Site, same_size, traversal
+from crdkit.cel.costs import MAX_COST, CallSite, Cost, Interval, same_size, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.extensions.search_cost import SEARCHING
-from crdkit.cel.indexing import shown
-from crdkit.cel.libraries.elements import each
+from crdkit.cel.extensions.search_cost import SEARCH_COST
+from crdkit.cel.indexing import describe_value
+from crdkit.cel.libraries.elements import elements_or_errors
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import StringList, Value, size_of
 from crdkit.gocompat.fmt import SPACE
 
 LIBRARY: Final = Library("cel.lib.ext.strings")
 BEFORE_1_34: Final = Library("cel.lib.ext.strings, where servers before 1.34 differ")
-"""To be laid over `LIBRARY`."""
+"""Overrides for Kubernetes versions in which ``lastIndexOf`` fails on an empty string."""
 
 _STRINGS: Final = list_of(STRING)
-"""What Unicode counts as white space; Python would also strip the separators 1c to 1f."""
 _QUOTED: Final = str.maketrans(
     {
         "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v", "\\": "\\\\", '"': '\\"',
         **dict.fromkeys(map(chr, range(0xD800, 0xE000)), "\ufffd"),
     }
 )  # fmt: skip
-_LOWER: Final = {code: code + 32 for code in range(ord("A"), ord("Z") + 1)}
-_UPPER: Final = {code: code - 32 for code in range(ord("a"), ord("z") + 1)}
+_LOWER: Final = {point: point + 32 for point in range(ord("A"), ord("Z") + 1)}
+_UPPER: Final = {point: point - 32 for point in range(ord("a"), ord("z") + 1)}
 
 
 def _out_of_range(index: int) -> EvaluationError:
@@ -37,116 +36,117 @@ def _out_of_range(index: int) -> EvaluationError:
 
 
 @LIBRARY.member("charAt", (STRING, INT), STRING, id="string_char_at_int")
-def char_at(text: str, index: int) -> str:
-    """The character at an index, or nothing right behind the last: ``'hello'.charAt(4) == 'o'``."""
-    if not 0 <= index <= len(text):
+def char_at(string: str, index: int) -> str:
+    """Return the character at an index, or an empty string at the end: ``'hello'.charAt(4) == 'o'``."""
+    if not 0 <= index <= len(string):
         raise _out_of_range(index)
-    return text[index : index + 1]
+    return string[index : index + 1]
 
 
-@LIBRARY.member("indexOf", (STRING, STRING), INT, id="string_index_of_string", cost=SEARCHING)
-def index_of(text: str, part: str) -> int:
+@LIBRARY.member("indexOf", (STRING, STRING), INT, id="string_index_of_string", cost=SEARCH_COST)
+def index_of(string: str, part: str) -> int:
     """Where a part is found first, or -1: ``'hello'.indexOf('l') == 2``."""
-    return text.find(part)
+    return string.find(part)
 
 
-@LIBRARY.member("indexOf", (STRING, STRING, INT), INT, id="string_index_of_string_int", cost=SEARCHING)
-def index_of_from(text: str, part: str, start: int) -> int:
-    """Likewise, from an index on; nothing is found there, wherever that is."""
+@LIBRARY.member("indexOf", (STRING, STRING, INT), INT, id="string_index_of_string_int", cost=SEARCH_COST)
+def index_of(string: str, part: str, start: int) -> int:
+    """Return the first index of a substring at or after ``start``, or -1: ``'hello'.indexOf('l') == 2``."""
     if not part:
         return start
     if start < 0:
         raise _out_of_range(start)
-    return text.find(part, start)
+    return string.find(part, start)
 
 
-@LIBRARY.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCHING)
-def last_index_of(text: str, part: str) -> int:
-    """Where a part is found last, or -1: ``'hello'.lastIndexOf('l') == 3``."""
-    return text.rfind(part)
+@LIBRARY.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCH_COST)
+def last_index_of(string: str, part: str) -> int:
+    """Return the last index of a substring, or -1: ``'hello'.lastIndexOf('l') == 3``."""
+    return string.rfind(part)
 
 
-@BEFORE_1_34.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCHING)
-def last_index_of_before(text: str, part: str) -> int:
-    """Likewise, but nothing may be looked for in an empty text."""
-    if part and not text:
+@BEFORE_1_34.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCH_COST)
+def legacy_last_index_of(string: str, part: str) -> int:
+    """Return the last index of a substring, but fail if the string is empty."""
+    if part and not string:
         raise _out_of_range(-1)
-    return text.rfind(part)
+    return string.rfind(part)
 
 
-@LIBRARY.member("lastIndexOf", (STRING, STRING, INT), INT, id="string_last_index_of_string_int", cost=SEARCHING)
-def last_index_of_from(text: str, part: str, start: int) -> int:
-    """Likewise, beginning at an index or before; behind the end nothing is found."""
+@LIBRARY.member("lastIndexOf", (STRING, STRING, INT), INT, id="string_last_index_of_string_int", cost=SEARCH_COST)
+def last_index_of_from(string: str, part: str, start: int) -> int:
+    """Return the last index of a substring at or before ``start``; -1 if ``start`` is past the end."""
     if not part:
         return start
     if start < 0:
         raise _out_of_range(start)
-    return -1 if start >= len(text) else text.rfind(part, 0, start + len(part))
+    return -1 if start >= len(string) else string.rfind(part, 0, start + len(part))
 
 
 @LIBRARY.member("lowerAscii", (STRING,), STRING, id="string_lower_ascii", cost=traversal(0), size=same_size(0))
-def lower_ascii(text: str) -> str:
-    """Lower the letters A to Z and leave every other character alone: ``'ÆR'.lowerAscii() == 'Ær'``."""
-    return text.translate(_LOWER)
+def lower_ascii(string: str) -> str:
+    """Convert only ASCII letters to lower case: ``'ÆR'.lowerAscii() == 'Ær'``."""
+    return string.translate(_LOWER)
 
 
 @LIBRARY.member("upperAscii", (STRING,), STRING, id="string_upper_ascii", cost=traversal(0), size=same_size(0))
-def upper_ascii(text: str) -> str:
-    """Raise the letters a to z: ``'ær'.upperAscii() == 'æR'``."""
-    return text.translate(_UPPER)
+def upper_ascii(string: str) -> str:
+    """Convert only ASCII letters to upper case: ``'ær'.upperAscii() == 'æR'``."""
+    return string.translate(_UPPER)
 
 
 @LIBRARY.member("trim", (STRING,), STRING, id="string_trim", cost=traversal(0), size=same_size(0))
-def trim(text: str) -> str:
-    """Without white space at either end."""
-    return text.strip(SPACE)
+def trim(string: str) -> str:
+    """Remove leading and trailing Unicode white space."""
+    return string.strip(SPACE)
 
 
 @LIBRARY.member("substring", (STRING, INT), STRING, id="string_substring_int", cost=traversal(0), size=same_size(0))
-def substring_from(text: str, start: int) -> str:
-    """From an index to the end: ``'tacocat'.substring(4) == 'cat'``."""
-    if not 0 <= start <= len(text):
+def substring_from(string: str, start: int) -> str:
+    """Return the substring from an index to the end: ``'tacocat'.substring(4) == 'cat'``."""
+    if not 0 <= start <= len(string):
         raise _out_of_range(start)
-    return text[start:]
+    return string[start:]
 
 
 @LIBRARY.member(
     "substring", (STRING, INT, INT), STRING, id="string_substring_int_int", cost=traversal(0), size=same_size(0)
 )
-def substring(text: str, start: int, end: int) -> str:
-    """From an index up to another: ``'tacocat'.substring(0, 4) == 'taco'``."""
+def substring(string: str, start: int, end: int) -> str:
+    """Return the substring between two indexes: ``'tacocat'.substring(0, 4) == 'taco'``."""
     if start > end:
-        msg = f"invalid substring range. start: {start}, end: {end}"
-        raise EvaluationError(msg)
+        raise EvaluationError(f"invalid substring range. start: {start}, end: {end}")
     for index in (start, end):
-        if not 0 <= index <= len(text):
+        if not 0 <= index <= len(string):
             raise _out_of_range(index)
-    return text[start:end]
+    return string[start:end]
 
 
-def _replaced_size(site: Site) -> Interval:
-    text, old, new = site[0].size, site[1].size, site[2].size
-    return Interval(min(_shortest(text, old, new), MAX_COST), min(_longest(text, old, new), MAX_COST))
+def _replaced_size(site: CallSite) -> Interval:
+    string, old, new = site[0].size, site[1].size, site[2].size
+    return Interval(
+        min(_min_replaced_size(string, old, new), MAX_COST), min(_max_replaced_size(string, old, new), MAX_COST)
+    )
 
 
-def _longest(text: Interval, old: Interval, new: Interval) -> int:
-    """Nothing is replaced between all characters; a part that is no shorter than its replacement does not lengthen the text."""
+def _max_replaced_size(string: Interval, old: Interval, new: Interval) -> int:
+    """Return the maximum size after ``replace``. An empty ``old`` matches between all characters."""
     if not old.low:
-        return min(text.high + 1, MAX_COST) * new.high + text.high
-    return text.high if new.high <= old.low else _parts(text.high, old.low) * new.high
+        return min(string.high + 1, MAX_COST) * new.high + string.high
+    return string.high if new.high <= old.low else _occurrences(string.high, old.low) * new.high
 
 
-def _shortest(text: Interval, old: Interval, new: Interval) -> int:
+def _min_replaced_size(string: Interval, old: Interval, new: Interval) -> int:
     if not old.high:
-        return min(text.low + 1, MAX_COST) * new.low + text.low
-    return text.low if old.high <= new.low else _parts(text.low, old.high) * new.low
+        return min(string.low + 1, MAX_COST) * new.low + string.low
+    return string.low if old.high <= new.low else _occurrences(string.low, old.high) * new.low
 
 
-def _parts(size: int, part: int) -> int:
+def _occurrences(size: int, part: int) -> int:
     return math.ceil(float(size) / float(part))
 
 
-_REBUILDING: Final[Cost] = traversal(0, 0.2)
+_COPY_COST: Final[Cost] = traversal(0, 0.2)
 
 
 @LIBRARY.member(
@@ -154,12 +154,12 @@ _REBUILDING: Final[Cost] = traversal(0, 0.2)
     (STRING, STRING, STRING),
     STRING,
     id="string_replace_string_string",
-    cost=_REBUILDING,
+    cost=_COPY_COST,
     size=_replaced_size,
 )
-def replace(text: str, old: str, new: str) -> str:
+def replace(string: str, old: str, new: str) -> str:
     """Each part by another: ``'hello'.replace('l', 'w') == 'hewwo'``."""
-    return text.replace(old, new)
+    return string.replace(old, new)
 
 
 @LIBRARY.member(
@@ -167,38 +167,38 @@ def replace(text: str, old: str, new: str) -> str:
     (STRING, STRING, STRING, INT),
     STRING,
     id="string_replace_string_string_int",
-    cost=_REBUILDING,
+    cost=_COPY_COST,
     size=_replaced_size,
 )
-def replace_limited(text: str, old: str, new: str, limit: int) -> str:
-    """The first parts only, as many as are wanted; all if the limit is negative."""
-    return text.replace(old, new, limit)
+def replace(string: str, old: str, new: str, limit: int) -> str:
+    """Replace up to ``limit`` occurrences, or all if it is negative: ``'hello'.replace('l', 'w') == 'hewwo'``."""
+    return string.replace(old, new, limit)
 
 
-def _split_size(site: Site) -> Interval:
+def _split_size(site: CallSite) -> Interval:
     limit = site[2].literal if len(site) > 2 else None
     return Interval(0, limit & MAX_COST if limit.__class__ is int else site[0].size.high)
 
 
-@LIBRARY.member("split", (STRING, STRING), _STRINGS, id="string_split_string", cost=_REBUILDING, size=_split_size)
-def split(text: str, separator: str) -> list[str]:
+@LIBRARY.member("split", (STRING, STRING), _STRINGS, id="string_split_string", cost=_COPY_COST, size=_split_size)
+def split(string: str, separator: str) -> list[str]:
     """The parts between separators: ``'a b'.split(' ') == ['a', 'b']``; the characters if there is no separator."""
-    return StringList(text.split(separator) if separator else text)
+    return StringList(string.split(separator) if separator else string)
 
 
 @LIBRARY.member(
-    "split", (STRING, STRING, INT), _STRINGS, id="string_split_string_int", cost=_REBUILDING, size=_split_size
+    "split", (STRING, STRING, INT), _STRINGS, id="string_split_string_int", cost=_COPY_COST, size=_split_size
 )
-def split_limited(text: str, separator: str, limit: int) -> list[str]:
-    """Not more parts than are wanted, the last of them unsplit; all if the limit is negative."""
+def split(string: str, separator: str, limit: int) -> list[str]:
+    """Split into at most ``limit`` parts, or all if it is negative. An empty separator splits into characters."""
     if not limit:
         return StringList()
     if separator:
-        return StringList(text.split(separator, limit - 1 if limit > 0 else -1))
-    return StringList(text if limit < 0 or limit >= len(text) else [*text[: limit - 1], text[limit - 1 :]])
+        return StringList(string.split(separator, limit - 1 if limit > 0 else -1))
+    return StringList(string if limit < 0 or limit >= len(string) else [*string[: limit - 1], string[limit - 1 :]])
 
 
-def _joined_size(site: Site) -> Interval:
+def _joined_size(site: CallSite) -> Interval:
     items = site[0]
     size = Interval(0, 0) if items.element is None else items.size.times(items.element)
     if len(site) > 1:
@@ -210,32 +210,31 @@ def _joined_cost(_arguments: Sequence[Value], result: Value) -> int:
     return math.ceil(size_of(result) * 0.2)
 
 
-_JOINING: Final = Cost(lambda site: _joined_size(site).scaled(0.1), _joined_cost)
+_JOIN_COST: Final = Cost(lambda site: _joined_size(site).scaled(0.1), _joined_cost)
 
 
-@LIBRARY.member("join", (_STRINGS,), STRING, id="list_join", cost=_JOINING, size=_joined_size)
+@LIBRARY.member("join", (_STRINGS,), STRING, id="list_join", cost=_JOIN_COST, size=_joined_size)
 def join(items: Value) -> str:
     """All texts one behind the other: ``['a', 'b'].join() == 'ab'``."""
-    return join_with(items, "")
+    return join(items, "")
 
 
-@LIBRARY.member("join", (_STRINGS, STRING), STRING, id="list_join_string", cost=_JOINING, size=_joined_size)
-def join_with(items: Value, separator: str) -> str:
-    """Likewise, with a separator between: ``['a', 'b'].join(', ') == 'a, b'``."""
-    texts = list(each(items))
-    for text in texts:
-        if text.__class__ is not str:
-            msg = f"join: invalid input: {shown(text)}"
-            raise EvaluationError(msg)
-    return separator.join(texts)
+@LIBRARY.member("join", (_STRINGS, STRING), STRING, id="list_join_string", cost=_JOIN_COST, size=_joined_size)
+def join(items: Value, separator: str) -> str:
+    """Concatenate a list of strings with a separator: ``['a', 'b'].join(', ') == 'a, b'``."""
+    strings = list(elements_or_errors(items))
+    for string in strings:
+        if string.__class__ is not str:
+            raise EvaluationError(f"join: invalid input: {describe_value(string)}")
+    return separator.join(strings)
 
 
-def _quoted_size(site: Site) -> Interval:
+def _quoted_size(site: CallSite) -> Interval:
     size = site[0].size
     return Interval(min(size.low + 2, MAX_COST), min(2 * size.high + 2, MAX_COST))
 
 
 @LIBRARY.function("strings.quote", (STRING,), STRING, id="strings_quote", cost=traversal(0), size=_quoted_size)
-def quote(text: str) -> str:
-    r"""As a literal: ``strings.quote('a "b"') == "\"a \\\"b\\\"\""``."""
-    return f'"{text.translate(_QUOTED)}"'
+def quote(string: str) -> str:
+    """Return a string as a double-quoted CEL literal."""
+    return f'"{string.translate(_QUOTED)}"'

@@ -1,4 +1,4 @@
-"""From checked nodes to closures: names and overloads are resolved once, and what is constant is worked out.
+"""The interpreter: plans a checked expression as nested closures, resolving names and folding constants once.
 
-What a run costs is counted while it runs, step by step as the real server counts: a step that fails is charged, too.
+Evaluation tracks the actual cost exactly as cel-go does, including the cost of steps that fail.
 """

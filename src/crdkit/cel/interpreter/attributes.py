@@ -7,7 +7,7 @@ optional step that finds nothing costs nothing, and ends the chain. ``has`` does
 from __future__ import annotations
 
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError
-from crdkit.cel.indexing import check_key, select, select_present
+from crdkit.cel.indexing import check_key, select, select_if_present
 from crdkit.cel.interpreter.plans import UNSET, Chain, Choice, Computed, Constant, Frame, Part, Run, Slot, Step
 from crdkit.cel.values import MISSING, NONE, Optional, Value
 
@@ -18,8 +18,7 @@ def variable(slot: Slot, name: str) -> Run:
     def run(frame: Frame) -> Value:
         value = frame.slots[slot]
         if value is UNSET:
-            msg = f"no such attribute(s): {name}"
-            raise EvaluationError(msg)
+            raise EvaluationError(f"no such attribute(s): {name}")
         if value.__class__ is EvaluationError:
             raise value
         return value
@@ -51,7 +50,7 @@ def extended(part: Part, step: Step) -> Chain | Choice:
         case Chain():
             return Chain(part.root, (*part.steps, step), part.test or step.test)
         case Choice():
-            return Choice(part.condition, extended(part.yes, step), extended(part.no, step))
+            return Choice(part.condition, extended(part.if_true, step), extended(part.if_false, step))
         case _:
             return Chain(finish(part), (step,), step.test)
 
@@ -87,16 +86,15 @@ def resolve(part: Chain | Choice) -> Run:
 
 def run_choice(choice: Choice) -> Run:
     """Evaluate the one arm."""
-    condition, yes, no = choice.condition, resolve(choice.yes), resolve(choice.no)
+    condition, if_true, if_false = choice.condition, resolve(choice.if_true), resolve(choice.if_false)
 
     def run(frame: Frame) -> Value:
         chosen = condition(frame)
         if chosen is True:
-            return yes(frame)
+            return if_true(frame)
         if chosen is False:
-            return no(frame)
-        msg = "no such overload"
-        raise EvaluationError(msg)
+            return if_false(frame)
+        raise EvaluationError("no such overload")
 
     return run
 
@@ -140,7 +138,7 @@ def _any_steps(root: Run, steps: tuple[Step, ...]) -> Run:
                 return _present(value, steps[index:], frame)
             try:
                 key = step.key if step.run is None else _key(step.run(frame))
-                value = select_present(value, key) is not MISSING if step.test else select(value, key)
+                value = select_if_present(value, key) is not MISSING if step.test else select(value, key)
             finally:
                 frame.charge(1)
         return value
@@ -163,7 +161,7 @@ def _present(value: Value, steps: tuple[Step, ...], frame: Frame) -> Value:
     """Selections from what is there: the first that finds nothing, or fails, is not charged and ends the chain."""
     for step in steps:
         key = step.key if step.run is None else _key(step.run(frame))
-        found = select_present(value, key)
+        found = select_if_present(value, key)
         if found is MISSING:
             return False if steps[-1].test else NONE
         frame.charge(1)

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from crdkit.cel.costs import CONSTANT, Cost
-from crdkit.cel.declarations import Code, Function, Overload
-from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panicked
+from crdkit.cel.declarations import Function, Implementation, Overload
+from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panic
 from crdkit.cel.interpreter.plans import Frame, Run
 from crdkit.cel.types import Kind, Type
 from crdkit.cel.values import LISTS, MAPS, Opaque, Value, find, type_of
@@ -38,20 +38,20 @@ def mismatch(name: str, arguments: Sequence[Value]) -> EvaluationError:
     return EvaluationError(f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})")
 
 
-def guarded(function: Function, overloads: Sequence[Overload]) -> Code:
+def guarded(function: Function, overloads: Sequence[Overload]) -> Implementation:
     """The code of the first overload whose kinds the arguments have."""
     if function.dispatch is not None:
         return function.dispatch
     name = function.name
-    choices = [(overload.arguments, overload.code) for overload in overloads if overload.code is not None]
+    choices = [(overload.arguments, overload.impl) for overload in overloads if overload.impl is not None]
 
-    def code(*arguments: Value) -> Value:
+    def impl(*arguments: Value) -> Value:
         for types, chosen in choices:
             if all(map(fits, types, arguments)):
                 return chosen(*arguments)
         raise mismatch(name, arguments)
 
-    return code
+    return impl
 
 
 def candidates(function: Function, overloads: Sequence[Overload], count: int) -> Sequence[Overload]:
@@ -64,7 +64,7 @@ def candidates(function: Function, overloads: Sequence[Overload], count: int) ->
 def run_time_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
     """How a call is charged; where several overloads are meant, by the rule of the last."""
     cost = overloads[-1].cost
-    if len(overloads) > 1 and not cost.by_name:
+    if len(overloads) > 1 and not cost.dynamic:
         cost = CONSTANT
     if function.type_costs:
         return _by_type(function, cost)
@@ -83,22 +83,22 @@ def _by_type(function: Function, otherwise: Cost) -> Cost:
     return Cost(otherwise.estimate, actual)
 
 
-def call(code: Code, cost: Cost, arguments: Sequence[Run], *, stops: bool = False) -> Run:
+def call(impl: Implementation, cost: Cost, arguments: Sequence[Run], *, variadic: bool = False) -> Run:
     """What evaluates a call: both arguments, also behind one that fails, or several up to one that does; then the code."""
-    if stops:
-        return _any(code, cost, arguments)
+    if variadic:
+        return _any(impl, cost, arguments)
     match len(arguments):
         case 1:
-            return _unary(code, cost, arguments[0])
+            return _unary(impl, cost, arguments[0])
         case 2:
-            return _binary(code, cost, *arguments)
+            return _binary(impl, cost, *arguments)
         case _:
-            return _any(code, cost, arguments)
+            return _any(impl, cost, arguments)
 
 
-def _charged(code: Callable[[], Value], cost: Cost, arguments: Sequence[Value], frame: Frame) -> Value:
+def _charged(impl: Callable[[], Value], cost: Cost, arguments: Sequence[Value], frame: Frame) -> Value:
     try:
-        result = code()
+        result = impl()
     except EvaluationError as error:
         frame.charge(cost.actual(arguments, error))
         raise
@@ -106,7 +106,7 @@ def _charged(code: Callable[[], Value], cost: Cost, arguments: Sequence[Value], 
     return result
 
 
-def _unary(code: Code, cost: Cost, argument: Run) -> Run:
+def _unary(impl: Implementation, cost: Cost, argument: Run) -> Run:
     fixed, actual = cost.fixed, cost.actual
 
     def run(frame: Frame) -> Value:
@@ -116,20 +116,20 @@ def _unary(code: Code, cost: Cost, argument: Run) -> Run:
             frame.charge(actual((error,), error))
             raise
         if fixed is None:
-            return _charged(lambda: code(value), cost, (value,), frame)
+            return _charged(lambda: impl(value), cost, (value,), frame)
         frame.cost = total = frame.cost + fixed
         if total > frame.limit:
             raise CostLimitExceeded
         try:
-            return code(value)
-        except Panicked:
+            return impl(value)
+        except Panic:
             frame.cost -= fixed
             raise
 
     return run
 
 
-def _binary(code: Code, cost: Cost, first: Run, second: Run) -> Run:
+def _binary(impl: Implementation, cost: Cost, first: Run, second: Run) -> Run:
     fixed, actual = cost.fixed, cost.actual
 
     def run(frame: Frame) -> Value:
@@ -145,13 +145,13 @@ def _binary(code: Code, cost: Cost, first: Run, second: Run) -> Run:
             frame.charge(actual((one, error), error))
             raise
         if fixed is None:
-            return _charged(lambda: code(one, other), cost, (one, other), frame)
+            return _charged(lambda: impl(one, other), cost, (one, other), frame)
         frame.cost = total = frame.cost + fixed
         if total > frame.limit:
             raise CostLimitExceeded
         try:
-            return code(one, other)
-        except Panicked:
+            return impl(one, other)
+        except Panic:
             frame.cost -= fixed
             raise
 
@@ -165,7 +165,7 @@ def _attempt(run: Run, frame: Frame) -> Value:
         return error
 
 
-def _any(code: Code, cost: Cost, arguments: Sequence[Run]) -> Run:
+def _any(impl: Implementation, cost: Cost, arguments: Sequence[Run]) -> Run:
     """A call of more arguments stops at the first that fails, and is charged only if that is the last."""
     last = len(arguments) - 1
 
@@ -178,17 +178,17 @@ def _any(code: Code, cost: Cost, arguments: Sequence[Run]) -> Run:
                 if index == last:
                     frame.charge(cost.actual([*values, error], error))
                 raise
-        return _charged(lambda: code(*values), cost, values, frame)
+        return _charged(lambda: impl(*values), cost, values, frame)
 
     return run
 
 
-def prepared_call(code: Code, cost: Cost, arguments: Sequence[Run], constant: tuple[int, Value]) -> Run:
+def prepared_call(impl: Implementation, cost: Cost, arguments: Sequence[Run], constant: tuple[int, Value]) -> Run:
     """A call one argument of which is worked into the code; it stops as `_any` does."""
     position, value = constant
 
     def without(*values: Value) -> Value:
-        return code(*values[:position], *values[position + 1 :])
+        return impl(*values[:position], *values[position + 1 :])
 
     runs = list(arguments)
     runs[position] = lambda _: value

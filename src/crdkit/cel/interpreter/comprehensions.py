@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.growing import Growing, GrowingMap
-from crdkit.cel.indexing import go_name
+from crdkit.cel.growing import MutableList, MutableMap
+from crdkit.cel.indexing import go_type_name
 from crdkit.cel.interpreter.plans import UNSET, Frame, Run, Slot
 from crdkit.cel.values import LISTS, MAPS, ListValue, Value, find
 from crdkit.meta.records import record
 
-_GROWING: Final = (Growing, GrowingMap)
+_GROWING: Final = (MutableList, MutableMap)
 
 
 @record
@@ -36,8 +36,7 @@ def each_value(over: Value) -> Iterable[Value]:
         return over.each()
     if isinstance(over, (*LISTS, *MAPS)):
         return over
-    msg = f"got '{go_name(over)}', expected iterable type"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"got '{go_type_name(over)}', expected iterable type")
 
 
 def each_pair(over: Value) -> Iterator[tuple[Value, Value]]:
@@ -46,8 +45,7 @@ def each_pair(over: Value) -> Iterator[tuple[Value, Value]]:
         return ((key, _found(over, key)) for key in over)
     if isinstance(over, LISTS):
         return enumerate(each_value(over))
-    msg = f"unsupported comprehension range type: {go_name(over)}"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"unsupported comprehension range type: {go_type_name(over)}")
 
 
 def _found(container: Value, key: Value) -> Value:
@@ -63,9 +61,9 @@ def growing(init: Run) -> Run:
     def run(frame: Frame) -> Value:
         value = init(frame)
         if value.__class__ is list and not value:
-            return Growing()
+            return MutableList()
         if value.__class__ is dict and not value:
-            return GrowingMap()
+            return MutableMap()
         return value
 
     return run
@@ -73,9 +71,9 @@ def growing(init: Run) -> Run:
 
 def _settled(value: Value) -> Value:
     """A result that nothing adds to any more."""
-    if value.__class__ is Growing:
+    if value.__class__ is MutableList:
         return list(value)
-    return dict(value) if value.__class__ is GrowingMap else value
+    return dict(value) if value.__class__ is MutableMap else value
 
 
 def fold(parts: FoldParts) -> Run:

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.declarations import Code, Function, Overload
+from crdkit.cel.declarations import Function, Implementation, Overload
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError, ProgramError
 from crdkit.cel.interpreter import calls
 from crdkit.cel.interpreter.attributes import extended, finish, lazy_variable, variable
@@ -40,8 +40,7 @@ def plan(checked: Checked, functions: Mapping[str, Function]) -> Plan:
 def _named_type(name: str, type_: Type) -> Type:
     """The type that a name means. Raises `ProgramError` for one that the checker knows, but nobody else."""
     if type_.name != name or type_.kind is Kind.OBJECT:
-        msg = f"reference to undefined type: {name}"
-        raise ProgramError(msg)
+        raise ProgramError(f"reference to undefined type: {name}")
     return Type(type_.kind, type_.name)
 
 
@@ -62,7 +61,7 @@ class _Planner:
             case Ident():
                 return self._ident(node)
             case Select():
-                return extended(self.part(node.operand), Step(node.field, None, optional=False, test=node.test))
+                return extended(self.part(node.operand), Step(node.field, None, optional=False, test=node.test_only))
             case Call():
                 return self._call(node)
             case ListLiteral():
@@ -74,8 +73,7 @@ class _Planner:
             case ObjectLiteral():
                 return self._object(node)
             case _:
-                msg = "unsupported expr"
-                raise ProgramError(msg)
+                raise ProgramError("unsupported expr")
 
     def _ident(self, node: Ident) -> Part:
         name = node.name
@@ -99,7 +97,7 @@ class _Planner:
             return function.form(self, node)
         parts = [self.part(operand) for operand in node.operands()]
         overloads = self._checked.overloads[node.id]
-        if function.folds and len(parts) == 1 and isinstance(parts[0], Constant):
+        if function.foldable and len(parts) == 1 and isinstance(parts[0], Constant):
             return self._folded(function, overloads, parts[0])
         if overloads[0].id == "in_list" and len(overloads) == 1 and isinstance(parts[1], Constant):
             membership = Membership.of(parts[1].value)
@@ -113,22 +111,22 @@ class _Planner:
         except EvaluationError as error:
             raise ProgramError(str(error)) from error
 
-    def _code(self, function: Function, overloads: Sequence[Overload], count: int) -> Code:
+    def _code(self, function: Function, overloads: Sequence[Overload], count: int) -> Implementation:
         return calls.guarded(function, calls.candidates(function, overloads, count))
 
     def _plain_call(self, function: Function, overloads: Sequence[Overload], parts: Sequence[Part]) -> Part:
         runs = [finish(part) for part in parts]
         cost = calls.run_time_cost(function, overloads)
-        if function.prepared is not None:
-            position, prepare = function.prepared
+        if function.precompiler is not None:
+            position, prepare = function.precompiler
             literal = parts[position] if position < len(parts) else None
             if isinstance(literal, Constant) and literal.value.__class__ is str:
                 try:
-                    code = prepare(literal.value)
+                    impl = prepare(literal.value)
                 except EvaluationError as error:
                     raise ProgramError(str(error)) from error
-                return Computed(calls.prepared_call(code, cost, runs, (position, literal.value)))
-        return Computed(calls.call(self._code(function, overloads, len(parts)), cost, runs, stops=function.stops))
+                return Computed(calls.prepared_call(impl, cost, runs, (position, literal.value)))
+        return Computed(calls.call(self._code(function, overloads, len(parts)), cost, runs, variadic=function.variadic))
 
     def _list(self, node: ListLiteral) -> Part:
         parts = [self.part(element) for element in node.elements]
@@ -148,15 +146,14 @@ class _Planner:
 
         def run(frame: Frame) -> Value:
             fields: dict[str, Value] = {}
-            for name, initial, optional in runs:
-                value = _present(name, initial(frame)) if optional else initial(frame)
+            for name, initializer, optional in runs:
+                value = _present(name, initializer(frame)) if optional else initializer(frame)
                 if value is not MISSING:
                     fields[name] = value
             if message is not None:
                 return message.make(fields)
             if make is None:
-                msg = f"unknown type '{type_name}'"
-                raise EvaluationError(msg)
+                raise EvaluationError(f"unknown type '{type_name}'")
             return make(type_name, fields)
 
         return Computed(_charging(run, _OBJECT_COST))
@@ -211,8 +208,7 @@ def _list_run(elements: Sequence[Run], optional: frozenset[int]) -> Run:
             value = element(frame)
             if index in optional:
                 if value.__class__ is not Optional:
-                    msg = f"cannot initialize optional list element from non-optional value {value}"
-                    raise EvaluationError(msg)
+                    raise EvaluationError(f"cannot initialize optional list element from non-optional value {value}")
                 if value is NONE:
                     continue
                 value = value.value
@@ -225,8 +221,7 @@ def _list_run(elements: Sequence[Run], optional: frozenset[int]) -> Run:
 def _present(key: Value, value: Value) -> Value:
     """What an optional entry is to hold, or `MISSING`."""
     if value.__class__ is not Optional:
-        msg = f"cannot initialize optional entry '{key}' from non-optional value {value}"
-        raise EvaluationError(msg)
+        raise EvaluationError(f"cannot initialize optional entry '{key}' from non-optional value {value}")
     return MISSING if value is NONE else value.value
 
 

@@ -59,7 +59,7 @@ class Step:
     key: Value
     run: Run | None
     optional: bool
-    test: bool = False
+    test_only: bool = False
 
 
 @record
@@ -68,7 +68,7 @@ class Chain:
 
     root: Run
     steps: tuple[Step, ...] = ()
-    test: bool = False
+    test_only: bool = False
 
 
 @record
@@ -76,8 +76,8 @@ class Choice:
     """``condition ? yes : no``; selections from it go on in both arms."""
 
     condition: Run
-    yes: Chain | Choice
-    no: Chain | Choice
+    if_true: Chain | Choice
+    if_false: Chain | Choice
 
 
 @record
@@ -122,11 +122,9 @@ class Plans(Protocol):
 
     def run(self, node: Node) -> Run:
         """What evaluates a node, with all its charges."""
-        ...
 
     def part(self, node: Node) -> Part:
         """What is known of a node."""
-        ...
 
 
 Form = Callable[[Plans, "Call"], Part]

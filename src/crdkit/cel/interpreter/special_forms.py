@@ -12,15 +12,15 @@ from crdkit.cel.values import NONE, Optional, Value
 
 def conjunction(plans: Plans, call: Call) -> Part:
     """``&&``: false if any operand is, whatever fails besides."""
-    return _logical(plans, call, decides=False)
+    return _logical(plans, call, short_circuit_on=False)
 
 
 def disjunction(plans: Plans, call: Call) -> Part:
     """``||``: true if any operand is, whatever fails besides."""
-    return _logical(plans, call, decides=True)
+    return _logical(plans, call, short_circuit_on=True)
 
 
-def _logical(plans: Plans, call: Call, *, decides: bool) -> Part:
+def _logical(plans: Plans, call: Call, *, short_circuit_on: bool) -> Part:
     first, second = (plans.run(argument) for argument in call.arguments)
 
     def run(frame: Frame) -> Value:
@@ -30,8 +30,8 @@ def _logical(plans: Plans, call: Call, *, decides: bool) -> Part:
         except EvaluationError as error:
             failure = error
         else:
-            if value is decides:
-                return decides
+            if value is short_circuit_on:
+                return short_circuit_on
             if value.__class__ is not bool:
                 failure = no_such_overload()
         try:
@@ -39,21 +39,21 @@ def _logical(plans: Plans, call: Call, *, decides: bool) -> Part:
         except EvaluationError as error:
             failure = failure or error
         else:
-            if value is decides:
-                return decides
+            if value is short_circuit_on:
+                return short_circuit_on
             if value.__class__ is not bool:
                 failure = failure or no_such_overload()
         if failure is not None:
             raise failure
-        return not decides
+        return not short_circuit_on
 
     return Computed(run)
 
 
 def conditional(plans: Plans, call: Call) -> Part:
     """``?:``: only the chosen arm is evaluated."""
-    condition, yes, no = call.arguments
-    return Choice(plans.run(condition), arm(plans.part(yes)), arm(plans.part(no)))
+    condition, if_true, if_false = call.arguments
+    return Choice(plans.run(condition), arm(plans.part(if_true)), arm(plans.part(if_false)))
 
 
 def not_strictly_false(plans: Plans, call: Call) -> Part:

@@ -1,8 +1,10 @@
-"""Addresses and networks as Go's net/netip tells and compares them."""
+"""The values of the IP and CIDR libraries, with the semantics of Go's net/netip."""
 
 from __future__ import annotations
 
 from typing import ClassVar, Final
+
+from typing_extensions import override
 
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, opaque
@@ -18,7 +20,7 @@ _V4_BITS: Final = 32
 
 
 class Address(Opaque):
-    """An IP address: ``bits`` (32 or 128) of them."""
+    """An IP address: a number of 32 or 128 ``bits``."""
 
     __slots__ = ("bits", "number")
     cel_type: ClassVar[Type] = IP
@@ -27,43 +29,43 @@ class Address(Opaque):
         self.number = number
         self.bits = bits
 
+    @override
     def equals(self, other: Value) -> bool:
-        """Whether both are the same address of the same family."""
         if not isinstance(other, Address):
             raise no_such_overload()
         return self.number == other.number and self.bits == other.bits
 
+    @override
     def size(self) -> int:
-        """The number of bytes."""
         return self.bits // 8
 
     @property
     def family(self) -> int:
-        """4 or 6."""
+        """The IP version: 4 or 6."""
         return 4 if self.bits == _V4_BITS else 6
 
     def is_unspecified(self) -> bool:
-        """``0.0.0.0`` or ``::``."""
+        """Return whether the address is ``0.0.0.0`` or ``::``."""
         return not self.number
 
     def is_loopback(self) -> bool:
-        """``127.0.0.0/8`` or ``::1``."""
-        return self._starts(0x7F, 8) if self.family == 4 else self.number == 1
+        """Return whether the address is in ``127.0.0.0/8`` or is ``::1``."""
+        return self._has_prefix(0x7F, 8) if self.family == 4 else self.number == 1
 
     def is_multicast(self) -> bool:
-        """``224.0.0.0/4`` or ``ff00::/8``."""
-        return self._starts(0xE, 4) if self.family == 4 else self._starts(0xFF, 8)
+        """Return whether the address is in ``224.0.0.0/4`` or ``ff00::/8``."""
+        return self._has_prefix(0xE, 4) if self.family == 4 else self._has_prefix(0xFF, 8)
 
     def is_link_local_multicast(self) -> bool:
-        """``224.0.0.0/24`` or ``ff02::/16`` whatever the flags between."""
-        return self._starts(0xE00000, 24) if self.family == 4 else self.number >> 112 & 0xFF0F == 0xFF02
+        """Return whether the address is in ``224.0.0.0/24`` or, ignoring the flag bits, ``ff02::/16``."""
+        return self._has_prefix(0xE00000, 24) if self.family == 4 else self.number >> 112 & 0xFF0F == 0xFF02
 
     def is_link_local_unicast(self) -> bool:
-        """``169.254.0.0/16`` or ``fe80::/10``."""
-        return self._starts(0xA9FE, 16) if self.family == 4 else self._starts(0xFE80 >> 6, 10)
+        """Return whether the address is in ``169.254.0.0/16`` or ``fe80::/10``."""
+        return self._has_prefix(0xA9FE, 16) if self.family == 4 else self._has_prefix(0xFE80 >> 6, 10)
 
     def is_global_unicast(self) -> bool:
-        """None of the other kinds, nor the broadcast address; private addresses count."""
+        """Return whether the address is a global unicast address, which includes private addresses."""
         broadcast = self.family == 4 and self.number == 0xFFFFFFFF
         return not (
             self.is_unspecified()
@@ -74,10 +76,10 @@ class Address(Opaque):
         )
 
     def is_mapped(self) -> bool:
-        """Whether it is an IPv4 address written as IPv6: ``::ffff:1.2.3.4``."""
+        """Return whether this is an IPv4-mapped IPv6 address such as ``::ffff:1.2.3.4``."""
         return self.family == 6 and self.number >> 32 == 0xFFFF
 
-    def _starts(self, prefix: int, length: int) -> bool:
+    def _has_prefix(self, prefix: int, length: int) -> bool:
         return self.number >> (self.bits - length) == prefix
 
     def __str__(self) -> str:
@@ -92,7 +94,7 @@ class Address(Opaque):
 
 
 class Network(Opaque):
-    """An address, host bits and all, with the length of its prefix."""
+    """A CIDR: an address, including its host bits, and a prefix length."""
 
     __slots__ = ("address", "length")
     cel_type: ClassVar[Type] = CIDR
@@ -101,27 +103,27 @@ class Network(Opaque):
         self.address = address
         self.length = length
 
+    @override
     def equals(self, other: Value) -> bool:
-        """Whether both have the same address (host bits too) and length."""
         if not isinstance(other, Network):
             raise no_such_overload()
         return self.length == other.length and self.address.equals(other.address)
 
+    @override
     def size(self) -> int:
-        """The number of bytes that the prefix reaches into."""
         return -(-self.length // 8)
 
     def contains(self, address: Address) -> bool:
-        """Whether an address of the same family begins with the prefix."""
+        """Return whether an address lies in this network."""
         shift = self.address.bits - self.length
         return self.address.bits == address.bits and self.address.number >> shift == address.number >> shift
 
     def contains_network(self, other: Network) -> bool:
-        """Whether all of another network is in this one."""
+        """Return whether another network lies entirely in this one."""
         return self.length <= other.length and self.contains(other.address)
 
     def masked(self) -> Network:
-        """The network with its host bits cleared."""
+        """Return the network with its host bits cleared."""
         shift = self.address.bits - self.length
         return Network(Address(self.address.number >> shift << shift, self.address.bits), self.length)
 
@@ -141,31 +143,27 @@ def _longest_zeros(groups: list[int]) -> tuple[int, int]:
     return best
 
 
-def parse_address(text: str) -> Address:
-    """Read an address without a zone that is not IPv4 written as IPv6. Raises `AddressError`."""
+def parse_address(string: str) -> Address:
+    """Parse an IP address, rejecting zones and IPv4-mapped addresses. Raises `AddressError`."""
     try:
-        number, bits, zone = netip.parse_address(text)
+        number, bits, zone = netip.parse_address(string)
     except AddressError as error:
-        msg = f"IP Address {quote(text)} parse error during conversion from string: {error}"
-        raise AddressError(msg) from error
+        raise AddressError(f"IP Address {quote(string)} parse error during conversion from string: {error}") from error
     if zone:
-        msg = f"IP address {quote(text)} with zone value is not allowed"
-        raise AddressError(msg)
-    return _unmapped(Address(number, bits), text)
+        raise AddressError(f"IP address {quote(string)} with zone value is not allowed")
+    return _reject_mapped(Address(number, bits), string)
 
 
-def parse_network(text: str) -> Network:
-    """Read ``address/length``. Raises `AddressError`."""
+def parse_network(string: str) -> Network:
+    """Parse ``address/length``. Raises `AddressError`."""
     try:
-        (number, bits, _), length = netip.parse_prefix(text)
+        (number, bits, _), length = netip.parse_prefix(string)
     except AddressError as error:
-        msg = f"network address parse error during conversion from string: {error}"
-        raise AddressError(msg) from error
-    return Network(_unmapped(Address(number, bits), text), length)
+        raise AddressError(f"network address parse error during conversion from string: {error}") from error
+    return Network(_reject_mapped(Address(number, bits), string), length)
 
 
-def _unmapped(address: Address, text: str) -> Address:
+def _reject_mapped(address: Address, string: str) -> Address:
     if address.is_mapped():
-        msg = f"IPv4-mapped IPv6 address {quote(text)} is not allowed"
-        raise AddressError(msg)
+        raise AddressError(f"IPv4-mapped IPv6 address {quote(string)} is not allowed")
     return address

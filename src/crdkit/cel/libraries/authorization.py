@@ -1,6 +1,6 @@
-"""What expressions of admission may ask an authorizer: ``authorizer.group('').resource('pods').check('get').allowed()``.
+"""The Kubernetes authorizer library: ``authorizer.group('').resource('pods').check('get').allowed()``.
 
-No variable of a definition's rules is an authorizer, but the names are taken there too. Who decides is told by whoever binds the variable.
+The functions are declared in every environment, but only admission expressions have an ``authorizer`` variable.
 """
 
 from __future__ import annotations
@@ -8,8 +8,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import ClassVar, Final, NamedTuple, Protocol
 
+from typing_extensions import override
+
 from crdkit.cel.costs import CONSTANT, Cost, fixed
-from crdkit.cel.declarations import Code, Library, Overload
+from crdkit.cel.declarations import Implementation, Library, Overload
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import BOOL, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
@@ -24,12 +26,12 @@ PATH_CHECK: Final = object_type("kubernetes.authorization.PathCheck")
 GROUP_CHECK: Final = object_type("kubernetes.authorization.GroupCheck")
 RESOURCE_CHECK: Final = object_type("kubernetes.authorization.ResourceCheck")
 DECISION: Final = object_type("kubernetes.authorization.Decision")
-_CHECK: Final = fixed(350_000)
-"""Two checks fit into the limit of an expression."""
+_CHECK_COST: Final = fixed(350_000)
+"""Allows two authorization checks within the cost limit of one expression."""
 
 
 class AuthorizationResult(NamedTuple):
-    """What was decided, and why."""
+    """The result of an authorization check."""
 
     allowed: bool
     reason: str = ""
@@ -37,56 +39,60 @@ class AuthorizationResult(NamedTuple):
 
 
 class UserAuthorizer(Protocol):
-    """Decides for one user."""
+    """Authorizes actions for one user."""
 
-    def check_path(self, verb: str, path: str) -> AuthorizationResult: ...
+    def check_path(self, verb: str, path: str) -> AuthorizationResult:
+        """Authorize a verb on a non-resource path."""
 
-    def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult: ...
+    def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult:
+        """Authorize a verb on a resource."""
 
-    def as_service_account(self, namespace: str, name: str) -> UserAuthorizer: ...
+    def as_service_account(self, namespace: str, name: str) -> UserAuthorizer:
+        """Return the authorizer for a service account."""
 
 
-class _Known(Opaque):
-    """Values that can only be asked; two are equal if they ask the same."""
+class _AuthorizationValue(Opaque):
+    """The base class of this library's values, which are equal if their fields are."""
 
     __slots__ = ()
 
+    @override
     def equals(self, other: Value) -> bool:
         return bool(self == other)
 
 
 @record
-class Authorizer(_Known):
-    """Where questions begin."""
+class Authorizer(_AuthorizationValue):
+    """The value of the ``authorizer`` variable."""
 
     cel_type: ClassVar[Type] = AUTHORIZER
-    decider: UserAuthorizer
+    user: UserAuthorizer
 
 
 @record
-class PathCheck(_Known):
-    """A question about a path that is no resource."""
+class PathCheck(_AuthorizationValue):
+    """An authorization check for a non-resource path."""
 
     cel_type: ClassVar[Type] = PATH_CHECK
-    decider: UserAuthorizer
+    user: UserAuthorizer
     path: str
 
 
 @record
-class GroupCheck(_Known):
-    """A group, whose resource is still to be named."""
+class GroupCheck(_AuthorizationValue):
+    """An incomplete authorization check that has an API group but no resource yet."""
 
     cel_type: ClassVar[Type] = GROUP_CHECK
-    decider: UserAuthorizer
+    user: UserAuthorizer
     group: str
 
 
 @record
-class ResourceCheck(_Known):
-    """A question about a resource."""
+class ResourceCheck(_AuthorizationValue):
+    """An authorization check for a resource."""
 
     cel_type: ClassVar[Type] = RESOURCE_CHECK
-    decider: UserAuthorizer
+    user: UserAuthorizer
     group: str
     resource: str
     subresource: str = ""
@@ -97,40 +103,36 @@ class ResourceCheck(_Known):
 
 
 @record
-class Decision(_Known):
-    """The answer to a question."""
+class Decision(_AuthorizationValue):
+    """The CEL value that ``check`` returns."""
 
     cel_type: ClassVar[Type] = DECISION
-    answer: AuthorizationResult
+    result: AuthorizationResult
 
 
 def _path(authorizer: Authorizer, path: str) -> Value:
     if not path.strip():
-        msg = "path must not be empty"
-        raise EvaluationError(msg)
-    return PathCheck(authorizer.decider, path)
+        raise EvaluationError("path must not be empty")
+    return PathCheck(authorizer.user, path)
 
 
 def _service_account(authorizer: Authorizer, namespace: str, name: str) -> Value:
     if names.dns1123_subdomain(name):
-        msg = "Invalid service account name"
-        raise EvaluationError(msg)
+        raise EvaluationError("Invalid service account name")
     if names.dns1123_label(namespace):
-        msg = "Invalid service account namespace"
-        raise EvaluationError(msg)
-    return Authorizer(authorizer.decider.as_service_account(namespace, name))
+        raise EvaluationError("Invalid service account namespace")
+    return Authorizer(authorizer.user.as_service_account(namespace, name))
 
 
 def _resource(check: GroupCheck, resource: str) -> Value:
     if not resource.strip():
-        msg = "resource must not be empty"
-        raise EvaluationError(msg)
-    return ResourceCheck(check.decider, check.group, resource)
+        raise EvaluationError("resource must not be empty")
+    return ResourceCheck(check.user, check.group, resource)
 
 
-def _member(library: Library, name: str, id: str, code: Code, *types: Type, cost: Cost = CONSTANT) -> None:
-    """Declare a member; its result's type comes last."""
-    library.named(name).overloads.append(Overload(id, types[:-1], types[-1], member=True, cost=cost, code=code))
+def _member(library: Library, name: str, id: str, impl: Implementation, *types: Type, cost: Cost = CONSTANT) -> None:
+    """Declare a member function; ``types`` are the argument types followed by the result type."""
+    library.named(name).overloads.append(Overload(id, types[:-1], types[-1], member=True, cost=cost, impl=impl))
 
 
 _member(LIBRARY, "path", "authorizer_path", _path, AUTHORIZER, STRING, PATH_CHECK)
@@ -138,7 +140,7 @@ _member(
     LIBRARY,
     "group",
     "authorizer_group",
-    lambda asked, group: GroupCheck(asked.decider, group),
+    lambda value, group: GroupCheck(value.user, group),
     AUTHORIZER,
     STRING,
     GROUP_CHECK,
@@ -147,39 +149,43 @@ _member(
     LIBRARY, "serviceAccount", "authorizer_serviceaccount", _service_account, AUTHORIZER, STRING, STRING, AUTHORIZER
 )
 _member(LIBRARY, "resource", "groupcheck_resource", _resource, GROUP_CHECK, STRING, RESOURCE_CHECK)
-_PART: Final = (RESOURCE_CHECK, STRING, RESOURCE_CHECK)
+_SETTER: Final = (RESOURCE_CHECK, STRING, RESOURCE_CHECK)
 _member(
-    LIBRARY, "subresource", "resourcecheck_subresource", lambda check, value: replace(check, subresource=value), *_PART
+    LIBRARY,
+    "subresource",
+    "resourcecheck_subresource",
+    lambda check, value: replace(check, subresource=value),
+    *_SETTER,
 )
-_member(LIBRARY, "namespace", "resourcecheck_namespace", lambda check, value: replace(check, namespace=value), *_PART)
-_member(LIBRARY, "name", "resourcecheck_name", lambda check, value: replace(check, name=value), *_PART)
+_member(LIBRARY, "namespace", "resourcecheck_namespace", lambda check, value: replace(check, namespace=value), *_SETTER)
+_member(LIBRARY, "name", "resourcecheck_name", lambda check, value: replace(check, name=value), *_SETTER)
 _member(
     SELECTORS,
     "fieldSelector",
     "authorizer_fieldselector",
     lambda check, value: replace(check, field_selector=value),
-    *_PART,
+    *_SETTER,
 )
 _member(
     SELECTORS,
     "labelSelector",
     "authorizer_labelselector",
     lambda check, value: replace(check, label_selector=value),
-    *_PART,
+    *_SETTER,
 )
 
 
 def _check_path(check: PathCheck, verb: str) -> Value:
-    return Decision(check.decider.check_path(verb, check.path))
+    return Decision(check.user.check_path(verb, check.path))
 
 
 def _check_resource(check: ResourceCheck, verb: str) -> Value:
-    return Decision(check.decider.check_resource(verb, check))
+    return Decision(check.user.check_resource(verb, check))
 
 
-_member(LIBRARY, "check", "pathcheck_check", _check_path, PATH_CHECK, STRING, DECISION, cost=_CHECK)
-_member(LIBRARY, "check", "resourcecheck_check", _check_resource, RESOURCE_CHECK, STRING, DECISION, cost=_CHECK)
-_member(LIBRARY, "errored", "decision_errored", lambda decision: bool(decision.answer.error), DECISION, BOOL)
-_member(LIBRARY, "error", "decision_error", lambda decision: decision.answer.error, DECISION, STRING)
-_member(LIBRARY, "allowed", "decision_allowed", lambda decision: decision.answer.allowed, DECISION, BOOL)
-_member(LIBRARY, "reason", "decision_reason", lambda decision: decision.answer.reason, DECISION, STRING)
+_member(LIBRARY, "check", "pathcheck_check", _check_path, PATH_CHECK, STRING, DECISION, cost=_CHECK_COST)
+_member(LIBRARY, "check", "resourcecheck_check", _check_resource, RESOURCE_CHECK, STRING, DECISION, cost=_CHECK_COST)
+_member(LIBRARY, "errored", "decision_errored", lambda decision: bool(decision.result.error), DECISION, BOOL)
+_member(LIBRARY, "error", "decision_error", lambda decision: decision.result.error, DECISION, STRING)
+_member(LIBRARY, "allowed", "decision_allowed", lambda decision: decision.result.allowed, DECISION, BOOL)
+_member(LIBRARY, "reason", "decision_reason", lambda decision: decision.result.reason, DECISION, STRING)

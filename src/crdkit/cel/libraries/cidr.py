@@ -1,11 +1,11 @@
-"""Networks: ``cidr('10.0.0.0/8').containsIP('10.1.2.3')``."""
+"""The Kubernetes CIDR library: ``cidr('10.0.0.0/8').containsIP('10.1.2.3')``."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.cel.costs import Cost, Interval, Site, fixed, tenths, traversal
+from crdkit.cel.costs import CallSite, Cost, Interval, fixed, string_cost, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.libraries.addresses import CIDR, IP, Address, Network, parse_address, parse_network
@@ -17,47 +17,46 @@ LIBRARY: Final = Library("kubernetes.net.cidr")
 LIBRARY.types += (CIDR, IP)
 LIBRARY.equality(CIDR, fixed(1))
 
-_BYTES: Final = Interval(4, 16)
-"""An address is estimated to have so many bytes; the actual cost goes by those that the network's prefix reaches into."""
+_ADDRESS_BYTES: Final = Interval(4, 16)
+"""The estimated size of an address. The actual cost uses the bytes that the prefix covers."""
 
 
 def _comparison(size: int) -> int:
-    return tenths(2 * size)
+    return string_cost(2 * size)
 
 
 def _masked_comparison(size: int) -> int:
-    return _comparison(size) + tenths(size) + 1
+    return _comparison(size) + string_cost(size) + 1
 
 
-def _comparing(rule: object, *, parsed: bool) -> Cost:
-    """Comparing the network's bytes, after parsing the other argument if it is a text."""
+def _contains_cost(rule: object, *, parsed: bool) -> Cost:
+    """Return the cost of comparing with a network, plus that of parsing the argument if it is ``parsed``."""
     compared = _masked_comparison if rule is _masked_comparison else _comparison
-    bytes_cost = Interval(compared(_BYTES.low), compared(_BYTES.high))
+    bytes_cost = Interval(compared(_ADDRESS_BYTES.low), compared(_ADDRESS_BYTES.high))
 
-    def estimate(site: Site) -> Interval:
+    def estimate(site: CallSite) -> Interval:
         return bytes_cost.plus(site[1].size.scaled(0.1)) if parsed else bytes_cost
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:
-        return compared(size_of(arguments[0])) + (tenths(size_of(arguments[1])) if parsed else 0)
+        return compared(size_of(arguments[0])) + (string_cost(size_of(arguments[1])) if parsed else 0)
 
     return Cost(estimate, actual)
 
 
 @LIBRARY.function("cidr", (STRING,), CIDR, id="string_to_cidr", cost=traversal(0))
-def cidr(text: str) -> Network:
-    """Read an address and the length of its prefix; host bits are kept."""
+def cidr(string: str) -> Network:
+    """Parse a CIDR, keeping its host bits."""
     try:
-        return parse_network(text)
+        return parse_network(string)
     except AddressError as error:
-        msg = f"network address parse error during conversion from string: {error}"
-        raise EvaluationError(msg) from error
+        raise EvaluationError(f"network address parse error during conversion from string: {error}") from error
 
 
 @LIBRARY.function("isCIDR", (STRING,), BOOL, id="is_cidr", cost=traversal(0))
-def is_cidr(text: str) -> bool:
-    """Whether `cidr` reads it."""
+def is_cidr(string: str) -> bool:
+    """Return whether a string is a valid CIDR."""
     try:
-        parse_network(text)
+        parse_network(string)
     except AddressError:
         return False
     return True
@@ -70,19 +69,19 @@ def to_string(network: Network) -> str:
 
 
 @LIBRARY.member(
-    "containsIP", (CIDR, STRING), BOOL, id="cidr_contains_ip_string", cost=_comparing(_comparison, parsed=True)
+    "containsIP", (CIDR, STRING), BOOL, id="cidr_contains_ip_string", cost=_contains_cost(_comparison, parsed=True)
 )
-def contains_text(network: Network, text: str) -> bool:
-    """Whether an address is in the network. (For what is none, the real server says no more than that.)"""
+def contains_ip_string(network: Network, string: str) -> bool:
+    """Return whether a network contains an address. kube-apiserver hides the parse error for a bad one."""
     try:
-        return network.contains(parse_address(text))
+        return network.contains(parse_address(string))
     except AddressError as error:
         raise no_such_overload() from error
 
 
-LIBRARY.member("containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_comparing(_comparison, parsed=False))(
-    Network.contains
-)
+LIBRARY.member(
+    "containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_contains_cost(_comparison, parsed=False)
+)(Network.contains)
 
 
 @LIBRARY.member(
@@ -90,15 +89,15 @@ LIBRARY.member("containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_c
     (CIDR, STRING),
     BOOL,
     id="cidr_contains_cidr_string",
-    cost=_comparing(_masked_comparison, parsed=True),
+    cost=_contains_cost(_masked_comparison, parsed=True),
 )
-def contains_network_text(network: Network, text: str) -> bool:
-    """Whether all of another network is in it."""
-    return network.contains_network(cidr(text))
+def contains_cidr_string(network: Network, string: str) -> bool:
+    """Return whether a network contains all of another network."""
+    return network.contains_network(cidr(string))
 
 
 LIBRARY.member(
-    "containsCIDR", (CIDR, CIDR), BOOL, id="cidr_contains_cidr", cost=_comparing(_masked_comparison, parsed=False)
+    "containsCIDR", (CIDR, CIDR), BOOL, id="cidr_contains_cidr", cost=_contains_cost(_masked_comparison, parsed=False)
 )(Network.contains_network)
 
 

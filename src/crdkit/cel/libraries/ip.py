@@ -1,4 +1,4 @@
-"""IP addresses: ``ip('127.0.0.1').isLoopback()``."""
+"""The Kubernetes IP address library: ``ip('127.0.0.1').isLoopback()``."""
 
 from __future__ import annotations
 
@@ -17,28 +17,28 @@ LIBRARY.equality(IP, fixed(1))
 
 
 @LIBRARY.function("ip", (STRING,), IP, id="string_to_ip", cost=traversal(0))
-def ip(text: str) -> Address:
-    """Read an address without zone; IPv4 is not to be written as IPv6."""
+def ip(string: str) -> Address:
+    """Parse an IP address, rejecting zones and IPv4-mapped addresses."""
     try:
-        return parse_address(text)
+        return parse_address(string)
     except AddressError as error:
         raise EvaluationError(str(error)) from error
 
 
 @LIBRARY.function("isIP", (STRING,), BOOL, id="is_ip", cost=traversal(0))
-def is_ip(text: str) -> bool:
-    """Whether `ip` reads it."""
+def is_ip(string: str) -> bool:
+    """Return whether a string is a valid IP address."""
     try:
-        parse_address(text)
+        parse_address(string)
     except AddressError:
         return False
     return True
 
 
 @LIBRARY.function("ip.isCanonical", (STRING,), BOOL, id="ip_is_canonical", cost=traversal(0, 0.2))
-def is_canonical(text: str) -> bool:
-    """Whether an address is written as it prints: ``!ip.isCanonical('2001:DB8::1')``."""
-    return str(ip(text)) == text
+def is_canonical(string: str) -> bool:
+    """Return whether an address is in canonical form: ``!ip.isCanonical('2001:DB8::1')``."""
+    return str(ip(string)) == string
 
 
 @LIBRARY.function("string", (IP,), STRING, id="ip_to_string")

@@ -1,4 +1,4 @@
-"""Kubernetes' own functions on lists."""
+"""The Kubernetes list library: ``isSorted``, ``sum``, ``min``, ``max``, ``indexOf`` and ``lastIndexOf``."""
 
 from __future__ import annotations
 
@@ -7,10 +7,16 @@ from functools import reduce
 from itertools import pairwise
 from typing import Final
 
-from crdkit.cel.declarations import Code, Library
+from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.extensions.search_cost import SEARCHING
-from crdkit.cel.libraries.elements import COMPARABLE, COMPARABLE_TYPES, each, order, same
+from crdkit.cel.extensions.search_cost import SEARCH_COST
+from crdkit.cel.libraries.elements import (
+    COMPARABLE,
+    COMPARABLE_TYPES,
+    compare_or_tie,
+    elements_or_errors,
+    equal_or_false,
+)
 from crdkit.cel.stdlib.arithmetic import add
 from crdkit.cel.types import BOOL, INT, list_of, parameter
 from crdkit.cel.values import Duration, Uint, Value
@@ -30,52 +36,53 @@ def _comparable(values: Value) -> list[Value]:
 
 def _is_sorted(values: Value) -> bool:
     elements = _comparable(values)
-    return all(order(one, other) <= 0 for one, other in pairwise(elements))
+    return all(compare_or_tie(left, right) <= 0 for left, right in pairwise(elements))
 
 
-def _summing(zero: Value) -> Code:
-    def code(values: Value) -> Value:
+def _sum_from(zero: Value) -> Implementation:
+    def impl(values: Value) -> Value:
         return reduce(add, values, zero)
 
-    return code
+    return impl
 
 
-def _choosing(name: str, better: Callable[[int], bool]) -> Code:
-    """The element that none is better than; what has no order with it is passed over."""
+def _extremum(name: str, better: Callable[[int], bool]) -> Implementation:
+    """Return the implementation of ``min`` or ``max``, which skips elements that cannot be compared."""
 
-    def code(values: Value) -> Value:
+    def impl(values: Value) -> Value:
         elements = _comparable(values)
         if not elements:
-            msg = f"{name} called on empty list"
-            raise EvaluationError(msg)
-        return reduce(lambda best, element: element if better(order(element, best)) else best, elements)
+            raise EvaluationError(f"{name} called on empty list")
+        return reduce(lambda best, element: element if better(compare_or_tie(element, best)) else best, elements)
 
-    return code
+    return impl
 
 
 def _declare() -> None:
-    """One signature per type of elements: a list's first element tells which is meant."""
-    least, greatest = _choosing("min", lambda compared: compared < 0), _choosing("max", lambda compared: compared > 0)
+    """Declare one overload for each element type. At run time, the first element selects the overload."""
+    minimum, maximum = _extremum("min", lambda compared: compared < 0), _extremum("max", lambda compared: compared > 0)
     for name, type_ in COMPARABLE_TYPES.items():
         values = (list_of(type_),)
-        LIBRARY.member("isSorted", values, BOOL, id=f"list_{name}_is_sorted_bool", cost=SEARCHING)(_is_sorted)
-        LIBRARY.member("min", values, type_, id=f"list_{name}_min_{name}", cost=SEARCHING)(least)
-        LIBRARY.member("max", values, type_, id=f"list_{name}_max_{name}", cost=SEARCHING)(greatest)
+        LIBRARY.member("isSorted", values, BOOL, id=f"list_{name}_is_sorted_bool", cost=SEARCH_COST)(_is_sorted)
+        LIBRARY.member("min", values, type_, id=f"list_{name}_min_{name}", cost=SEARCH_COST)(minimum)
+        LIBRARY.member("max", values, type_, id=f"list_{name}_max_{name}", cost=SEARCH_COST)(maximum)
         if name in _ZEROS:
-            LIBRARY.member("sum", values, type_, id=f"list_{name}_sum_{name}", cost=SEARCHING)(_summing(_ZEROS[name]))
+            LIBRARY.member("sum", values, type_, id=f"list_{name}_sum_{name}", cost=SEARCH_COST)(
+                _sum_from(_ZEROS[name])
+            )
 
 
 _declare()
 
 
-@LIBRARY.member("indexOf", (list_of(_A), _A), INT, id="list_a_index_of_int", cost=SEARCHING)
-def index_of(values: Value, wanted: Value) -> int:
-    """Where an element is found first, or -1: ``[1, 2, 2].indexOf(2) == 1``."""
-    return next((index for index, value in enumerate(each(values)) if same(value, wanted)), -1)
+@LIBRARY.member("indexOf", (list_of(_A), _A), INT, id="list_a_index_of_int", cost=SEARCH_COST)
+def index_of(values: Value, target: Value) -> int:
+    """Return the index of the first equal element, or -1: ``[1, 2, 2].indexOf(2) == 1``."""
+    return next((index for index, value in enumerate(elements_or_errors(values)) if equal_or_false(value, target)), -1)
 
 
-@LIBRARY.member("lastIndexOf", (list_of(_A), _A), INT, id="list_a_last_index_of_int", cost=SEARCHING)
-def last_index_of(values: Value, wanted: Value) -> int:
-    """Where an element is found last, or -1: ``[1, 2, 2].lastIndexOf(2) == 2``."""
-    elements = list(each(values))
-    return next((index for index in range(len(elements) - 1, -1, -1) if same(elements[index], wanted)), -1)
+@LIBRARY.member("lastIndexOf", (list_of(_A), _A), INT, id="list_a_last_index_of_int", cost=SEARCH_COST)
+def last_index_of(values: Value, target: Value) -> int:
+    """Return the index of the last equal element, or -1: ``[1, 2, 2].lastIndexOf(2) == 2``."""
+    elements = list(elements_or_errors(values))
+    return next((index for index in range(len(elements) - 1, -1, -1) if equal_or_false(elements[index], target)), -1)

@@ -1,11 +1,13 @@
-"""Named formats: ``format.dns1123Label().validate('my-name')`` lists what is wrong, or is none."""
+"""The Kubernetes format library: ``format.dns1123Label().validate('my-name')``."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from typing import ClassVar, Final
 
-from crdkit.cel.costs import Cost, Interval, fixed, quarters, tenths
+from typing_extensions import override
+
+from crdkit.cel.costs import Cost, Interval, fixed, regex_cost, string_cost
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import STRING, Type, list_of, object_type, optional_of
@@ -24,7 +26,7 @@ Check = Callable[[str], list[str]]
 
 
 class NamedFormat(Opaque):
-    """A format. Checking is charged as if it matched a regular expression of ``pattern_size`` characters."""
+    """A named format. Validation costs as much as a regular expression of ``pattern_size`` characters."""
 
     __slots__ = ("check", "name", "pattern_size")
     cel_type: ClassVar[Type] = FORMAT
@@ -34,8 +36,8 @@ class NamedFormat(Opaque):
         self.check = check
         self.pattern_size = pattern_size
 
+    @override
     def equals(self, other: Value) -> bool:
-        """Whether both have the same name."""
         if not isinstance(other, NamedFormat):
             raise no_such_overload()
         return self.name == other.name
@@ -44,24 +46,24 @@ class NamedFormat(Opaque):
         return self.name
 
 
-_LONGEST_NAME: Final = 64
-_LONGEST_PATTERN: Final = 128
-LIBRARY.equality(FORMAT, Cost(lambda _: Interval(1, _LONGEST_NAME).scaled(0.1), fixed(1).actual))
+_MAX_NAME_SIZE: Final = 64
+_MAX_PATTERN_SIZE: Final = 128
+LIBRARY.equality(FORMAT, Cost(lambda _: Interval(1, _MAX_NAME_SIZE).scaled(0.1), fixed(1).actual))
 
 
 def _prefix(check: Check) -> Check:
-    """Of a name that another part is put behind: it may end in a dash."""
-    return lambda text: check(f"{text[:-2]}a" if len(text) > 1 and text.endswith("-") else text)
+    """Adapt a name check to name prefixes, which may end in a dash."""
+    return lambda string: check(f"{string[:-2]}a" if len(string) > 1 and string.endswith("-") else string)
 
 
-def _single(holds: Callable[[str], bool], otherwise: str) -> Check:
-    return lambda text: [] if holds(text) else [otherwise]
+def _from_predicate(is_valid: Callable[[str], bool], message: str) -> Check:
+    return lambda string: [] if is_valid(string) else [message]
 
 
 def _uri(*, strict_port: bool) -> Check:
-    def check(text: str) -> list[str]:
+    def check(string: str) -> list[str]:
         try:
-            net_url.parse_request_uri(text, strict_port=strict_port)
+            net_url.parse_request_uri(string, strict_port=strict_port)
         except net_url.UrlError as error:
             return [str(error)]
         return []
@@ -74,16 +76,16 @@ def _formats(kube: KubeVersion) -> dict[str, NamedFormat]:
         "dns1123Label": NamedFormat("DNS1123Label", names.dns1123_label, 30),
         "dns1123Subdomain": NamedFormat("DNS1123Subdomain", names.dns1123_subdomain, 60),
         "dns1035Label": NamedFormat("DNS1035Label", names.dns1035_label, 30),
-        "qualifiedName": NamedFormat("QualifiedName", lambda text: names.label_key(text, kube), 60),
+        "qualifiedName": NamedFormat("QualifiedName", lambda string: names.label_key(string, kube), 60),
         "dns1123LabelPrefix": NamedFormat("DNS1123LabelPrefix", _prefix(names.dns1123_label), 30),
         "dns1123SubdomainPrefix": NamedFormat("DNS1123SubdomainPrefix", _prefix(names.dns1123_subdomain), 60),
         "dns1035LabelPrefix": NamedFormat("DNS1035LabelPrefix", _prefix(names.dns1035_label), 30),
-        "labelValue": NamedFormat("LabelValue", lambda text: names.label_value(text, kube), 40),
+        "labelValue": NamedFormat("LabelValue", lambda string: names.label_value(string, kube), 40),
         "uri": NamedFormat("URI", _uri(strict_port=kube.has(Feature.STRICT_URL_PORTS)), 1103),
-        "uuid": NamedFormat("uuid", _single(strfmt.is_uuid, "does not match the UUID format"), 70),
-        "byte": NamedFormat("byte", _single(strfmt.is_base64, "invalid base64"), 84),
-        "date": NamedFormat("date", _single(strfmt.is_date, "invalid date"), 71),
-        "datetime": NamedFormat("datetime", _single(strfmt.is_date_time, "invalid datetime"), 71),
+        "uuid": NamedFormat("uuid", _from_predicate(strfmt.is_uuid, "does not match the UUID format"), 70),
+        "byte": NamedFormat("byte", _from_predicate(strfmt.is_base64, "invalid base64"), 84),
+        "date": NamedFormat("date", _from_predicate(strfmt.is_date, "invalid date"), 71),
+        "datetime": NamedFormat("datetime", _from_predicate(strfmt.is_date_time, "invalid datetime"), 71),
     }
 
 
@@ -107,10 +109,10 @@ _declare(LIBRARY, _formats(V1_36))
 _declare(BEFORE_1_34, _formats(V1_33))
 
 
-def _validating(arguments: Sequence[Value], _result: Value) -> int:
+def _validate_cost(arguments: Sequence[Value], _result: Value) -> int:
     if not isinstance(arguments[0], NamedFormat):
         return 1
-    return tenths(size_of(arguments[1]) + 1) * quarters(arguments[0].pattern_size)
+    return string_cost(size_of(arguments[1]) + 1) * regex_cost(arguments[0].pattern_size)
 
 
 @LIBRARY.member(
@@ -118,9 +120,9 @@ def _validating(arguments: Sequence[Value], _result: Value) -> int:
     (FORMAT, STRING),
     optional_of(list_of(STRING)),
     id="format-validate",
-    cost=Cost(lambda site: site[1].size.scaled(0.1).scaled(_LONGEST_PATTERN * 0.25), _validating),
+    cost=Cost(lambda site: site[1].size.scaled(0.1).scaled(_MAX_PATTERN_SIZE * 0.25), _validate_cost),
 )
-def validate(named: NamedFormat, text: str) -> Optional:
-    """What is wrong with a text; none if nothing is."""
-    found = named.check(text)
+def validate(named: NamedFormat, string: str) -> Optional:
+    """Return an optional list of error messages, which is empty if the string is valid."""
+    found = named.check(string)
     return Optional(found) if found else NONE

@@ -1,11 +1,11 @@
-"""``find`` and ``findAll``: what in a text matches a pattern of RE2."""
+"""The Kubernetes regex library: ``find`` and ``findAll``."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from crdkit.cel.costs import Cost, Interval, Site, by_sizes, quarters, tenths
-from crdkit.cel.declarations import Code, Library
+from crdkit.cel.costs import CallSite, Cost, Interval, by_sizes, regex_cost, string_cost
+from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.stdlib.patterns import Pattern, compile_pattern
 from crdkit.cel.types import INT, STRING, list_of
@@ -13,62 +13,63 @@ from crdkit.cel.values import StringList, Value
 
 LIBRARY: Final = Library("kubernetes.regex")
 
-_SEARCH: Final[Cost] = by_sizes(lambda text, pattern, *_: tenths(text + 1) * quarters(pattern))
+_COST: Final[Cost] = by_sizes(lambda string, pattern, *_: string_cost(string + 1) * regex_cost(pattern))
 
 
-def _found(site: Site) -> Interval:
+def _result_size(site: CallSite) -> Interval:
     return Interval(0, site[0].size.high)
 
 
-def _compiled(pattern: str) -> Pattern:
+def _compile(pattern: str) -> Pattern:
     try:
         return compile_pattern(pattern)
     except EvaluationError as error:
-        msg = f"Illegal regex: {error}"
-        raise EvaluationError(msg) from error
+        raise EvaluationError(f"Illegal regex: {error}") from error
 
 
-@LIBRARY.member("find", (STRING, STRING), STRING, id="string_find_string", cost=_SEARCH, size=_found)
-def find(text: str, pattern: str) -> str:
-    """The first match, or nothing: ``'abc 123'.find('[0-9]+') == '123'``."""
-    return _compiled(pattern).find(text)
-
-
-@LIBRARY.member("findAll", (STRING, STRING), list_of(STRING), id="string_find_all_string", cost=_SEARCH, size=_found)
-def find_all(text: str, pattern: str) -> list[str]:
-    """All matches that do not overlap: ``'1 and 2'.findAll('[0-9]') == ['1', '2']``."""
-    return StringList(_compiled(pattern).find_all(text))
+@LIBRARY.member("find", (STRING, STRING), STRING, id="string_find_string", cost=_COST, size=_result_size)
+def find(string: str, pattern: str) -> str:
+    """Return the first match, or an empty string: ``'abc 123'.find('[0-9]+') == '123'``."""
+    return _compile(pattern).find(string)
 
 
 @LIBRARY.member(
-    "findAll", (STRING, STRING, INT), list_of(STRING), id="string_find_all_string_int", cost=_SEARCH, size=_found
+    "findAll", (STRING, STRING), list_of(STRING), id="string_find_all_string", cost=_COST, size=_result_size
 )
-def find_all_limited(text: str, pattern: str, limit: int) -> list[str]:
-    """As many of them as are wanted; all if the limit is negative."""
-    return StringList(_compiled(pattern).find_all(text, limit))
+def find_all(string: str, pattern: str) -> list[str]:
+    """All matches that do not overlap: ``'1 and 2'.findAll('[0-9]') == ['1', '2']``."""
+    return StringList(_compile(pattern).find_all(string))
 
 
-@LIBRARY.prepared("find", 1)
-def prepare_find(pattern: str) -> Code:
-    """A search for a pattern that is known; it looks at the kinds of its arguments itself."""
+@LIBRARY.member(
+    "findAll", (STRING, STRING, INT), list_of(STRING), id="string_find_all_string_int", cost=_COST, size=_result_size
+)
+def find_all(string: str, pattern: str, limit: int) -> list[str]:
+    """Return up to ``limit`` non-overlapping matches, or all of them if it is negative."""
+    return StringList(_compile(pattern).find_all(string, limit))
+
+
+@LIBRARY.precompiler("find", 1)
+def precompile_find(pattern: str) -> Implementation:
+    """Return the implementation of ``find`` for a constant pattern."""
     search = compile_pattern(pattern).find
 
-    def code(text: Value) -> str:
-        if text.__class__ is not str:
+    def impl(string: Value) -> str:
+        if string.__class__ is not str:
             raise no_such_overload()
-        return search(text)
+        return search(string)
 
-    return code
+    return impl
 
 
-@LIBRARY.prepared("findAll", 1)
-def prepare_find_all(pattern: str) -> Code:
-    """Likewise."""
+@LIBRARY.precompiler("findAll", 1)
+def precompile_find_all(pattern: str) -> Implementation:
+    """Return the implementation of ``findAll`` for a constant pattern."""
     search = compile_pattern(pattern).find_all
 
-    def code(text: Value, limit: Value = -1) -> list[str]:
-        if text.__class__ is not str or limit.__class__ is not int:
+    def impl(string: Value, limit: Value = -1) -> list[str]:
+        if string.__class__ is not str or limit.__class__ is not int:
             raise no_such_overload()
-        return StringList(search(text, limit))
+        return StringList(search(string, limit))
 
-    return code
+    return impl

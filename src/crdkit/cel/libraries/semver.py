@@ -1,4 +1,4 @@
-"""Semantic versions: ``semver('1.2.3').isLessThan(semver('1.10.0'))``."""
+"""The Kubernetes semver library: ``semver('1.2.3').isLessThan(semver('1.10.0'))``."""
 
 from __future__ import annotations
 
@@ -15,38 +15,38 @@ LIBRARY.equality(SEMVER, fixed(1))
 
 
 @LIBRARY.function("semver", (STRING,), SEMVER, id="string_to_semver", cost=traversal(0))
-def semver(text: str) -> Semver:
+def semver(string: str) -> Semver:
     """Read a version."""
-    return semver_normalized(text, normalize=False)
+    return semver(string, normalize=False)
 
 
 @LIBRARY.function("semver", (STRING, BOOL), SEMVER, id="string_bool_to_semver", cost=traversal(0))
-def semver_normalized(text: str, normalize: bool) -> Semver:
-    """Read a version, or what can be made one: ``semver('v1.02', true) == semver('1.2.0')``."""
+def semver(string: str, normalize: bool) -> Semver:
+    """Parse a version, optionally normalizing it first: ``semver('v1.02', true) == semver('1.2.0')``."""
     try:
-        return parse_normalized(text) if normalize else parse(text)
+        return parse_normalized(string) if normalize else parse(string)
     except SemverError as error:
         raise EvaluationError(str(error)) from error
 
 
 @LIBRARY.function("isSemver", (STRING,), BOOL, id="is_semver_string", cost=traversal(0))
-def is_semver(text: str) -> bool:
+def is_semver(string: str) -> bool:
     """Whether `semver` reads it."""
-    return is_semver_normalized(text, normalize=False)
+    return is_semver(string, normalize=False)
 
 
 @LIBRARY.function("isSemver", (STRING, BOOL), BOOL, id="is_semver_string_bool", cost=traversal(0))
-def is_semver_normalized(text: str, normalize: bool) -> bool:
-    """Whether `semver_normalized` reads it."""
+def is_semver(string: str, normalize: bool) -> bool:
+    """Return whether a string is a valid version, optionally after normalizing it."""
     try:
-        semver_normalized(text, normalize)
+        semver(string, normalize)
     except EvaluationError:
         return False
     return True
 
 
 def _signed(number: int) -> int:
-    """The real server keeps 64 bits without a sign, and shows them with one."""
+    """Reinterpret a uint64 as an int64, as kube-apiserver does."""
     return number - 2**64 if number >= 2**63 else number
 
 
@@ -72,12 +72,12 @@ LIBRARY.member("compareTo", (SEMVER, SEMVER), INT, id="semver_compare_to")(Semve
 
 
 @LIBRARY.member("isGreaterThan", (SEMVER, SEMVER), BOOL, id="semver_is_greater_than")
-def is_greater(one: Semver, other: Semver) -> bool:
-    """``semver('1.0.0').isGreaterThan(semver('1.0.0-rc.1'))``."""
-    return one.compare(other) > 0
+def is_greater(left: Semver, right: Semver) -> bool:
+    """Return whether the left version has higher precedence than the right."""
+    return left.compare(right) > 0
 
 
 @LIBRARY.member("isLessThan", (SEMVER, SEMVER), BOOL, id="semver_is_less_than")
-def is_less(one: Semver, other: Semver) -> bool:
-    """``semver('1.0.0-rc.1').isLessThan(semver('1.0.0'))``."""
-    return one.compare(other) < 0
+def is_less(left: Semver, right: Semver) -> bool:
+    """Return whether the left version has lower precedence than the right."""
+    return left.compare(right) < 0

@@ -1,9 +1,11 @@
-"""Semantic versions as github.com/blang/semver reads, orders and writes them."""
+"""Semantic versions, parsed and ordered like github.com/blang/semver, which Kubernetes uses."""
 
 from __future__ import annotations
 
 import re
 from typing import ClassVar, Final, TypeAlias
+
+from typing_extensions import override
 
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, object_type
@@ -13,7 +15,7 @@ from crdkit.gocompat.fmt import quote
 SEMVER: Final = object_type("kubernetes.Semver")
 
 Identifier: TypeAlias = tuple[bool, int, str]
-"""A part of a pre-release as it is ordered: whether it is a word, its number, its word."""
+"""The sort key of a pre-release identifier: whether it is alphanumeric, its number and its string."""
 
 _MAX_UINT: Final = 2**64 - 1
 _UINT_DIGITS: Final = 20
@@ -22,11 +24,11 @@ _is_identifier: Final = re.compile("[0-9A-Za-z-]*").fullmatch
 
 
 class SemverError(ValueError):
-    """A text is no version; ``str`` is the real server's text."""
+    """A string is not a semantic version; ``str()`` is kube-apiserver's message."""
 
 
 class Semver(Opaque):
-    """``major.minor.patch-pre.release+build``; the build is kept but of no account."""
+    """A version ``major.minor.patch-pre.release+build``. Comparisons ignore the build metadata."""
 
     __slots__ = ("build", "numbers", "pre")
     cel_type: ClassVar[Type] = SEMVER
@@ -36,101 +38,89 @@ class Semver(Opaque):
         self.pre = pre
         self.build = build
 
+    @override
     def equals(self, other: Value) -> bool:
-        """Whether neither comes before the other."""
         if not isinstance(other, Semver):
             raise no_such_overload()
         return self.compare(other) == 0
 
     def compare(self, other: Semver) -> int:
-        """-1, 0 or 1; a pre-release comes before its release."""
-        one, two = (self.numbers, not self.pre, self.pre), (other.numbers, not other.pre, other.pre)
-        return (one > two) - (one < two)
+        """Return -1, 0 or 1 by version precedence; a pre-release precedes its release."""
+        left, right = (self.numbers, not self.pre, self.pre), (other.numbers, not other.pre, other.pre)
+        return (left > right) - (left < right)
 
     def __str__(self) -> str:
-        text = ".".join(map(str, self.numbers))
+        string = ".".join(map(str, self.numbers))
         if self.pre:
-            text += "-" + ".".join(word if is_word else str(number) for is_word, number, word in self.pre)
-        return f"{text}+{self.build}" if self.build else text
+            string += "-" + ".".join(word if is_word else str(number) for is_word, number, word in self.pre)
+        return f"{string}+{self.build}" if self.build else string
 
 
-def parse(text: str) -> Semver:
-    """Read a version. Raises `SemverError`."""
-    if not text:
-        msg = "Version string empty"
-        raise SemverError(msg)
-    parts = text.split(".", 2)
+def parse(string: str) -> Semver:
+    """Parse a semantic version. Raises `SemverError`."""
+    if not string:
+        raise SemverError("Version string empty")
+    parts = string.split(".", 2)
     if len(parts) != 3:
-        msg = "No Major.Minor.Patch elements found"
-        raise SemverError(msg)
-    major, minor = _number("Major", parts[0]), _number("Minor", parts[1])
+        raise SemverError("No Major.Minor.Patch elements found")
+    major, minor = _parse_number("Major", parts[0]), _parse_number("Minor", parts[1])
     rest, plus, build = parts[2].partition("+")
     patch, dash, pre = rest.partition("-")
-    numbers = major, minor, _number("Patch", patch)
-    identifiers = tuple(map(_identifier, pre.split("."))) if dash else ()
+    numbers = major, minor, _parse_number("Patch", patch)
+    identifiers = tuple(map(_parse_identifier, pre.split("."))) if dash else ()
     if plus:
         _check_build(build)
     return Semver(numbers, identifiers, build)
 
 
-def _number(name: str, digits: str) -> int:
+def _parse_number(name: str, digits: str) -> int:
     if not _is_number(digits):
-        msg = f"Invalid character(s) found in {name.lower()} number {quote(digits)}"
-        raise SemverError(msg)
+        raise SemverError(f"Invalid character(s) found in {name.lower()} number {quote(digits)}")
     if len(digits) > 1 and digits[0] == "0":
-        msg = f"{name} number must not contain leading zeroes {quote(digits)}"
-        raise SemverError(msg)
-    return _unsigned(digits)
+        raise SemverError(f"{name} number must not contain leading zeroes {quote(digits)}")
+    return _parse_uint(digits)
 
 
-def _unsigned(digits: str) -> int:
-    """strconv.ParseUint of digits."""
+def _parse_uint(digits: str) -> int:
+    """Parse decimal digits with the error messages of Go's strconv.ParseUint."""
     if not digits:
-        msg = 'strconv.ParseUint: parsing "": invalid syntax'
-        raise SemverError(msg)
+        raise SemverError('strconv.ParseUint: parsing "": invalid syntax')
     if len(digits) > _UINT_DIGITS or int(digits) > _MAX_UINT:
-        msg = f"strconv.ParseUint: parsing {quote(digits)}: value out of range"
-        raise SemverError(msg)
+        raise SemverError(f"strconv.ParseUint: parsing {quote(digits)}: value out of range")
     return int(digits)
 
 
-def _identifier(text: str) -> Identifier:
-    if not text:
-        msg = "Prerelease is empty"
-        raise SemverError(msg)
-    if _is_number(text):
-        if len(text) > 1 and text[0] == "0":
-            msg = f"Numeric PreRelease version must not contain leading zeroes {quote(text)}"
-            raise SemverError(msg)
-        return False, _unsigned(text), ""
-    if not _is_identifier(text):
-        msg = f"Invalid character(s) found in prerelease {quote(text)}"
-        raise SemverError(msg)
-    return True, 0, text
+def _parse_identifier(string: str) -> Identifier:
+    if not string:
+        raise SemverError("Prerelease is empty")
+    if _is_number(string):
+        if len(string) > 1 and string[0] == "0":
+            raise SemverError(f"Numeric PreRelease version must not contain leading zeroes {quote(string)}")
+        return False, _parse_uint(string), ""
+    if not _is_identifier(string):
+        raise SemverError(f"Invalid character(s) found in prerelease {quote(string)}")
+    return True, 0, string
 
 
 def _check_build(build: str) -> None:
     for part in build.split("."):
         if not part:
-            msg = "Build meta data is empty"
-            raise SemverError(msg)
+            raise SemverError("Build meta data is empty")
         if not _is_identifier(part):
-            msg = f"Invalid character(s) found in build meta data {quote(part)}"
-            raise SemverError(msg)
+            raise SemverError(f"Invalid character(s) found in build meta data {quote(part)}")
 
 
-def parse_normalized(text: str) -> Semver:
-    """Read a version that may have a ``v`` in front, too few numbers, or zeros in front of them. Raises `SemverError`."""
-    parts = [_without_zeros(part) for part in text.removeprefix("v").split(".", 2)]
+def parse_normalized(string: str) -> Semver:
+    """Parse a version, allowing a ``v`` prefix, missing numbers and leading zeros. Raises `SemverError`."""
+    parts = [_strip_leading_zeros(part) for part in string.removeprefix("v").split(".", 2)]
     if len(parts) < 3:
         if "+" in parts[-1] or "-" in parts[-1]:
-            msg = "short version cannot contain PreRelease/Build meta data"
-            raise SemverError(msg)
+            raise SemverError("short version cannot contain PreRelease/Build meta data")
         parts += ["0"] * (3 - len(parts))
     return parse(".".join(parts))
 
 
-def _without_zeros(part: str) -> str:
+def _strip_leading_zeros(part: str) -> str:
     if len(part.encode(errors="replace")) <= 1:
         return part
     stripped = part.lstrip("0")

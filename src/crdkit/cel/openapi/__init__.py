@@ -1,4 +1,4 @@
-"""OpenAPI schemas as types, and JSON that fits them as values of the language.
+"""Maps structural OpenAPI schemas to CEL types, and the JSON that they describe to CEL values.
 
-The schemas are structural: plain JSON objects, as a definition carries them.
+See https://kubernetes.io/docs/reference/using-api/cel/#type-system-integration.
 """

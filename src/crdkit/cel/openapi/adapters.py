@@ -1,22 +1,27 @@
-"""JSON under a schema as values: each part becomes a value when it is looked at, and fails there if it does not fit."""
+"""Converts JSON to CEL values according to a schema.
+
+Conversion is lazy: a nested value that does not match its schema only causes an error when it is accessed.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any, Final
 
+from typing_extensions import override
+
 from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.openapi.escaping import escape, unescape
-from crdkit.cel.openapi.formats import read_bytes, read_date, read_date_time, read_duration
-from crdkit.cel.openapi.lists import Adapter, DataList, MapList, SetList
-from crdkit.cel.openapi.unstructured import Data, Preserved, same
+from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
+from crdkit.cel.openapi.lists import Adapter, MapList, SetList, UnstructuredList
+from crdkit.cel.openapi.unstructured import PreservedUnknown, Unstructured, same
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 
-_FORMATS: Final = {"byte": read_bytes, "date": read_date, "date-time": read_date_time, "duration": read_duration}
+_FORMATS: Final = {"byte": adapt_bytes, "date": adapt_date, "date-time": adapt_date_time, "duration": adapt_duration}
 _GO_TYPES: Final = {
     bool: "bool", int: "int64", float: "float64", str: "string", dict: "map[string]interface {}", list: "[]interface {}",
 }  # fmt: skip
@@ -24,50 +29,60 @@ _STRING: Final[JsonObject] = {"type": "string"}
 
 
 def with_resource_fields(schema: JsonObject) -> JsonObject:
-    """The schema of a resource: with kind, apiVersion and what rules may see of metadata, unless all are declared."""
+    """Return the schema with ``kind``, ``apiVersion``, ``metadata.name`` and ``generateName`` declared."""
     properties = schema.get("properties") or {}
     metadata = (properties.get("metadata") or {}).get("properties") or {}
-    wanted = [properties.get("kind"), properties.get("apiVersion"), metadata.get("name"), metadata.get("generateName")]
-    if all(part and part.get("type") == "string" for part in wanted) and properties["metadata"].get("type") == "object":
+    required = [
+        properties.get("kind"),
+        properties.get("apiVersion"),
+        metadata.get("name"),
+        metadata.get("generateName"),
+    ]
+    if (
+        all(part and part.get("type") == "string" for part in required)
+        and properties["metadata"].get("type") == "object"
+    ):
         return schema
-    plain = {"type": "object", "properties": {"name": _STRING, "generateName": _STRING}}
-    return {**schema, "properties": {**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": plain}}
+    minimal_metadata = {"type": "object", "properties": {"name": _STRING, "generateName": _STRING}}
+    return {
+        **schema,
+        "properties": {**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": minimal_metadata},
+    }
 
 
 def value_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
-    """What makes values of the JSON that a schema describes, as a server of that version sees them."""
-    read = _reader(schema, kube)
+    """Return a function that converts JSON of the given schema to a CEL value."""
+    adapt = _non_null_adapter(schema, kube)
     nullable = bool(schema.get("nullable"))
 
-    def read_or_null(raw: Json) -> Value:
+    def adapt_nullable(raw: Json) -> Value:
         if raw is not None:
-            return read(raw)
+            return adapt(raw)
         if nullable:
             return None
-        msg = "invalid data, got null for schema with nullable=false"
-        raise EvaluationError(msg)
+        raise EvaluationError("invalid data, got null for schema with nullable=false")
 
-    return read_or_null
+    return adapt_nullable
 
 
-def _reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
+def _non_null_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     if schema.get("x-kubernetes-int-or-string"):
-        return _read_int_or_string
+        return _adapt_int_or_string
     match schema.get("type"):
         case "object":
-            return _object_reader(schema, kube)
+            return _object_adapter(schema, kube)
         case "array":
-            return _array_reader(schema, kube)
+            return _array_adapter(schema, kube)
         case "string":
-            return _string_reader(schema.get("format"))
+            return _string_adapter(schema.get("format"))
         case "number":
-            return _read_number
+            return _adapt_number
         case "integer":
             return _read_integer
         case "boolean":
             return _read_boolean
         case _:
-            return Preserved if schema.get("x-kubernetes-preserve-unknown-fields") else _untyped
+            return PreservedUnknown if schema.get("x-kubernetes-preserve-unknown-fields") else _untyped
 
 
 def _untyped(_raw: Json) -> Value:
@@ -80,102 +95,94 @@ def _go_type(raw: Json) -> str:
     return _GO_TYPES.get(raw.__class__, "<nil>")
 
 
-def _read_int_or_string(raw: Json) -> Value:
+def _adapt_int_or_string(raw: Json) -> Value:
     if raw.__class__ is str or raw.__class__ is int:
         return raw
-    msg = "invalid data, expected XIntOrString value to be either a string or integer"
-    raise EvaluationError(msg)
+    raise EvaluationError("invalid data, expected XIntOrString value to be either a string or integer")
 
 
-def _read_number(raw: Json) -> Value:
+def _adapt_number(raw: Json) -> Value:
     if raw.__class__ is float:
         return raw
     if raw.__class__ is int:
         return float(raw)
-    msg = f"invalid data, expected float, got {_go_type(raw)}"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"invalid data, expected float, got {_go_type(raw)}")
 
 
 def _read_integer(raw: Json) -> Value:
     if raw.__class__ is int:
         return raw
-    msg = f"invalid data, expected int, got {_go_type(raw)}"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"invalid data, expected int, got {_go_type(raw)}")
 
 
 def _read_boolean(raw: Json) -> Value:
     if raw.__class__ is bool:
         return raw
-    msg = f"invalid data, expected bool, got {_go_type(raw)}"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"invalid data, expected bool, got {_go_type(raw)}")
 
 
-def _read_string(raw: Json) -> Value:
+def _adapt_string(raw: Json) -> Value:
     if raw.__class__ is str:
         return raw
-    msg = f"invalid data, expected string, got {_go_type(raw)}"
-    raise EvaluationError(msg)
+    raise EvaluationError(f"invalid data, expected string, got {_go_type(raw)}")
 
 
-def _string_reader(name: Any) -> Adapter:
+def _string_adapter(name: Any) -> Adapter:
     convert = _FORMATS.get(name)
     if convert is None:
-        return _read_string
-    return lambda raw: convert(_read_string(raw))
+        return _adapt_string
+    return lambda raw: convert(_adapt_string(raw))
 
 
-def _array_reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
+def _array_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     items = schema.get("items")
     if not isinstance(items, dict):
         return _without_items
-    shape, read = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
-    if shape == "map":
+    fields, adapt = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
+    if fields == "map":
         keys = [escape(key) or key for key in schema.get("x-kubernetes-list-map-keys") or ()]
-        return lambda raw: MapList(_array(raw), read, keys)
-    kind = SetList if shape == "set" else DataList
-    return lambda raw: kind(_array(raw), read)
+        return lambda raw: MapList(_expect_array(raw), adapt, keys)
+    kind = SetList if fields == "set" else UnstructuredList
+    return lambda raw: kind(_expect_array(raw), adapt)
 
 
 def _without_items(raw: Json) -> Value:
-    _array(raw)
-    msg = "invalid array type, expected Items with a non-empty Schema"
-    raise EvaluationError(msg)
+    _expect_array(raw)
+    raise EvaluationError("invalid array type, expected Items with a non-empty Schema")
 
 
-def _array(raw: Json) -> list[Json]:
+def _expect_array(raw: Json) -> list[Json]:
     if raw.__class__ is list:
         return raw
-    msg = "invalid data, expected an array for the provided schema with type=array"
-    raise EvaluationError(msg)
+    raise EvaluationError("invalid data, expected an array for the provided schema with type=array")
 
 
-def _mapping(raw: Json) -> JsonObject:
+def _expect_object(raw: Json) -> JsonObject:
     if raw.__class__ is dict:
         return raw
-    msg = "invalid data, expected a map for the provided schema with type=object"
-    raise EvaluationError(msg)
+    raise EvaluationError("invalid data, expected a map for the provided schema with type=object")
 
 
-def _object_reader(schema: JsonObject, kube: KubeVersion) -> Adapter:
+def _object_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     if schema.get("x-kubernetes-embedded-resource"):
         schema = with_resource_fields(schema)
     properties, values = schema.get("properties"), schema.get("additionalProperties")
     if properties or not isinstance(values, dict):
-        shape = Shape(properties or {}, kube)
-        return lambda raw: DataObject(_mapping(raw), shape)
-    read = value_adapter(values, kube)
-    return lambda raw: DataMap(_mapping(raw), read)
+        fields = _Fields(properties or {}, kube)
+        return lambda raw: UnstructuredObject(_expect_object(raw), fields)
+    adapt = value_adapter(values, kube)
+    return lambda raw: UnstructuredMap(_expect_object(raw), adapt)
 
 
-class DataMap(MapValue, Data):
-    """An object with additional properties."""
+class UnstructuredMap(MapValue, Unstructured):
+    """A CEL map backed by a JSON object whose schema has ``additionalProperties``."""
 
-    __slots__ = ("read",)
+    __slots__ = ("adapt",)
     raw: JsonObject
 
-    def __init__(self, raw: JsonObject, read: Adapter) -> None:
+    def __init__(self, raw: JsonObject, adapt: Adapter) -> None:
         self.raw = raw
-        self.read = read
+        self.adapt = adapt
 
     def __len__(self) -> int:
         return len(self.raw)
@@ -183,27 +190,27 @@ class DataMap(MapValue, Data):
     def __iter__(self) -> Iterator[Value]:
         return iter(self.raw)
 
+    @override
     def find(self, key: Value) -> Value:
-        """The value under a key, which must be a string."""
         if key.__class__ is not str:
             raise no_such_overload()
         raw = self.raw.get(key, MISSING)
-        return MISSING if raw is MISSING else self.read(raw)
+        return MISSING if raw is MISSING else self.adapt(raw)
 
     def equals(self, other: Value) -> bool | None:
-        """Entry by entry; what cannot be compared is an error."""
+        """Compare entry by entry. Unlike for CEL's own maps, a failed comparison is an error."""
         if not isinstance(other, MAPS):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
         for key, raw in self.raw.items():
             found = find(other, key)
-            if found is MISSING or not equal(self.read(raw), found):
+            if found is MISSING or not equal(self.adapt(raw), found):
                 return False
         return True
 
 
-class Shape:
+class _Fields:
     """The properties of an object: by name how each is read, and by identifier which one it means."""
 
     __slots__ = ("_kube", "_schemas", "fields", "nulls_differ", "readers")
@@ -221,12 +228,12 @@ class Shape:
     def __bool__(self) -> bool:
         return bool(self._schemas)
 
-    def read(self, name: str) -> Adapter:
+    def adapt(self, name: str) -> Adapter:
         """How a property is read."""
-        read = self.readers.get(name)
-        if read is None:
-            read = self.readers[name] = value_adapter(self._schemas[name], self._kube)
-        return read
+        adapt = self.readers.get(name)
+        if adapt is None:
+            adapt = self.readers[name] = value_adapter(self._schemas[name], self._kube)
+        return adapt
 
     def field(self, identifier: str) -> tuple[str, Adapter] | None:
         """The property that an identifier means, and how it is read."""
@@ -235,34 +242,34 @@ class Shape:
             name = unescape(identifier) if self._schemas else None
             if name is None or name not in self._schemas:
                 return None
-            found = self.fields[identifier] = (name, self.read(name))
+            found = self.fields[identifier] = (name, self.adapt(name))
         return found
 
 
-class DataObject(MapValue, Data):
-    """An object with properties. One that is null counts as absent."""
+class UnstructuredObject(MapValue, Unstructured):
+    """A CEL object backed by a JSON object whose schema has ``properties``. Null fields count as absent."""
 
-    __slots__ = ("shape",)
+    __slots__ = ("fields",)
     raw: JsonObject
 
-    def __init__(self, raw: JsonObject, shape: Shape) -> None:
+    def __init__(self, raw: JsonObject, fields: _Fields) -> None:
         self.raw = raw
-        self.shape = shape
+        self.fields = fields
 
     def __len__(self) -> int:
         return len(self.raw)
 
     def __iter__(self) -> Iterator[Value]:
-        # The real server counts properties that the schema does not know, but leaves their keys empty.
-        shape = self.shape
-        known = [escape(name) or name for name in self.raw if name in shape]
+        # kube-apiserver counts unknown fields but leaves their keys nil.
+        fields = self.fields
+        known = [escape(name) or name for name in self.raw if name in fields]
         return iter([*known, *([None] * (len(self.raw) - len(known)))])
 
+    @override
     def find(self, key: Value) -> Value:
-        """The value of a property, named by its identifier."""
         if key.__class__ is not str:
             raise no_such_overload()
-        field = self.shape.field(key)
+        field = self.fields.field(key)
         if field is None:
             return MISSING
         raw = self.raw.get(field[0])
@@ -271,17 +278,17 @@ class DataObject(MapValue, Data):
     def property(self, name: str) -> Value:
         """The value of a property by the name that the schema has for it."""
         raw = self.raw.get(name)
-        return MISSING if raw is None else self.shape.read(name)(raw)
+        return MISSING if raw is None else self.fields.adapt(name)(raw)
 
     def equals(self, other: Value) -> bool | None:
-        """Property by property of this object; what the schema does not know counts only where both have it."""
+        """Compare field by field. Fields unknown to the schema are compared only if both objects have them."""
         if not isinstance(other, MAPS):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
         for name, raw in self.raw.items():
-            if name not in self.shape:
-                if not isinstance(other, DataObject):
+            if name not in self.fields:
+                if not isinstance(other, UnstructuredObject):
                     raise no_such_overload()
                 if name in other.raw and not same(raw, other.raw[name]):
                     return False
@@ -290,8 +297,8 @@ class DataObject(MapValue, Data):
         return True
 
     def _same_property(self, name: str, other: Value) -> bool:
-        # The real server looks properties up by their names here, where it takes identifiers: an escaped one is not found.
-        mine, theirs = self.find(name), find(other, name)
-        if mine is MISSING or theirs is MISSING:
-            return mine is theirs and not self.shape.nulls_differ
-        return equal(mine, theirs)
+        # kube-apiserver uses the property name as an identifier here, so it misses names that look escaped.
+        left, right = self.find(name), find(other, name)
+        if left is MISSING or right is MISSING:
+            return left is right and not self.fields.nulls_differ
+        return equal(left, right)

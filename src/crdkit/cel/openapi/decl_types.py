@@ -1,4 +1,4 @@
-"""Schemas as declared types: what the checker knows of a value, and how large it can get in a request."""
+"""Derives CEL types from schemas, with the size bounds that cost estimation needs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any, Final
 from crdkit.cel.costs import Interval
 from crdkit.cel.openapi.adapters import with_resource_fields
 from crdkit.cel.openapi.escaping import RESERVED, escape, unescape
-from crdkit.cel.openapi.unstructured import plain
+from crdkit.cel.openapi.unstructured import underlying_json
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -29,14 +29,14 @@ from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
 MAX_REQUEST_BYTES: Final = 3 * 1024 * 1024
-"""The largest request in bytes that a real server takes."""
-_LONGEST_STRING: Final = MAX_REQUEST_BYTES - 2
+"""kube-apiserver's request size limit, which bounds values whose schema sets no maximum."""
+_MAX_CONTENT_BYTES: Final = MAX_REQUEST_BYTES - 2
 _STRING_SIZE, _BOOL_SIZE, _NUMBER_SIZE, _CONTAINER_SIZE = 2, 4, 1, 2
 
 
 @record
 class DeclType:
-    """A schema's type. ``max_elements`` bounds its size in CEL's terms, ``min_size`` its JSON in bytes."""
+    """The CEL type of a schema, its maximum CEL ``size()``, and the minimum size of its JSON in bytes."""
 
     type: Type
     max_elements: int = 0
@@ -45,16 +45,16 @@ class DeclType:
     element: DeclType | None = None
 
     def objects(self) -> Iterator[DeclType]:
-        """The object types in it, itself included."""
+        """Yield the object types within this type, including itself."""
         if self.element is not None:
             yield from self.element.objects()
         elif self.type.name not in _SIMPLE:
             yield self
-            for below in self.fields.values():
-                yield from below.objects()
+            for child in self.fields.values():
+                yield from child.objects()
 
     def step(self, part: str) -> DeclType | None:
-        """What one part of a path leads to."""
+        """Return the type that one element of a cost estimation path leads to, or None."""
         if part in ("@items", "@values"):
             return self.element
         if part == "@keys":
@@ -67,18 +67,22 @@ _KEY: Final = DeclType(STRING, 0, _STRING_SIZE)
 
 
 def schema_decl_type(schema: JsonObject, name: str, *, resource: bool = False) -> DeclType | None:
-    """The type of a schema, whose object types are named from ``name`` on; None if rules cannot see such values."""
+    """Return the CEL type of a schema, or None if its values are not accessible in CEL.
+
+    ``name`` is the name of the root type and the prefix of nested ones. ``resource`` adds the fields that every
+    Kubernetes object has.
+    """
     if schema.get("x-kubernetes-int-or-string"):
-        return DeclType(DYN, _string_elements(schema), 1)
+        return DeclType(DYN, _max_string_size(schema), 1)
     if resource:
         schema = with_resource_fields(schema)
     match schema.get("type"):
         case "array":
-            return _list(schema, name)
+            return _list_type(schema, name)
         case "object":
-            return _object(schema, name)
+            return _object_type(schema, name)
         case "string":
-            return _string(schema)
+            return _string_type(schema)
         case "boolean":
             return DeclType(BOOL, 0, _BOOL_SIZE)
         case "number":
@@ -89,53 +93,53 @@ def schema_decl_type(schema: JsonObject, name: str, *, resource: bool = False) -
             return None
 
 
-def _below(schema: JsonObject, name: str) -> DeclType | None:
+def _child_type(schema: JsonObject, name: str) -> DeclType | None:
     return schema_decl_type(schema, name, resource=bool(schema.get("x-kubernetes-embedded-resource")))
 
 
-def _list(schema: JsonObject, name: str) -> DeclType | None:
+def _list_type(schema: JsonObject, name: str) -> DeclType | None:
     items = schema.get("items")
-    element = _below(items, f"{name}.@idx") if isinstance(items, dict) else None
+    element = _child_type(items, f"{name}.@idx") if isinstance(items, dict) else None
     if element is None:
         return None
     limit = schema.get("maxItems")
-    elements = _LONGEST_STRING // (element.min_size + 1) if limit is None else max(int(limit), 0)
+    elements = _MAX_CONTENT_BYTES // (element.min_size + 1) if limit is None else max(int(limit), 0)
     return DeclType(list_of(element.type), elements, _CONTAINER_SIZE, element=element)
 
 
-def _object(schema: JsonObject, name: str) -> DeclType | None:
+def _object_type(schema: JsonObject, name: str) -> DeclType | None:
     values = schema.get("additionalProperties")
     if isinstance(values, dict):
-        return _map(schema, values, name)
+        return _map_type(schema, values, name)
     fields: dict[str, DeclType] = {}
     required = set(schema.get("required") or ())
     size = _CONTAINER_SIZE
-    for property_, below in (schema.get("properties") or {}).items():
+    for property_, child in (schema.get("properties") or {}).items():
         identifier = escape(property_)
-        declared = _below(below, f"{name}.{identifier}")
-        if declared is None:
+        decl_type = _child_type(child, f"{name}.{identifier}")
+        if decl_type is None:
             continue
         if identifier is not None:
-            fields[identifier] = declared
-        if property_ in required and below.get("default") is None:
-            size += len(property_.encode()) + declared.min_size + 4
+            fields[identifier] = decl_type
+        if property_ in required and child.get("default") is None:
+            size += len(property_.encode()) + decl_type.min_size + 4
     return DeclType(object_type(name), 0, size, fields)
 
 
-def _map(schema: JsonObject, values: JsonObject, name: str) -> DeclType | None:
-    element = _below(values, f"{name}.@elem")
+def _map_type(schema: JsonObject, values: JsonObject, name: str) -> DeclType | None:
+    element = _child_type(values, f"{name}.@elem")
     if element is None:
         return None
     limit = schema.get("maxProperties")
-    elements = _LONGEST_STRING // (element.min_size + 6) if limit is None else max(int(limit), 0)
+    elements = _MAX_CONTENT_BYTES // (element.min_size + 6) if limit is None else max(int(limit), 0)
     return DeclType(map_of(STRING, element.type), elements, _CONTAINER_SIZE, element=element)
 
 
-def _string(schema: JsonObject) -> DeclType:
+def _string_type(schema: JsonObject) -> DeclType:
     limit = schema.get("maxLength")
     match schema.get("format"):
         case "byte":
-            return DeclType(BYTES, _LONGEST_STRING if limit is None else max(int(limit), 0), _STRING_SIZE)
+            return DeclType(BYTES, _MAX_CONTENT_BYTES if limit is None else max(int(limit), 0), _STRING_SIZE)
         case "duration":
             return DeclType(DURATION, 32, 3)
         case "date":
@@ -143,59 +147,59 @@ def _string(schema: JsonObject) -> DeclType:
         case "date-time":
             return DeclType(TIMESTAMP, 32, 21)
         case _:
-            return DeclType(STRING, _string_elements(schema), _STRING_SIZE)
+            return DeclType(STRING, _max_string_size(schema), _STRING_SIZE)
 
 
-def _string_elements(schema: JsonObject) -> int:
+def _max_string_size(schema: JsonObject) -> int:
     if (limit := schema.get("maxLength")) is not None:
         return max(int(limit), 0) * 4
     enum: list[Any] = schema.get("enum") or []
     if enum and not schema.get("x-kubernetes-int-or-string"):
         return max(len(value.encode()) if isinstance(value, str) else 0 for value in enum)
-    return _LONGEST_STRING
+    return _MAX_CONTENT_BYTES
 
 
-_ALSO_NAMED: Final = {"timestamp": TIMESTAMP, "duration": DURATION}
+_TYPE_ALIASES: Final = {"timestamp": TIMESTAMP, "duration": DURATION}
 
 
 class DeclTypeProvider:
-    """The object types of a declared type, as a provider of types and of sizes."""
+    """Provides the object types, JSON layout and size hints of a `DeclType`."""
 
     def __init__(self, root: DeclType) -> None:
         self._root = root
-        self._objects = {declared.type.name: declared for declared in root.objects()}
+        self._objects = {decl_type.type.name: decl_type for decl_type in root.objects()}
 
     def find_type(self, name: str) -> Type | None:
-        """An object type of that name; two others have names here that nothing has while evaluating."""
+        """Return the type with the given name. ``timestamp`` and ``duration`` type-check but cannot be evaluated."""
         found = self._objects.get(name)
-        return _ALSO_NAMED.get(name) if found is None else found.type
+        return _TYPE_ALIASES.get(name) if found is None else found.type
 
     def find_field(self, type_name: str, field: str) -> Type | None:
-        """The type of a field; one named as a reserved word may be written plainly."""
+        """Return the type of a field, or None. Reserved words may be used without escaping."""
         found = self._objects.get(type_name)
         if found is None:
             return None
-        below = found.fields.get(field)
-        if below is None and field in RESERVED:
-            below = found.fields.get(f"__{field}__")
-        return None if below is None else below.type
+        child = found.fields.get(field)
+        if child is None and field in RESERVED:
+            child = found.fields.get(f"__{field}__")
+        return None if child is None else child.type
 
     def json_name(self, type_name: str, field: str) -> str | None:
-        """The property that holds a field."""
+        """Return the JSON property that holds a field, or None if the type is unknown."""
         found = self._objects.get(type_name)
         if found is None:
             return None
         return unescape(field if field in found.fields else f"__{field}__")
 
     def json_of(self, value: Value) -> Json:
-        """The JSON behind a value."""
-        return plain(value)
+        """Return the JSON that backs a value."""
+        return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
-        """The size of what a path leads to; the real server takes its first part, whatever it is, for the root."""
+        """Return the size bounds of a path. As in kube-apiserver, any first element refers to the root."""
         if not path:
             return None
-        declared: DeclType | None = self._root
+        decl_type: DeclType | None = self._root
         for part in path[1:]:
-            declared = None if declared is None else declared.step(part)
-        return None if declared is None else Interval(0, declared.max_elements)
+            decl_type = None if decl_type is None else decl_type.step(part)
+        return None if decl_type is None else Interval(0, decl_type.max_elements)

@@ -1,4 +1,4 @@
-"""Names of properties as identifiers: ``a-b`` is ``a__dash__b``."""
+"""Escaping of property names as CEL identifiers: ``a-b`` becomes ``a__dash__b``."""
 
 from __future__ import annotations
 
@@ -20,25 +20,25 @@ _NAMES: Final = {"underscores": "__", "dot": ".", "dash": "-", "slash": "/"}
 
 
 def escape(name: str) -> str | None:
-    """The identifier of a property; None if it has none."""
+    """Return the CEL identifier for a property name, or None if the property is not accessible."""
     if name in RESERVED:
         return f"__{name}__"
     if not _ALLOWED.match(name):
         return None
-    return _EXPAND.sub(lambda found: _SPECIAL[found[0]], name)
+    return _EXPAND.sub(lambda match: _SPECIAL[match[0]], name)
 
 
 @lru_cache(maxsize=1024)
 def unescape(identifier: str) -> str | None:
-    """The property that an identifier stands for; None if it stands for none."""
+    """Return the property name for a CEL identifier, or None if it contains an invalid escape."""
     position, parts = 0, list[str]()
-    for found in _ESCAPED.finditer(identifier):
-        word = found[0][2:-2]
+    for match in _ESCAPED.finditer(identifier):
+        word = match[0][2:-2]
         name = _NAMES.get(word)
         if name is None:
-            if word not in RESERVED or found[0] != identifier:
+            if word not in RESERVED or match[0] != identifier:
                 return None
             name = word
-        parts += (identifier[position : found.start()], name)
-        position = found.end()
+        parts += (identifier[position : match.start()], name)
+        position = match.end()
     return "".join(parts) + identifier[position:]

@@ -1,4 +1,4 @@
-"""Strings of a format as values: dates, times, durations, bytes."""
+"""Converts strings with the formats date, date-time, duration and byte to CEL values."""
 
 from __future__ import annotations
 
@@ -32,47 +32,45 @@ _UNITS: Final = (
 )
 
 
-def read_date(text: str) -> Timestamp:
-    """A day, as its first moment."""
-    error = _layout_error(text, _DATE_LAYOUT, _DATE_PARTS)
+def adapt_date(string: str) -> Timestamp:
+    """Convert a date to the timestamp of its midnight in UTC."""
+    error = _layout_error(string, _DATE_LAYOUT, _DATE_PARTS)
     if error is None:
         try:
-            return read_timestamp(f"{text}T00:00:00Z")
+            return read_timestamp(f"{string}T00:00:00Z")
         except ValueError:
-            error = f"parsing time {quote(text)}: {_out_of_range(text)} out of range"
-    msg = f"Invalid date formatted string {text}: {error}"
-    raise EvaluationError(msg)
+            error = f"parsing time {quote(string)}: {_out_of_range(string)} out of range"
+    raise EvaluationError(f"Invalid date formatted string {string}: {error}")
 
 
-def read_date_time(text: str) -> Timestamp:
-    """RFC 3339, or without a zone; nothing is 1970."""
-    if not text:
+def adapt_date_time(string: str) -> Timestamp:
+    """Convert an RFC 3339 timestamp. The offset is optional, and an empty string is the Unix epoch."""
+    if not string:
         return Timestamp(0)
-    for candidate in (text, f"{text}Z"):
+    for candidate in (string, f"{string}Z"):
         try:
             return read_timestamp(candidate)
         except ValueError:
             continue
-    error = _layout_error(text, _LOCAL_LAYOUT, _LOCAL_PARTS)
+    error = _layout_error(string, _LOCAL_LAYOUT, _LOCAL_PARTS)
     if error is None:
-        error = f"parsing time {quote(text)}: {_out_of_range(text)} out of range"
-    msg = f"Invalid date-time formatted string {text}: {error}"
-    raise EvaluationError(msg)
+        error = f"parsing time {quote(string)}: {_out_of_range(string)} out of range"
+    raise EvaluationError(f"Invalid date-time formatted string {string}: {error}")
 
 
-def _layout_error(text: str, layout: str, parts: tuple[tuple[str, str], ...]) -> str | None:
-    """What Go's time.Parse says of a text that does not look like the layout."""
-    rest = text
+def _layout_error(string: str, layout: str, parts: tuple[tuple[str, str], ...]) -> str | None:
+    """Return the error of Go's time.Parse if a string does not match a layout, otherwise None."""
+    rest = string
     for part, pattern in parts:
-        found = re.match(pattern, rest)
-        if found is None:
-            return f"parsing time {quote(text)} as {quote(layout)}: cannot parse {quote(rest)} as {quote(part)}"
-        rest = rest[found.end() :]
-    return f"parsing time {quote(text)}: extra text: {quote(rest)}" if rest else None
+        match = re.match(pattern, rest)
+        if match is None:
+            return f"parsing time {quote(string)} as {quote(layout)}: cannot parse {quote(rest)} as {quote(part)}"
+        rest = rest[match.end() :]
+    return f"parsing time {quote(string)}: extra text: {quote(rest)}" if rest else None
 
 
-def _out_of_range(text: str) -> str:
-    numbers = [int(number) for number in re.findall("[0-9]+", text)]
+def _out_of_range(string: str) -> str:
+    numbers = [int(number) for number in re.findall("[0-9]+", string)]
     bounds = (("month", 1, 12, 1), ("hour", 0, 23, 3), ("minute", 0, 59, 4), ("second", 0, 59, 5))
     for name, low, high, index in bounds:
         if index < len(numbers) and not low <= numbers[index] <= high:
@@ -80,21 +78,20 @@ def _out_of_range(text: str) -> str:
     return "day"
 
 
-def read_duration(text: str) -> Duration:
-    """Go's syntax, or any text with amounts of units in it."""
+def adapt_duration(string: str) -> Duration:
+    """Convert a Go duration, or a string with amounts and units such as ``2 weeks``."""
     try:
-        return parse_duration(text)
+        return parse_duration(string)
     except ValueError:
-        nanos = _loose_duration(text)
+        nanos = _loose_duration(string)
     if nanos is None:
-        msg = f"Invalid duration {text}: unable to parse {text} as duration"
-        raise EvaluationError(msg)
+        raise EvaluationError(f"Invalid duration {string}: unable to parse {string} as duration")
     return Duration(nanos)
 
 
-def _loose_duration(text: str) -> int | None:
+def _loose_duration(string: str) -> int | None:
     total: int | None = None
-    for amount, name in _LOOSE.findall(text):
+    for amount, name in _LOOSE.findall(string):
         unit = name.lower()
         for nanos, names in _UNITS:
             if unit in names or unit.startswith(names[-1]):
@@ -102,10 +99,9 @@ def _loose_duration(text: str) -> int | None:
     return total
 
 
-def read_bytes(text: str) -> bytes:
-    """Base64."""
+def adapt_bytes(string: str) -> bytes:
+    """Decode a base64 string."""
     try:
-        return std_base64.decode(text)
+        return std_base64.decode(string)
     except std_base64.CorruptInput as error:
-        msg = f"Invalid byte formatted string {text}: {error}"
-        raise EvaluationError(msg) from error
+        raise EvaluationError(f"Invalid byte formatted string {string}: {error}") from error

@@ -1,4 +1,4 @@
-"""Arrays: compared by place, as sets, or as maps of their elements."""
+"""CEL lists backed by JSON arrays, with the semantics of each ``x-kubernetes-list-type``."""
 
 from __future__ import annotations
 
@@ -7,90 +7,90 @@ from typing import Any
 
 from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.openapi.unstructured import Data, plain
+from crdkit.cel.openapi.unstructured import Unstructured, underlying_json
 from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, MapValue, Value, find
 from crdkit.meta.types import Json
 
 Adapter = Callable[[Any], Value]
-"""Makes a value of JSON. Raises `EvaluationError`."""
+"""Converts JSON to a CEL value. Raises `EvaluationError` if the JSON does not match its schema."""
 
 
-class DataList(ListValue, Data):
-    """An array whose elements are compared by place."""
+class UnstructuredList(ListValue, Unstructured):
+    """An atomic list, whose elements are compared by position."""
 
-    __slots__ = ("read",)
+    __slots__ = ("adapt",)
     raw: list[Json]
 
-    def __init__(self, raw: list[Json], read: Adapter) -> None:
+    def __init__(self, raw: list[Json], adapt: Adapter) -> None:
         self.raw = raw
-        self.read = read
+        self.adapt = adapt
 
     def __len__(self) -> int:
         return len(self.raw)
 
     def __getitem__(self, index: int) -> Value:
-        return self.read(self.raw[index])
+        return self.adapt(self.raw[index])
 
     def __iter__(self) -> Iterator[Value]:
-        return map(self.read, self.raw)
+        return map(self.adapt, self.raw)
 
     def each(self) -> Iterator[Value]:
         """The elements, with an error in the place of one that does not fit."""
-        read = self.read
+        adapt = self.adapt
         for raw in self.raw:
             try:
-                yield read(raw)
+                yield adapt(raw)
             except EvaluationError as error:
                 yield error
 
     def equals(self, other: Value) -> bool | None:
-        """As the real server compares: what cannot be compared is an error here, not a difference."""
+        """Compare element by element. Unlike for CEL's own lists, a failed comparison is an error."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         return len(self.raw) == len(other) and all(map(equal, self, other))
 
     def contains(self, element: Value) -> bool | None:
-        """Likewise, but an equal element outweighs errors, of which the first counts."""
-        first: EvaluationError | None = None
+        """Return whether an element is present. If it is not and a comparison failed, raise the first error."""
+        first_error: EvaluationError | None = None
         for raw in self.raw:
             try:
-                if equal(self.read(raw), element):
+                if equal(self.adapt(raw), element):
                     return True
             except EvaluationError as error:
-                first = first or error
-        if first is not None:
-            raise first
+                first_error = first_error or error
+        if first_error is not None:
+            raise first_error
         return False
 
 
-class SetList(DataList):
-    """An array that is a set: compared in any order, joined without duplicates."""
+class SetList(UnstructuredList):
+    """A list of type ``set``: equality ignores order, and concatenation is the union."""
 
     __slots__ = ()
 
     def equals(self, other: Value) -> bool | None:
-        """Whether the other is as long and has nothing that this has not."""
+        """Return whether the other list has the same length and only elements of this list."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
-        own = {_kind_and(plain(value)) for value in self}
-        return all(_kind_and(plain(value)) in own for value in other)
+        present = {_hash_key(underlying_json(value)) for value in self}
+        return all(_hash_key(underlying_json(value)) in present for value in other)
 
     def plus(self, other: Value) -> Value | None:
-        """These, then those of the others that are not among them."""
+        """Return this list followed by the elements of the other that it lacks."""
         if not isinstance(other, LISTS):
             return None
         result = list(self)
-        seen = {_kind_and(plain(value)) for value in result}
+        seen = {_hash_key(underlying_json(value)) for value in result}
         for value in other:
-            if (key := _kind_and(plain(value))) not in seen:
+            if (key := _hash_key(underlying_json(value))) not in seen:
                 seen.add(key)
                 result.append(value)
         return PlainSet(result)
 
 
-def _kind_and(value: Value) -> tuple[type, Value]:
+def _hash_key(value: Value) -> tuple[type, Value]:
     return value.__class__, repr(value) if isinstance(value, list | dict | ListValue | MapValue) else value
 
 
@@ -103,58 +103,58 @@ class PlainSet(SetList):
         super().__init__(values, lambda value: value)
 
 
-class MapList(DataList):
-    """An array that is a map: its elements are known by some of their properties."""
+class MapList(UnstructuredList):
+    """A list of type ``map``, whose elements are identified by their key fields."""
 
     __slots__ = ("keys",)
 
-    def __init__(self, raw: list[Json], read: Adapter, keys: Sequence[str]) -> None:
-        super().__init__(raw, read)
+    def __init__(self, raw: list[Json], adapt: Adapter, keys: Sequence[str]) -> None:
+        super().__init__(raw, adapt)
         self.keys = keys
 
     def _key(self, element: Json) -> Value:
         if not isinstance(element, dict):
             return None
-        return tuple(_kind_and(element.get(key)) for key in self.keys)
+        return tuple(_hash_key(element.get(key)) for key in self.keys)
 
     def equals(self, other: Value) -> bool | None:
-        """Element by element, in any order."""
+        """Compare the elements that have the same key, ignoring order."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
-        own = {self._key(raw): raw for raw in self.raw}
+        present = {self._key(raw): raw for raw in self.raw}
         for value in other:
-            raw = own.get(self._key(plain(value)), MISSING)
-            if raw is MISSING or not equal(self.read(raw), value):
+            raw = present.get(self._key(underlying_json(value)), MISSING)
+            if raw is MISSING or not equal(self.adapt(raw), value):
                 return False
         return True
 
     def plus(self, other: Value) -> Value | None:
-        """These, each replaced by what the other has under its key, then the rest of the other."""
+        """Merge the lists: elements of the other replace those with the same key, and the rest are appended."""
         if not isinstance(other, LISTS):
             return None
         result = list(self)
-        places = {self._key(raw): index for index, raw in enumerate(self.raw)}
+        indexes = {self._key(raw): index for index, raw in enumerate(self.raw)}
         for value in other:
             key = self._value_key(value)
-            if (index := places.get(key)) is not None:
+            if (index := indexes.get(key)) is not None:
                 result[index] = value
             else:
-                places[key] = len(result)
+                indexes[key] = len(result)
                 result.append(value)
-        return PlainMapList(result, self.keys)
+        return _MergedMapList(result, self.keys)
 
     def _value_key(self, value: Value) -> Value:
-        if isinstance(value, Data) and isinstance(value.raw, dict):
+        if isinstance(value, Unstructured) and isinstance(value.raw, dict):
             return self._key(value.raw)
         if isinstance(value, MAPS):
-            return tuple(_kind_and(None if (found := find(value, key)) is MISSING else found) for key in self.keys)
+            return tuple(_hash_key(None if (found := find(value, key)) is MISSING else found) for key in self.keys)
         return None
 
 
-class PlainMapList(MapList):
-    """A map list of values."""
+class _MergedMapList(MapList):
+    """The result of merging map lists; its elements are already CEL values."""
 
     __slots__ = ()
 

@@ -1,21 +1,23 @@
-"""Values that are JSON underneath."""
+"""The base class of CEL values that are backed by JSON."""
 
 from __future__ import annotations
+
+from typing_extensions import override
 
 from crdkit.cel.types import opaque
 from crdkit.cel.values import Opaque, Value
 from crdkit.meta.types import Json
 
 
-class Data:
-    """A value that has JSON behind it."""
+class Unstructured:
+    """A CEL value backed by the JSON in ``raw``."""
 
     __slots__ = ("raw",)
     raw: Json
 
 
-class Preserved(Opaque, Data):
-    """JSON that no schema describes: it can only be compared."""
+class PreservedUnknown(Opaque, Unstructured):
+    """JSON without a schema, kept by ``x-kubernetes-preserve-unknown-fields``. It only supports equality."""
 
     __slots__ = ()
     cel_type = opaque("unknown")
@@ -23,14 +25,14 @@ class Preserved(Opaque, Data):
     def __init__(self, raw: Json) -> None:
         self.raw = raw
 
+    @override
     def equals(self, other: Value) -> bool:
-        """Whether the JSON is the same."""
-        return same(self.raw, plain(other))
+        return same(self.raw, underlying_json(other))
 
 
-def plain(value: Value) -> Json:
-    """The JSON behind a value, or the value itself."""
-    if isinstance(value, Data):
+def underlying_json(value: Value) -> Json:
+    """Return the JSON that backs a value, or the value itself."""
+    if isinstance(value, Unstructured):
         return value.raw
     return value
 

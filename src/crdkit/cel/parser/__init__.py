@@ -1,1 +1,1 @@
-"""From text to nodes: tokens, literals, the parser, and what it says about texts that do not parse."""
+"""The CEL parser: from source to a syntax tree, with cel-go's syntax errors."""

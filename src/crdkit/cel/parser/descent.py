@@ -40,8 +40,7 @@ class Descent:
         if self._token.kind is not Kind.EOF:
             raise Unfit
         if self._height > MAX_DEPTH:
-            msg = "max recursion depth exceeded"
-            raise TooDeep(msg)
+            raise TooDeep("max recursion depth exceeded")
         return root
 
     def _next(self) -> Token:
@@ -79,13 +78,13 @@ class Descent:
         _check_depth(self._expressions)
         node = self._or()
         if self._token.kind is Kind.QUESTION:
-            at, height = self._next().at, self._height
-            yes = self._or()
+            offset, height = self._next().offset, self._height
+            if_true = self._or()
             height = max(height, self._height)
             self._expect(Kind.COLON)
-            no = self._expression()
+            if_false = self._expression()
             self._height = max(height, self._height) + 1
-            node = self._builder.call(at, "_?_:_", None, [node, yes, no])
+            node = self._builder.call(offset, "_?_:_", None, [node, if_true, if_false])
         self._expressions -= 1
         return node
 
@@ -95,7 +94,7 @@ class Descent:
             return node
         terms, operators, height = [node], [], self._height
         while self._token.kind is Kind.OR:
-            operators.append(self._next().at)
+            operators.append(self._next().offset)
             terms.append(self._and())
             height = max(height, self._height)
         self._height = height
@@ -107,7 +106,7 @@ class Descent:
             return node
         terms, operators, height = [node], [], self._height
         while self._token.kind is Kind.AND:
-            operators.append(self._next().at)
+            operators.append(self._next().offset)
             terms.append(self._relation())
             height = max(height, self._height)
         self._height = height
@@ -118,13 +117,13 @@ class Descent:
         _check_depth(self._relations)
         node = self._calc(0)
         while (function := RELATIONS.get(self._token.kind)) is not None:
-            at, height = self._next().at, self._height
+            offset, height = self._next().offset, self._height
             self._relations += 1
             _check_depth(self._relations)
             right = self._calc(0)
             self._relations -= 1
             self._height = max(height, self._height) + 1
-            node = self._builder.call(at, function, None, [node, right])
+            node = self._builder.call(offset, function, None, [node, right])
         self._relations -= 1
         return node
 
@@ -140,10 +139,10 @@ class Descent:
                 below = 2
             else:
                 break
-            at, height = self._next().at, self._height
+            offset, height = self._next().offset, self._height
             right = self._calc(below)
             self._height = max(height, self._height) + 1
-            node = self._builder.call(at, function, None, [node, right])
+            node = self._builder.call(offset, function, None, [node, right])
         self._calcs -= 1
         return node
 
@@ -156,11 +155,11 @@ class Descent:
         return self._member()
 
     def _prefixed(self, kind: Kind, function: str) -> Node:
-        at, count = self._token.at, 0
+        offset, count = self._token.offset, 0
         while self._take(kind):
             count += 1
         node = self._member()
-        return self._builder.call(at, function, None, [node]) if count % 2 else node
+        return self._builder.call(offset, function, None, [node]) if count % 2 else node
 
     def _member(self) -> Node:
         node = self._primary()
@@ -178,25 +177,25 @@ class Descent:
         optional = self._take(Kind.QUESTION)
         name = self._next() if self._token.kind is Kind.ESCAPED else self._expect(Kind.IDENTIFIER)
         if name.kind is Kind.ESCAPED:
-            self._builder.refuse(name.at, "unsupported syntax: '`'")
+            self._builder.refuse(name.offset, "unsupported syntax: '`'")
         elif not optional and self._token.kind is Kind.LPAREN:
-            at = self._token.at
+            offset = self._token.offset
             arguments = self._arguments()
             self._height = max(height, self._height) + 1
-            return self._builder.call(at, name.text, target, arguments)
+            return self._builder.call(offset, name.text, target, arguments)
         self._height = height + 1
         if optional:
-            field = self._builder.literal(name.at, name.text)
-            return self._builder.call(dot.at, "_?._", None, [target, field])
-        return Select(self._builder.ids.next(), dot.at, target, name.text)
+            field = self._builder.literal(name.offset, name.text)
+            return self._builder.call(dot.offset, "_?._", None, [target, field])
+        return Select(self._builder.ids.next(), dot.offset, target, name.text)
 
     def _indexed(self, target: Node) -> Node:
-        at, height = self._next().at, self._height
+        offset, height = self._next().offset, self._height
         optional = self._take(Kind.QUESTION)
         index = self._expression()
         self._expect(Kind.RBRACKET)
         self._height = max(height, self._height) + 1
-        return self._builder.call(at, "_[?_]" if optional else "_[_]", None, [target, index])
+        return self._builder.call(offset, "_[?_]" if optional else "_[_]", None, [target, index])
 
     def _arguments(self) -> list[Node]:
         """From ``(`` to ``)``."""
@@ -230,19 +229,19 @@ class Descent:
         return self._literal()
 
     def _named(self) -> Node:
-        start = self._token.at
+        start = self._token.offset
         dot = "." if self._take(Kind.DOT) else ""
         if self._builds_object():
             return self._object(dot)
         name = self._expect(Kind.IDENTIFIER)
         self._height = 0
         if self._token.kind is not Kind.LPAREN:
-            return self._builder.ident(name.at, name.text, start=start, dot=dot)
-        at = self._token.at
+            return self._builder.ident(name.offset, name.text, start=start, dot=dot)
+        offset = self._token.offset
         if self._builder.reserved(name.text):
             self._arguments()
             return self._builder.refuse(start, f"reserved identifier: {name.text}")
-        return self._builder.call(at, dot + name.text, None, self._arguments())
+        return self._builder.call(offset, dot + name.text, None, self._arguments())
 
     def _builds_object(self) -> bool:
         """Whether names joined by dots, and then ``{``, are ahead."""
@@ -260,7 +259,7 @@ class Descent:
         names = [self._next().text]
         while self._take(Kind.DOT):
             names.append(self._next().text)
-        at, height = self._next().at, 0
+        offset, height = self._next().offset, 0
         fields: list[FieldValue] = []
         while self._token.kind not in (Kind.RBRACE, Kind.COMMA):
             fields.append(self._field())
@@ -270,18 +269,18 @@ class Descent:
         self._take(Kind.COMMA)
         self._expect(Kind.RBRACE)
         self._height = height
-        return ObjectLiteral(self._builder.ids.next(), at, dot + ".".join(names), fields)
+        return ObjectLiteral(self._builder.ids.next(), offset, dot + ".".join(names), fields)
 
     def _field(self) -> FieldValue:
         optional = self._take(Kind.QUESTION)
         name = self._next() if self._token.kind is Kind.ESCAPED else self._expect(Kind.IDENTIFIER)
         if name.kind is Kind.ESCAPED:
-            self._builder.refuse(name.at, "unsupported syntax: '`'")
+            self._builder.refuse(name.offset, "unsupported syntax: '`'")
         colon = self._expect(Kind.COLON)
-        return FieldValue(self._builder.ids.next(), colon.at, name.text, self._expression(), optional)
+        return FieldValue(self._builder.ids.next(), colon.offset, name.text, self._expression(), optional)
 
     def _list(self) -> Node:
-        at, height = self._next().at, 0
+        offset, height = self._next().offset, 0
         elements: list[Node] = []
         optional: set[int] = set()
         while self._token.kind not in (Kind.RBRACKET, Kind.COMMA):
@@ -294,10 +293,10 @@ class Descent:
         self._take(Kind.COMMA)
         self._expect(Kind.RBRACKET)
         self._height = height
-        return self._builder.list_literal(at, elements, frozenset(optional))
+        return self._builder.list_literal(offset, elements, frozenset(optional))
 
     def _map(self) -> Node:
-        at, height = self._next().at, 0
+        offset, height = self._next().offset, 0
         entries: list[Entry] = []
         while self._token.kind not in (Kind.RBRACE, Kind.COMMA):
             optional = self._take(Kind.QUESTION)
@@ -306,13 +305,13 @@ class Descent:
             colon = self._expect(Kind.COLON)
             value = self._expression()
             height = max(height, self._height)
-            entries.append(Entry(self._builder.ids.next(), colon.at, key, value, optional))
+            entries.append(Entry(self._builder.ids.next(), colon.offset, key, value, optional))
             if not self._another(Kind.RBRACE):
                 break
         self._take(Kind.COMMA)
         self._expect(Kind.RBRACE)
         self._height = height
-        return MapLiteral(self._builder.ids.next(), at, entries)
+        return MapLiteral(self._builder.ids.next(), offset, entries)
 
     def _literal(self) -> Node:
         token, builder, text = self._token, self._builder, self._token.text
@@ -323,30 +322,29 @@ class Descent:
             case Kind.MINUS:
                 return self._signed(token)
             case Kind.INT:
-                return builder.number(token.at, literals.integer, text, "")
+                return builder.number(token.offset, literals.integer, text, "")
             case Kind.FLOAT:
-                return builder.number(token.at, literals.double, text, "")
+                return builder.number(token.offset, literals.double, text, "")
             case Kind.UINT:
-                return builder.unsigned(token.at, text)
+                return builder.unsigned(token.offset, text)
             case Kind.STRING:
-                return builder.string(token.at, text)
+                return builder.string(token.offset, text)
             case Kind.BYTES:
-                return builder.byte_string(token.at, text)
+                return builder.byte_string(token.offset, text)
             case Kind.TRUE:
-                return builder.literal(token.at, True)
+                return builder.literal(token.offset, True)
             case Kind.FALSE:
-                return builder.literal(token.at, False)
+                return builder.literal(token.offset, False)
             case Kind.NULL:
-                return builder.literal(token.at, None)
+                return builder.literal(token.offset, None)
         raise AssertionError(token)
 
     def _signed(self, minus: Token) -> Node:
         if self._token.kind is Kind.INT:
-            return self._builder.number(minus.at, literals.integer, self._next().text, "-")
-        return self._builder.number(minus.at, literals.double, self._expect(Kind.FLOAT).text, "-")
+            return self._builder.number(minus.offset, literals.integer, self._next().text, "-")
+        return self._builder.number(minus.offset, literals.double, self._expect(Kind.FLOAT).text, "-")
 
 
 def _check_depth(depth: int) -> None:
     if depth > MAX_DEPTH:
-        msg = f"expression recursion limit exceeded: {MAX_DEPTH}"
-        raise TooDeep(msg)
+        raise TooDeep(f"expression recursion limit exceeded: {MAX_DEPTH}")

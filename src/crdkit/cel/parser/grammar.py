@@ -9,11 +9,11 @@ from collections.abc import Callable
 from typing import Final
 
 from crdkit.cel.parser.builder import Builder, TooDeep
-from crdkit.cel.parser.lexer import Lexed
+from crdkit.cel.parser.lexer import TokenStream
 from crdkit.cel.parser.recovery_strategy import END, Abort, Kinds, Strategy, kinds
 from crdkit.cel.parser.salvage import Salvage, Tree
 from crdkit.cel.parser.tokens import EXPRESSION, PRIMARY, PRODUCTS, RELATIONS, SUMS, Kind, Token
-from crdkit.cel.source import NOWHERE, Issue
+from crdkit.cel.source import NO_LOCATION, Issue
 from crdkit.meta.records import record
 
 _OPT_EXPRESSION: Final = EXPRESSION | {Kind.QUESTION}
@@ -25,7 +25,7 @@ _AFTER_CALC: Final = frozenset({*RELATIONS, Kind.EPSILON})
 _AFTER_ELEMENT: Final = frozenset({Kind.COMMA, Kind.EPSILON})
 
 
-def recover(lexed: Lexed, builder: Builder) -> list[Issue]:
+def recover(lexed: TokenStream, builder: Builder) -> list[Issue]:
     """All errors of a text that does not parse: of the syntax, and what else is wrong with the rest."""
     recovery = _Recovery(lexed, lexed.tokens)
     try:
@@ -33,11 +33,11 @@ def recover(lexed: Lexed, builder: Builder) -> list[Issue]:
     except Abort:
         return recovery.issues
     except TooDeep as error:
-        return [*recovery.issues, Issue(NOWHERE, str(error))]
+        return [*recovery.issues, Issue(NO_LOCATION, str(error))]
     try:
         Salvage(builder).visit(tree)
     except TooDeep as error:
-        return [*recovery.issues, *builder.issues, Issue(NOWHERE, str(error))]
+        return [*recovery.issues, *builder.issues, Issue(NO_LOCATION, str(error))]
     return [*recovery.issues, *builder.issues]
 
 

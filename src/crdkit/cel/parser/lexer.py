@@ -1,4 +1,4 @@
-"""From text to tokens: the longest match wins, and what matches nothing is reported and skipped."""
+"""The lexer. The longest match wins; unrecognized input is reported and skipped."""
 
 from __future__ import annotations
 
@@ -48,40 +48,40 @@ _ESCAPE_PREFIX: Final = re.compile(r"\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0
 
 
 @record
-class Lexed:
-    """The tokens of a text, the last of kind EOF, and the pieces between that could not be read."""
+class TokenStream:
+    """The tokens of a source, ending with EOF, and the spans of unrecognized input between them."""
 
     text: str
     tokens: list[Token]
-    unread: list[tuple[int, int]]
+    unrecognized: list[tuple[int, int]]
 
     def issues(self) -> list[Issue]:
-        """The errors of the pieces that could not be read."""
-        pieces = ((start, self.text[start:end]) for start, end in self.unread)
+        """Return a syntax error for each unrecognized span."""
+        pieces = ((start, self.text[start:end]) for start, end in self.unrecognized)
         return [Issue(start, f"Syntax error: token recognition error at: '{piece}'") for start, piece in pieces]
 
     def between(self, start: int, end: int) -> str:
-        """The text between two offsets without what could not be read."""
+        """Return the source between two offsets, without unrecognized input."""
         parts = []
-        for skipped, following in self.unread:
+        for skipped, following in self.unrecognized:
             if start <= skipped < end:
                 parts.append(self.text[start:skipped])
                 start = following
         return "".join(parts) + self.text[start:end]
 
 
-def tokenize(text: str) -> Lexed:
-    """Read a whole text."""
+def tokenize(text: str) -> TokenStream:
+    """Split a source into tokens."""
     tokens: list[Token] = []
-    unread: list[tuple[int, int]] = []
+    unrecognized: list[tuple[int, int]] = []
     position, end = 0, len(text)
     match = _TOKEN.match
     while position < end:
         found = match(text, position)
         if found is None:
-            failed = _failure(text, position)
-            unread.append((position, failed))
-            position = failed
+            error_end = _error_end(text, position)
+            unrecognized.append((position, error_end))
+            position = error_end
             continue
         group = found.lastgroup
         if group != "hidden":
@@ -89,7 +89,7 @@ def tokenize(text: str) -> Lexed:
             tokens.append(Token(_kind(group or "", piece), piece, position))
         position = found.end()
     tokens.append(Token(Kind.EOF, "<EOF>", end))
-    return Lexed(text, tokens, unread)
+    return TokenStream(text, tokens, unrecognized)
 
 
 def _kind(group: str, text: str) -> Kind:
@@ -98,8 +98,8 @@ def _kind(group: str, text: str) -> Kind:
     return _KINDS.get(group) or SYMBOLS[text]
 
 
-def _failure(text: str, start: int) -> int:
-    """The offset behind the first character that no token beginning at ``start`` can have."""
+def _error_end(text: str, start: int) -> int:
+    """Return the offset just after the first character that cannot continue a token from ``start``."""
     char = text[start]
     if prefix := _PREFIX.get(char):
         found = prefix.match(text, start)

@@ -1,4 +1,4 @@
-"""What the texts of literal tokens stand for."""
+"""Conversion of literal tokens to values. Each function raises `ValueError` with cel-go's message."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.cel.values import Uint
 
-_SIMPLE: Final = {
+_SIMPLE_ESCAPES: Final = {
     "a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v",
     "\\": "\\", "'": "'", '"': '"', "`": "`", "?": "?",
 }  # fmt: skip
@@ -18,59 +18,56 @@ _MAX_INT: Final = 2**63 - 1
 _MAX_UINT: Final = 2**64 - 1
 
 
-def integer(text: str, sign: str) -> int:
-    """Raises `ValueError`, saying what is wrong."""
+def parse_int(text: str, sign: str) -> int:
+    """Parse an int literal, which may start with a minus sign."""
     value = int(text, 16 if text.startswith("0x") else 10)
     value = -value if sign else value
     if not -_MAX_INT - 1 <= value <= _MAX_INT:
-        msg = "invalid int literal"
-        raise ValueError(msg)
+        raise ValueError("invalid int literal")
     return value
 
 
-def unsigned(text: str) -> Uint:
-    """Raises `ValueError`, saying what is wrong."""
+def parse_uint(text: str) -> Uint:
+    """Parse a uint literal, including its ``u`` suffix."""
     value = int(text[:-1], 16 if text.startswith("0x") else 10)
     if value > _MAX_UINT:
-        msg = "invalid uint literal"
-        raise ValueError(msg)
+        raise ValueError("invalid uint literal")
     return Uint(value)
 
 
-def double(text: str, sign: str) -> float:
-    """Raises `ValueError`, saying what is wrong."""
+def parse_double(text: str, sign: str) -> float:
+    """Parse a double literal, which may start with a minus sign."""
     value = float(sign + text)
     if math.isinf(value):
-        msg = "invalid double literal"
-        raise ValueError(msg)
+        raise ValueError("invalid double literal")
     return value
 
 
-def string(text: str) -> str:
-    """Raises `ValueError`, saying what is wrong."""
-    body, raw = _body(text)
+def parse_string(text: str) -> str:
+    """Parse a quoted string literal."""
+    body, raw = _unquote(text)
     if raw or "\\" not in body:
         return body
-    return _ESCAPE.sub(_character, body)
+    return _ESCAPE.sub(_unescape_character, body)
 
 
-def byte_string(text: str) -> bytes:
-    """Raises `ValueError`, saying what is wrong; the text has no leading ``b``."""
-    body, raw = _body(text)
+def parse_bytes(text: str) -> bytes:
+    """Parse a quoted bytes literal, including its ``b`` prefix."""
+    body, raw = _unquote(text)
     if raw or "\\" not in body:
         return body.encode("utf-8", "surrogatepass")
     parts: list[bytes] = []
     position = 0
-    for found in _ESCAPE.finditer(body):
-        parts += (body[position : found.start()].encode("utf-8", "surrogatepass"), _byte(found))
-        position = found.end()
-        if found[1]:
-            position = found.start() + 4
+    for match in _ESCAPE.finditer(body):
+        parts += (body[position : match.start()].encode("utf-8", "surrogatepass"), _unescape_byte(match))
+        position = match.end()
+        if match[1]:
+            position = match.start() + 4
     parts.append(body[position:].encode("utf-8", "surrogatepass"))
     return b"".join(parts)
 
 
-def _body(text: str) -> tuple[str, bool]:
+def _unquote(text: str) -> tuple[str, bool]:
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     raw = text[0] in "rR"
     if raw:
@@ -79,27 +76,25 @@ def _body(text: str) -> tuple[str, bool]:
     return text[width:-width], raw
 
 
-def _character(found: re.Match[str]) -> str:
-    kind, digits, octal, simple = found.groups()
+def _unescape_character(match: re.Match[str]) -> str:
+    kind, digits, octal, simple = match.groups()
     if simple:
-        return _SIMPLE[simple]
+        return _SIMPLE_ESCAPES[simple]
     if octal:
         return chr(int(octal, 8))
     width = _DIGITS[kind]
     code = int(digits[:width], 16)
     if code > 0x10FFFF or 0xD800 <= code < 0xE000:
-        msg = "invalid unicode code point"
-        raise ValueError(msg)
+        raise ValueError("invalid unicode code point")
     return chr(code) + digits[width:]
 
 
-def _byte(found: re.Match[str]) -> bytes:
-    kind, digits, octal, simple = found.groups()
+def _unescape_byte(match: re.Match[str]) -> bytes:
+    kind, digits, octal, simple = match.groups()
     if simple:
-        return _SIMPLE[simple].encode()
+        return _SIMPLE_ESCAPES[simple].encode()
     if octal:
         return bytes((int(octal, 8),))
     if kind in "uU":
-        msg = "unable to unescape string"
-        raise ValueError(msg)
+        raise ValueError("unable to unescape string")
     return bytes((int(digits[:2], 16),))

@@ -13,7 +13,7 @@ from crdkit.cel.parser.builder import Builder, Macros, TooDeep
 from crdkit.cel.parser.descent import Descent, Unfit
 from crdkit.cel.parser.grammar import recover
 from crdkit.cel.parser.lexer import tokenize
-from crdkit.cel.source import NOWHERE, Issue, Source
+from crdkit.cel.source import NO_LOCATION, Issue, Source
 from crdkit.gocompat import nesting
 from crdkit.meta.records import record
 
@@ -35,7 +35,7 @@ def parse(text: str, macros: Macros) -> Parsed:
     nesting.raise_recursion_limit()  # an expression nests up to 250 levels, and each takes dozens of frames to parse or check
     source = Source(text)
     if len(text) > MAX_SIZE:
-        issue = Issue(NOWHERE, f"expression code point size exceeds limit: size: {len(text)}, limit {MAX_SIZE}")
+        issue = Issue(NO_LOCATION, f"expression code point size exceeds limit: size: {len(text)}, limit {MAX_SIZE}")
         raise CompileError(source.report([issue]))
     lexed = tokenize(text)
     builder = Builder(macros)
@@ -44,7 +44,7 @@ def parse(text: str, macros: Macros) -> Parsed:
     except Unfit:
         issues = recover(lexed, Builder(macros))
     except TooDeep as error:
-        issues = [*builder.issues, Issue(NOWHERE, str(error))]
+        issues = [*builder.issues, Issue(NO_LOCATION, str(error))]
     else:
         issues = builder.issues
         if not lexed.unread and not issues:

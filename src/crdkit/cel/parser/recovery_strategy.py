@@ -12,10 +12,10 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.cel.parser.builder import MAX_DEPTH, TooDeep
-from crdkit.cel.parser.lexer import Lexed
+from crdkit.cel.parser.lexer import TokenStream
 from crdkit.cel.parser.salvage import Tree
 from crdkit.cel.parser.tokens import NAMES, Kind, Token
-from crdkit.cel.source import NOWHERE, Issue
+from crdkit.cel.source import NO_LOCATION, Issue
 from crdkit.meta.records import record
 
 _MAX_RECOVERIES: Final = 30
@@ -48,7 +48,7 @@ class Abort(Exception):
 class Strategy:
     """Where a parser is, what it has said, and how it goes on."""
 
-    lexed: Lexed
+    lexed: TokenStream
     tokens: list[Token]
     issues: list[Issue] = field(default_factory=list)
     index: int = 0
@@ -75,7 +75,7 @@ class Strategy:
     def consume(self) -> Token:
         if self.skipped is not None:
             if self.skipped >= _MAX_SKIPPED:
-                self.issues.append(Issue(NOWHERE, f"error recovery token lookahead limit exceeded: {_MAX_SKIPPED}"))
+                self.issues.append(Issue(NO_LOCATION, f"error recovery token lookahead limit exceeded: {_MAX_SKIPPED}"))
                 raise Abort
             self.skipped += 1
         token = self.token
@@ -102,9 +102,9 @@ class Strategy:
 
     def say(self, text: str, token: Token) -> None:
         if len(self.issues) >= _MAX_ERRORS:
-            self.issues.append(Issue(token.at, f"Syntax error: More than {_MAX_ERRORS} syntax errors"))
+            self.issues.append(Issue(token.offset, f"Syntax error: More than {_MAX_ERRORS} syntax errors"))
             raise Abort
-        self.issues.append(Issue(token.at, f"Syntax error: {text}"))
+        self.issues.append(Issue(token.offset, f"Syntax error: {text}"))
 
     def unwanted(self, here: Kinds) -> None:
         if not self.recovering:
@@ -119,8 +119,8 @@ class Strategy:
         )
 
     def not_viable(self, start: Token, offending: Token) -> Recognition:
-        end = offending.at if offending.kind is Kind.EOF else offending.end
-        text = "<EOF>" if start.kind is Kind.EOF else self.lexed.between(start.at, end)
+        end = offending.offset if offending.kind is Kind.EOF else offending.end
+        text = "<EOF>" if start.kind is Kind.EOF else self.lexed.between(start.offset, end)
         if len(text) > 1 and text[1:] in ("true", "false", "null"):
             return Recognition(f"mismatched input '{text[1:]}' expecting IDENTIFIER", offending)
         return Recognition(f"no viable alternative at input {_shown(text)}", offending)
@@ -173,7 +173,7 @@ class Strategy:
             if not self.recovering:
                 self.recovering = True
                 self.say(f"missing {_printed(self.expected(here))} at {_shown(self.token.text)}", self.token)
-            return Token(kind, f"<missing {NAMES[kind]}>", self.token.at)
+            return Token(kind, f"<missing {NAMES[kind]}>", self.token.offset)
         raise self.mismatch(here)
 
     def count_attempt(self) -> None:
@@ -198,8 +198,7 @@ class Strategy:
         self.follows.append(follow)
         depth = self.depths[name] = self.depths.get(name, 0) + 1
         if depth > MAX_DEPTH:
-            msg = f"expression recursion limit exceeded: {MAX_DEPTH}"
-            raise TooDeep(msg)
+            raise TooDeep(f"expression recursion limit exceeded: {MAX_DEPTH}")
         tree = Tree(name, self.token)
         calling = self.place
         try:

@@ -9,7 +9,7 @@ from crdkit.cel.ast import Entry, FieldValue, MapLiteral, Node, ObjectLiteral, S
 from crdkit.cel.parser import literals
 from crdkit.cel.parser.builder import MAX_DEPTH, Builder, TooDeep
 from crdkit.cel.parser.tokens import PRODUCTS, RELATIONS, SUMS, Kind, Token
-from crdkit.cel.source import BEFORE
+from crdkit.cel.source import BEFORE_START
 
 _OPERATORS: Final = RELATIONS | SUMS | PRODUCTS
 _PASSED: Final = {"start": "e", "expr": "e", "or": "e", "and": "e", "relation": "calc", "calc": "calc", "member": "member",
@@ -75,8 +75,7 @@ class Salvage:
             return self._make(tree)
         self._depth += 1
         if self._depth > MAX_DEPTH:
-            msg = "max recursion depth exceeded"
-            raise TooDeep(msg)
+            raise TooDeep("max recursion depth exceeded")
         node = self._make(tree)
         self._depth -= 1
         return node
@@ -91,7 +90,7 @@ class Salvage:
             case "relation" | "calc":
                 return self._binary(tree)
             case "unary":
-                return self._builder.literal(tree.start.at, "<<error>>")
+                return self._builder.literal(tree.start.offset, "<<error>>")
             case "not":
                 return self._prefixed(tree, "!_")
             case "negate":
@@ -124,14 +123,14 @@ class Salvage:
 
     def _chain(self, tree: Tree) -> Node:
         terms = [self.visit(tree.part("e")), *[self.visit(part) for part in tree.parts.get("e1", ())]]
-        operators = [token.at for token in tree.ops][: len(terms) - 1]
+        operators = [token.offset for token in tree.ops][: len(terms) - 1]
         return self._builder.balanced("_||_" if tree.name == "or" else "_&&_", terms, operators)
 
     def _binary(self, tree: Tree) -> Node:
         assert tree.op is not None
         left = self.visit(tree.part("operand"))
         right = self.visit(tree.part("right"))
-        return self._builder.call(tree.op.at, _OPERATORS[tree.op.kind], None, [left, right])
+        return self._builder.call(tree.op.offset, _OPERATORS[tree.op.kind], None, [left, right])
 
     def _prefixed(self, tree: Tree, function: str) -> Node:
         node = self.visit(tree.part("member"))
@@ -141,24 +140,26 @@ class Salvage:
         operand = self.visit(tree.part("operand"))
         name = tree.part("id")
         if name is None:
-            return self._builder.broken(tree.start.at)
+            return self._builder.broken(tree.start.offset)
         text = self._name(name)
         if tree.opt is not None:
-            return self._builder.call(_at(tree.op), "_?._", None, [operand, self._builder.literal(name.start.at, text)])
+            return self._builder.call(
+                _at(tree.op), "_?._", None, [operand, self._builder.literal(name.start.offset, text)]
+            )
         return Select(self._builder.ids.next(), _at(tree.op), operand, text)
 
     def _name(self, tree: Tree) -> str:
         if tree.id is None:
-            self._builder.refuse(tree.start.at, "unsupported ident kind")
+            self._builder.refuse(tree.start.offset, "unsupported ident kind")
             return ""
         if tree.id.kind is Kind.ESCAPED:
-            self._builder.refuse(tree.start.at, "unsupported syntax: '`'")
+            self._builder.refuse(tree.start.offset, "unsupported syntax: '`'")
         return tree.id.text
 
     def _member_call(self, tree: Tree) -> Node:
         target = self.visit(tree.part("operand"))
         if tree.id is None:
-            return self._builder.broken(tree.start.at)
+            return self._builder.broken(tree.start.offset)
         return self._builder.call(_at(tree.open), tree.id.text, target, self._arguments(tree))
 
     def _arguments(self, tree: Tree) -> list[Node]:
@@ -172,14 +173,14 @@ class Salvage:
 
     def _ident(self, tree: Tree) -> Node:
         if tree.id is None:
-            return self._builder.broken(tree.start.at)
-        return self._builder.ident(tree.id.at, tree.id.text, start=tree.start.at, dot="." if tree.dot else "")
+            return self._builder.broken(tree.start.offset)
+        return self._builder.ident(tree.id.offset, tree.id.text, start=tree.start.offset, dot="." if tree.dot else "")
 
     def _global_call(self, tree: Tree) -> Node:
         if tree.id is None:
-            return self._builder.broken(tree.start.at)
+            return self._builder.broken(tree.start.offset)
         if self._builder.reserved(tree.id.text):
-            return self._builder.refuse(tree.start.at, f"reserved identifier: {tree.id.text}")
+            return self._builder.refuse(tree.start.offset, f"reserved identifier: {tree.id.text}")
         name = ("." if tree.dot else "") + tree.id.text
         return self._builder.call(_at(tree.open), name, None, self._arguments(tree))
 
@@ -198,7 +199,7 @@ class Salvage:
             if key is None or value is None:
                 return []
             nodes = self.visit(key.part("e")), self.visit(value)
-            entries.append(Entry(self._builder.ids.next(), colon.at, *nodes, key.opt is not None))
+            entries.append(Entry(self._builder.ids.next(), colon.offset, *nodes, key.opt is not None))
         return entries
 
     def _object(self, tree: Tree) -> Node:
@@ -213,7 +214,7 @@ class Salvage:
                 break
             if (named := part.part("id")) is not None:
                 text = self._name(named)
-                colon = entries.cols[index].at
+                colon = entries.cols[index].offset
                 fields.append(
                     FieldValue(self._builder.ids.next(), colon, text, self.visit(value), part.opt is not None)
                 )
@@ -221,27 +222,27 @@ class Salvage:
 
     def _constant(self, tree: Tree) -> Node:
         token, sign, builder = tree.id, "-" if tree.op else "", self._builder
-        at = tree.start.at
+        offset = tree.start.offset
         match None if token is None else token.kind:
             case Kind.INT:
-                return builder.number(at, literals.integer, _text(token), sign)
+                return builder.number(offset, literals.integer, _text(token), sign)
             case Kind.FLOAT:
-                return builder.number(at, literals.double, _text(token), sign)
+                return builder.number(offset, literals.double, _text(token), sign)
             case Kind.UINT:
-                return builder.unsigned(at, _text(token))
+                return builder.unsigned(offset, _text(token))
             case Kind.STRING:
-                return builder.string(at, _text(token))
+                return builder.string(offset, _text(token))
             case Kind.BYTES:
-                return builder.byte_string(at, _text(token))
+                return builder.byte_string(offset, _text(token))
             case Kind.NULL:
-                return builder.literal(at, None)
+                return builder.literal(offset, None)
             case Kind.TRUE | Kind.FALSE:
-                return builder.literal(at, _text(token) == "true")
+                return builder.literal(offset, _text(token) == "true")
         return builder.broken()
 
 
 def _at(token: Token | None) -> int:
-    return BEFORE if token is None else token.at
+    return BEFORE_START if token is None else token.offset
 
 
 def _text(token: Token | None) -> str:

@@ -1,4 +1,4 @@
-"""The tokens of the language, numbered as the grammar lists them: sets of them are printed in that order."""
+"""Token kinds, numbered in grammar order because syntax errors list expected tokens in that order."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 
 class Kind(IntEnum):
-    """What a token is; ``EPSILON`` stands in sets for the end of a rule."""
+    """The kind of a token. In a set of expected tokens, ``EPSILON`` means that the rule may end."""
 
     EPSILON = -2
     EOF = -1
@@ -109,19 +109,19 @@ PRIMARY: Final = frozenset(
         Kind.FLOAT, Kind.INT, Kind.UINT, Kind.STRING, Kind.BYTES, Kind.IDENTIFIER,
     }
 )  # fmt: skip
-"""What can begin an operand of ``!``."""
+"""The tokens that can start a primary expression."""
 EXPRESSION: Final = PRIMARY | {Kind.EXCLAM}
-"""What can begin an expression."""
+"""The tokens that can start an expression."""
 
 
 class Token(NamedTuple):
-    """A piece of the text, or one made up where it was missing."""
+    """A token from the source, or one inserted by error recovery."""
 
     kind: Kind
     text: str
-    at: int
+    offset: int
 
     @property
     def end(self) -> int:
-        """The offset behind it."""
-        return self.at + len(self.text)
+        """The offset just after the token."""
+        return self.offset + len(self.text)

@@ -1,4 +1,4 @@
-"""``+ - * / %``: checked 64-bit integers, IEEE doubles, concatenation, and time."""
+"""Arithmetic operators: overflow-checked 64-bit integers, IEEE 754 doubles, concatenation and time."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import math
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.cel.costs import Cost, added, by_sizes, tenths
+from crdkit.cel.costs import Cost, by_sizes, saturating_add, string_cost
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.growing import Growing
+from crdkit.cel.growing import MutableList
 from crdkit.cel.time_values import MAX_SECONDS, MIN_SECONDS, NANOS
 from crdkit.cel.types import BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, Type, list_of, parameter
 from crdkit.cel.values import LISTS, ConcatList, Duration, ListValue, Timestamp, Uint, Value, unknown_operator
@@ -22,36 +22,33 @@ MAX_UINT: Final = 2**64 - 1
 _LIST_OF_A: Final = list_of(parameter("A"))
 
 
-def _overload(id: str, one: Type, other: Type, result: Type, inline: str | None = None) -> Overload:
-    return Overload(id, (one, other), result, member=False, inline=inline, checked=result is INT)
+def _overload(id: str, left: Type, right: Type, result: Type, inline: str | None = None) -> Overload:
+    return Overload(id, (left, right), result, member=False, inline=inline, checked=result is INT)
 
 
-def integer(value: int) -> int:
-    """The value, if it is an int."""
+def checked_int(value: int) -> int:
+    """Return the value, or raise `EvaluationError` if it overflows an int."""
     if MIN_INT <= value <= MAX_INT:
         return value
-    msg = "integer overflow"
-    raise EvaluationError(msg)
+    raise EvaluationError("integer overflow")
 
 
-def unsigned(value: int) -> Uint:
-    """The value, if it is a uint."""
+def checked_uint(value: int) -> Uint:
+    """Return the value as a uint, or raise `EvaluationError` if it is out of range."""
     if 0 <= value <= MAX_UINT:
         return Uint(value)
-    msg = "unsigned integer overflow"
-    raise EvaluationError(msg)
+    raise EvaluationError("unsigned integer overflow")
 
 
-def moment(nanos: int, offset: int) -> Timestamp:
+def checked_timestamp(nanos: int, offset: int) -> Timestamp:
     """The timestamp, if there is one."""
     if MIN_SECONDS <= nanos // NANOS <= MAX_SECONDS:
         return Timestamp(nanos, offset)
-    msg = "timestamp overflow"
-    raise EvaluationError(msg)
+    raise EvaluationError("timestamp overflow")
 
 
 _CONCATENATION: Final[Cost] = by_sizes(
-    lambda one, other: tenths(added(one, other)), by_name=False, inline="TENTHS[{0} + {1}]"
+    lambda left, right: string_cost(saturating_add(left, right)), dynamic=False, inline="STRING_COSTS[{0} + {1}]"
 )
 
 
@@ -88,45 +85,45 @@ _CONCATENATION: Final[Cost] = by_sizes(
     ),
     _overload("add_uint64", UINT, UINT, UINT),
 )
-def add(one: Value, other: Value) -> Value:
-    """The sum, or one behind the other."""
-    kind = one.__class__
+def add(left: Value, right: Value) -> Value:
+    """Add two numbers or times, or concatenate two strings, bytes or lists."""
+    kind = left.__class__
     if kind is int or kind is Uint:
-        if other.__class__ is not kind:
+        if right.__class__ is not kind:
             raise no_such_overload()
-        return integer(one + other) if kind is int else unsigned(int(one) + int(other))
+        return checked_int(left + right) if kind is int else checked_uint(int(left) + int(right))
     if kind is str or kind is float or kind is bytes:
-        if other.__class__ is not kind:
+        if right.__class__ is not kind:
             raise no_such_overload()
-        return one + other
-    if isinstance(one, LISTS):
-        return _add_lists(one, other)
+        return left + right
+    if isinstance(left, LISTS):
+        return _add_lists(left, right)
     if kind is Timestamp or kind is Duration:
-        return _add_times(one, other)
-    raise unknown_operator("_+_", one)
+        return _add_times(left, right)
+    raise unknown_operator("_+_", left)
 
 
-def _add_lists(one: Value, other: Value) -> Value:
-    if not isinstance(other, LISTS):
+def _add_lists(left: Value, right: Value) -> Value:
+    if not isinstance(right, LISTS):
         raise no_such_overload()
-    if one.__class__ is Growing:
-        one.extend(other)
-        return one
-    if isinstance(one, ListValue) and len(other) and (own := one.plus(other)) is not None:
+    if left.__class__ is MutableList:
+        left.extend(right)
+        return left
+    if isinstance(left, ListValue) and len(right) and (own := left.plus(right)) is not None:
         return own
-    if not len(one):
-        return other
-    return one if not len(other) else ConcatList([*one, *other])
+    if not len(left):
+        return right
+    return left if not len(right) else ConcatList([*left, *right])
 
 
-def _add_times(one: Value, other: Value) -> Value:
-    if one.__class__ is Duration:
-        if other.__class__ is Duration:
-            return Duration(integer(one.nanos + other.nanos))
-        if other.__class__ is Timestamp:
-            return moment(one.nanos + other.nanos, other.offset)
-    elif other.__class__ is Duration:
-        return moment(one.nanos + other.nanos, one.offset)
+def _add_times(left: Value, right: Value) -> Value:
+    if left.__class__ is Duration:
+        if right.__class__ is Duration:
+            return Duration(checked_int(left.nanos + right.nanos))
+        if right.__class__ is Timestamp:
+            return checked_timestamp(left.nanos + right.nanos, right.offset)
+    elif right.__class__ is Duration:
+        return checked_timestamp(left.nanos + right.nanos, left.offset)
     raise no_such_overload()
 
 
@@ -139,33 +136,32 @@ def _add_times(one: Value, other: Value) -> Value:
     _overload("subtract_timestamp_timestamp", TIMESTAMP, TIMESTAMP, DURATION),
     _overload("subtract_uint64", UINT, UINT, UINT),
 )
-def subtract(one: Value, other: Value) -> Value:
-    """The difference."""
-    kind, same = one.__class__, one.__class__ is other.__class__
-    if kind is int and same:
-        return integer(one - other)
-    if kind is float and same:
-        return one - other
-    if kind is Uint and same:
-        return unsigned(int(one) - int(other))
-    if kind in (Timestamp, Duration) and same:
-        return Duration(integer(one.nanos - other.nanos))
-    if kind is Timestamp and other.__class__ is Duration:
-        return moment(one.nanos + integer(-other.nanos), one.offset)
-    raise no_such_overload() if kind in _SUBTRACTING else unknown_operator("_-_", one)
+def subtract(left: Value, right: Value) -> Value:
+    """Subtract two numbers or times."""
+    kind, same_type = left.__class__, left.__class__ is right.__class__
+    if kind is int and same_type:
+        return checked_int(left - right)
+    if kind is float and same_type:
+        return left - right
+    if kind is Uint and same_type:
+        return checked_uint(int(left) - int(right))
+    if kind in (Timestamp, Duration) and same_type:
+        return Duration(checked_int(left.nanos - right.nanos))
+    if kind is Timestamp and right.__class__ is Duration:
+        return checked_timestamp(left.nanos + checked_int(-right.nanos), left.offset)
+    raise no_such_overload() if kind in _NUMBERS else unknown_operator("_-_", left)
 
 
-_SUBTRACTING: Final = frozenset({int, Uint, float})
-"""Kinds that know differences, products and quotients, if not with every other kind."""
+_NUMBERS: Final = frozenset({int, Uint, float})
 
 
-def _numeric(function: str, of_ints: Callable[[int, int], int], one: Value, other: Value) -> Value:
-    kind, same = one.__class__, one.__class__ is other.__class__
-    if kind is int and same:
-        return integer(of_ints(one, other))
-    if kind is Uint and same:
-        return unsigned(of_ints(int(one), int(other)))
-    raise no_such_overload() if kind in _SUBTRACTING else unknown_operator(function, one)
+def _integer_operation(function: str, operation: Callable[[int, int], int], left: Value, right: Value) -> Value:
+    kind, same_type = left.__class__, left.__class__ is right.__class__
+    if kind is int and same_type:
+        return checked_int(operation(left, right))
+    if kind is Uint and same_type:
+        return checked_uint(operation(int(left), int(right)))
+    raise no_such_overload() if kind in _NUMBERS else unknown_operator(function, left)
 
 
 @LIBRARY.operator(
@@ -174,11 +170,11 @@ def _numeric(function: str, of_ints: Callable[[int, int], int], one: Value, othe
     _overload("multiply_int64", INT, INT, INT, "{0} * {1}"),
     _overload("multiply_uint64", UINT, UINT, UINT),
 )
-def multiply(one: Value, other: Value) -> Value:
-    """The product."""
-    if one.__class__ is float and other.__class__ is float:
-        return one * other
-    return _numeric("_*_", lambda first, second: first * second, one, other)
+def multiply(left: Value, right: Value) -> Value:
+    """Multiply two numbers."""
+    if left.__class__ is float and right.__class__ is float:
+        return left * right
+    return _integer_operation("_*_", lambda first, second: first * second, left, right)
 
 
 @LIBRARY.operator(
@@ -187,27 +183,26 @@ def multiply(one: Value, other: Value) -> Value:
     _overload("divide_int64", INT, INT, INT),
     _overload("divide_uint64", UINT, UINT, UINT),
 )
-def divide(one: Value, other: Value) -> Value:
-    """The quotient; that of integers is cut off towards zero."""
-    if one.__class__ is float and other.__class__ is float:
-        return _divide_doubles(one, other)
-    return _numeric("_/_", _quotient, one, other)
+def divide(left: Value, right: Value) -> Value:
+    """Divide two numbers; integer division truncates toward zero."""
+    if left.__class__ is float and right.__class__ is float:
+        return _divide_doubles(left, right)
+    return _integer_operation("_/_", _quotient, left, right)
 
 
-def _divide_doubles(one: float, other: float) -> float:
-    if other:
-        return one / other
-    if not one or math.isnan(one):
+def _divide_doubles(left: float, right: float) -> float:
+    if right:
+        return left / right
+    if not left or math.isnan(left):
         return math.nan
-    return math.copysign(math.inf, one) * math.copysign(1.0, other)
+    return math.copysign(math.inf, left) * math.copysign(1.0, right)
 
 
-def _quotient(one: int, other: int) -> int:
-    if not other:
-        msg = "division by zero"
-        raise EvaluationError(msg)
-    quotient = abs(one) // abs(other)
-    return quotient if (one < 0) is (other < 0) else -quotient
+def _quotient(left: int, right: int) -> int:
+    if not right:
+        raise EvaluationError("division by zero")
+    quotient = abs(left) // abs(right)
+    return quotient if (left < 0) is (right < 0) else -quotient
 
 
 @LIBRARY.operator(
@@ -215,21 +210,20 @@ def _quotient(one: int, other: int) -> int:
     _overload("modulo_int64", INT, INT, INT),
     _overload("modulo_uint64", UINT, UINT, UINT),
 )
-def modulo(one: Value, other: Value) -> Value:
-    """The remainder; it has the sign of the dividend."""
-    if one.__class__ is float:
-        raise unknown_operator("_%_", one)
-    return _numeric("_%_", _remainder, one, other)
+def modulo(left: Value, right: Value) -> Value:
+    """Return the remainder, which has the sign of the dividend."""
+    if left.__class__ is float:
+        raise unknown_operator("_%_", left)
+    return _integer_operation("_%_", _remainder, left, right)
 
 
-def _remainder(one: int, other: int) -> int:
-    if not other:
-        msg = "modulus by zero"
-        raise EvaluationError(msg)
-    if one == MIN_INT and other == -1:
+def _remainder(left: int, right: int) -> int:
+    if not right:
+        raise EvaluationError("modulus by zero")
+    if left == MIN_INT and right == -1:
         return MAX_INT + 1
-    remainder = abs(one) % abs(other)
-    return -remainder if one < 0 else remainder
+    remainder = abs(left) % abs(right)
+    return -remainder if left < 0 else remainder
 
 
 @LIBRARY.operator(
@@ -238,12 +232,12 @@ def _remainder(one: int, other: int) -> int:
     Overload("negate_int64", (INT,), INT, member=False),
 )
 def negate(value: Value) -> Value:
-    """The value with the other sign."""
+    """Negate a number or duration."""
     kind = value.__class__
     if kind is int:
-        return integer(-value)
+        return checked_int(-value)
     if kind is float:
         return -value
     if kind is Duration:
-        return Duration(integer(-value.nanos))
+        return Duration(checked_int(-value.nanos))
     raise no_such_overload() if kind is bool else unknown_operator("-_", value)

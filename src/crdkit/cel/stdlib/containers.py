@@ -1,4 +1,4 @@
-"""Lists and maps: indexing, membership, sizes, and what the macros over two variables insert with."""
+"""List and map operations: indexing, membership, size, and the insertion that ``transformMap`` uses."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from typing import Final
 
 from crdkit.cel import macros
 from crdkit.cel.comparison import equal
-from crdkit.cel.costs import Cost, Interval, Site
+from crdkit.cel.costs import CallSite, Cost, Interval
 from crdkit.cel.declarations import Library, Overload
-from crdkit.cel.errors import EvaluationError, Panicked, no_such_overload
-from crdkit.cel.growing import GrowingMap
-from crdkit.cel.indexing import shown
+from crdkit.cel.errors import EvaluationError, Panic, no_such_overload
+from crdkit.cel.growing import MutableMap
+from crdkit.cel.indexing import describe_value
 from crdkit.cel.interpreter import special_forms
 from crdkit.cel.types import BOOL, BYTES, INT, STRING, list_of, map_of, parameter
 from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, Value, find, make_map, size_of, unknown_operator
@@ -27,7 +27,7 @@ _MAP: Final = map_of(_A, _B)
 _SIZED: Final = (str, bytes, *LISTS, *MAPS)
 
 
-def _list_size(site: Site) -> Interval:
+def _list_size(site: CallSite) -> Interval:
     return site[1].size
 
 
@@ -37,19 +37,18 @@ def _actual_list_size(arguments: Sequence[Value], _result: Value) -> int:
 
 @LIBRARY.operator(
     "@in",
-    Overload("in_list", (_A, _LIST), BOOL, member=False, cost=Cost(_list_size, _actual_list_size, by_name=False)),
+    Overload("in_list", (_A, _LIST), BOOL, member=False, cost=Cost(_list_size, _actual_list_size, dynamic=False)),
     Overload("in_map", (_A, _MAP), BOOL, member=False),
 )
 def contained(element: Value, container: Value) -> bool:
-    """Whether a list has an equal element, or a map the key."""
+    """Return whether a list contains an element or a map contains a key."""
     if isinstance(container, ListValue) and (own := container.contains(element)) is not None:
         return own
     if isinstance(container, LISTS):
         return any(_same(element, other) for other in container)
     if isinstance(container, MAPS):
         if element.__class__ is bytes:
-            msg = "runtime error: hash of unhashable type types.Bytes"
-            raise Panicked(msg)
+            raise Panic("runtime error: hash of unhashable type types.Bytes")
         return find(container, element) is not MISSING
     raise no_such_overload()
 
@@ -80,7 +79,7 @@ LIBRARY.form("_[_]")(special_forms.index)
     Overload("string_size", (STRING,), INT, member=True, inline="len({0})"),
 )
 def size(value: Value) -> int:
-    """The number of characters, bytes, elements or entries."""
+    """Return the number of code points, bytes, elements or entries."""
     if isinstance(value, _SIZED):
         return len(value)
     raise unknown_operator("size", value)
@@ -88,22 +87,21 @@ def size(value: Value) -> int:
 
 @TWO_VARIABLES.function("cel.@mapInsert", (_MAP, _A, _B), _MAP, id="@mapInsert_map_key_value")
 def insert(target: Value, key: Value, value: Value) -> Value:
-    """The map with one more entry."""
+    """Add an entry to the accumulator of ``transformMap``."""
     return _inserted(target, [(key, value)])
 
 
 @TWO_VARIABLES.function("cel.@mapInsert", (_MAP, _MAP), _MAP, id="@mapInsert_map_map")
 def insert_all(target: Value, entries: Value) -> Value:
-    """The map with all entries of another."""
+    """Add all entries of a map to the accumulator of ``transformMapEntry``."""
     return _inserted(target, [(key, find(entries, key)) for key in entries])
 
 
 def _inserted(target: Value, entries: Sequence[tuple[Value, Value]]) -> Value:
     for key, _ in entries:
         if find(target, key) is not MISSING:
-            msg = f"insert failed: key {shown(key)} already exists"
-            raise EvaluationError(msg)
-    if target.__class__ is GrowingMap and all(key.__class__ is str for key, _ in entries):
+            raise EvaluationError(f"insert failed: key {describe_value(key)} already exists")
+    if target.__class__ is MutableMap and all(key.__class__ is str for key, _ in entries):
         target.update(entries)
         return target
     return make_map([*((key, find(target, key)) for key in target), *entries])

@@ -1,4 +1,4 @@
-"""``int uint double string bytes bool type dyn``."""
+"""Type conversions: ``int``, ``uint``, ``double``, ``string``, ``bytes``, ``bool``, ``type`` and ``dyn``."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import math
 import re
 from typing import Final
 
-from crdkit.cel.costs import MAX_COST, Interval, Site, traversal
+from crdkit.cel.costs import MAX_COST, CallSite, Interval, traversal
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.arithmetic import MAX_INT, MIN_INT, integer, unsigned
+from crdkit.cel.stdlib.arithmetic import MAX_INT, MIN_INT, checked_int, checked_uint
 from crdkit.cel.time_values import NANOS, format_seconds, format_timestamp
 from crdkit.cel.types import (
     BOOL,
@@ -30,7 +30,7 @@ from crdkit.gocompat import numeric
 from crdkit.gocompat.fmt import format_float
 
 LIBRARY: Final = Library("conversions")
-LIBRARY.folded("int", "uint", "double", "string", "bytes", "bool", "type", "dyn", "timestamp", "duration")
+LIBRARY.fold_constants("int", "uint", "double", "string", "bytes", "bool", "type", "dyn", "timestamp", "duration")
 
 _A: Final = parameter("A")
 _TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
@@ -39,13 +39,12 @@ _INT: Final = re.compile(r"[+-]?[0-9]+\Z")
 _UINT: Final = re.compile(r"[0-9]+\Z")
 _DECIMAL: Final = re.compile(r"[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?\Z")
 _HEX: Final = re.compile(r"[+-]?0[xX](?:[0-9a-fA-F]+\.?[0-9a-fA-F]*|\.[0-9a-fA-F]+)[pP][+-]?[0-9]+\Z")
-_STRAY: Final = re.compile(r"(?<![0-9a-fA-FxX])_|_(?![0-9a-fA-F])")
-"""An underscore that does not stand between digits."""
+_MISPLACED_UNDERSCORE: Final = re.compile(r"(?<![0-9a-fA-FxX])_|_(?![0-9a-fA-F])")
 _SPECIAL: Final = re.compile(r"(?:[+-]?(?:inf|infinity)|nan)\Z", re.IGNORECASE)
 
 
-def unconvertible(value: Value, to: Type) -> EvaluationError:
-    """The error of a value that has no counterpart of another type."""
+def conversion_error(value: Value, to: Type) -> EvaluationError:
+    """Return the error for a value that cannot be converted to a type."""
     return EvaluationError(f"type conversion error from '{type_of(value).name}' to '{to.name}'")
 
 
@@ -64,29 +63,29 @@ _identity("uint", "uint64_to_uint64", UINT)
 
 
 @LIBRARY.function("bool", (STRING,), BOOL, id="string_to_bool")
-def bool_of_string(text: str) -> bool:
-    """The spellings that Go's strconv.ParseBool takes."""
-    if text in _TRUE:
+def string_to_bool(string: str) -> bool:
+    """Parse the spellings that Go's strconv.ParseBool accepts."""
+    if string in _TRUE:
         return True
-    if text in _FALSE:
+    if string in _FALSE:
         return False
-    raise unconvertible(text, BOOL)
+    raise conversion_error(string, BOOL)
 
 
-def _encoded_size(site: Site) -> Interval:
+def _encoded_size(site: CallSite) -> Interval:
     low, high = site[0].size
     return Interval(low, high * 4 & MAX_COST)
 
 
-def _decoded_size(site: Site) -> Interval:
+def _decoded_size(site: CallSite) -> Interval:
     low, high = site[0].size
     return Interval(low // 4, high)
 
 
-@LIBRARY.function("bytes", (STRING,), BYTES, id="string_to_bytes", cost=traversal(0, by_name=False), size=_encoded_size)
-def bytes_of_string(text: str) -> bytes:
-    """Its UTF-8."""
-    return text.encode("utf-8", "surrogatepass")
+@LIBRARY.function("bytes", (STRING,), BYTES, id="string_to_bytes", cost=traversal(0, dynamic=False), size=_encoded_size)
+def string_to_bytes(string: str) -> bytes:
+    """Encode a string as UTF-8."""
+    return string.encode("utf-8", "surrogatepass")
 
 
 @LIBRARY.function("double", (INT,), DOUBLE, id="int64_to_double")
@@ -97,33 +96,32 @@ def double_of_integer(value: int) -> float:
 
 
 @LIBRARY.function("double", (STRING,), DOUBLE, id="string_to_double")
-def double_of_string(text: str) -> float:
-    """What Go's strconv.ParseFloat reads."""
-    value = _parse_double(text)
+def string_to_double(string: str) -> float:
+    """Parse a number as Go's strconv.ParseFloat does."""
+    value = _parse_double(string)
     if value is None:
-        raise unconvertible(text, DOUBLE)
+        raise conversion_error(string, DOUBLE)
     return value
 
 
-def _parse_double(text: str) -> float | None:
-    if _SPECIAL.match(text):
-        return float(text)
-    if _STRAY.search(text):
+def _parse_double(string: str) -> float | None:
+    if _SPECIAL.match(string):
+        return float(string)
+    if _MISPLACED_UNDERSCORE.search(string):
         return None
-    text = text.replace("_", "")
+    string = string.replace("_", "")
     try:
-        value = float.fromhex(text) if _HEX.match(text) else float(text) if _DECIMAL.match(text) else math.inf
+        value = float.fromhex(string) if _HEX.match(string) else float(string) if _DECIMAL.match(string) else math.inf
     except OverflowError:
         return None
     return None if math.isinf(value) else value
 
 
 @LIBRARY.function("int", (DOUBLE,), INT, id="double_to_int64")
-def int_of_double(value: float) -> int:
-    """Cut off towards zero; the least int itself is out of range, as with the real server."""
+def double_to_int(value: float) -> int:
+    """Truncate toward zero. As in cel-go, the minimum int itself counts as an overflow."""
     if not float(MIN_INT) < value < float(MAX_INT):
-        msg = "integer overflow"
-        raise EvaluationError(msg)
+        raise EvaluationError("integer overflow")
     return int(value)
 
 
@@ -134,11 +132,11 @@ def int_of_duration(value: Duration) -> int:
 
 
 @LIBRARY.function("int", (STRING,), INT, id="string_to_int64")
-def int_of_string(text: str) -> int:
-    """Decimal digits with a sign or without."""
-    if _INT.match(text) and MIN_INT <= (value := numeric.parse_decimal(text)) <= MAX_INT:
+def string_to_int(string: str) -> int:
+    """Parse decimal digits with an optional sign."""
+    if _INT.match(string) and MIN_INT <= (value := numeric.parse_decimal(string)) <= MAX_INT:
         return value
-    raise unconvertible(text, INT)
+    raise conversion_error(string, INT)
 
 
 @LIBRARY.function("int", (TIMESTAMP,), INT, id="timestamp_to_int64")
@@ -150,30 +148,29 @@ def int_of_timestamp(value: Timestamp) -> int:
 @LIBRARY.function("int", (UINT,), INT, id="uint64_to_int64")
 def int_of_uint(value: Uint) -> int:
     """The same number."""
-    return integer(int(value))
+    return checked_int(int(value))
 
 
 @LIBRARY.function("uint", (DOUBLE,), UINT, id="double_to_uint64")
-def uint_of_double(value: float) -> Uint:
-    """Cut off towards zero."""
+def double_to_uint(value: float) -> Uint:
+    """Truncate a double toward zero."""
     if not 0 <= value < 2.0**64:
-        msg = "unsigned integer overflow"
-        raise EvaluationError(msg)
+        raise EvaluationError("unsigned integer overflow")
     return Uint(value)
 
 
 @LIBRARY.function("uint", (INT,), UINT, id="int64_to_uint64")
 def uint_of_int(value: int) -> Uint:
     """The same number."""
-    return unsigned(value)
+    return checked_uint(value)
 
 
 @LIBRARY.function("uint", (STRING,), UINT, id="string_to_uint64")
-def uint_of_string(text: str) -> Uint:
-    """Decimal digits."""
-    if _UINT.match(text) and (value := numeric.parse_decimal(text)) < 2**64:
+def string_to_uint(string: str) -> Uint:
+    """Parse decimal digits without a sign."""
+    if _UINT.match(string) and (value := numeric.parse_decimal(string)) < 2**64:
         return Uint(value)
-    raise unconvertible(text, UINT)
+    raise conversion_error(string, UINT)
 
 
 @LIBRARY.function("string", (BOOL,), STRING, id="bool_to_string")
@@ -183,20 +180,19 @@ def string_of_bool(value: bool) -> str:
 
 
 @LIBRARY.function(
-    "string", (BYTES,), STRING, id="bytes_to_string", cost=traversal(0, by_name=False), size=_decoded_size
+    "string", (BYTES,), STRING, id="bytes_to_string", cost=traversal(0, dynamic=False), size=_decoded_size
 )
-def string_of_bytes(value: bytes) -> str:
-    """What its UTF-8 says."""
+def bytes_to_string(value: bytes) -> str:
+    """Decode bytes as UTF-8."""
     try:
         return value.decode()
     except UnicodeDecodeError as error:
-        msg = "invalid UTF-8 in bytes, cannot convert to string"
-        raise EvaluationError(msg) from error
+        raise EvaluationError("invalid UTF-8 in bytes, cannot convert to string") from error
 
 
 @LIBRARY.function("string", (DOUBLE,), STRING, id="double_to_string")
-def string_of_double(value: float) -> str:
-    """As Go's ``%g``."""
+def double_to_string(value: float) -> str:
+    """Format a double as Go's ``%g`` does."""
     return format_float(value, high=6)
 
 

@@ -16,25 +16,25 @@ _PART: Final = re.compile(r"([0-9]*)(\.[0-9]*)?(ns|us|µs|μs|ms|s|m|h)(?=[0-9.]
 _LIMIT: Final = 1 << 63
 
 
-def parse_duration(text: str) -> Duration:
+def parse_duration(string: str) -> Duration:
     """What Go's time.ParseDuration reads. Raises `ValueError`."""
-    sign, rest = (text[0], text[1:]) if text[:1] in ("+", "-") else ("", text)
+    sign, rest = (string[0], string[1:]) if string[:1] in ("+", "-") else ("", string)
     if rest == "0":
         return Duration(0)
     if not rest:
-        raise ValueError(text)
+        raise ValueError(string)
     nanos, position = 0, 0
     while position < len(rest):
         found = _PART.match(rest, position)
         if found is None or not (found[1] or (found[2] and len(found[2]) > 1)):
-            raise ValueError(text)
+            raise ValueError(string)
         nanos += _part(found)
         if nanos > _LIMIT:
-            raise ValueError(text)
+            raise ValueError(string)
         position = found.end()
     nanos = -nanos if sign == "-" else nanos
     if nanos >= _LIMIT:
-        raise ValueError(text)
+        raise ValueError(string)
     return Duration(nanos)
 
 

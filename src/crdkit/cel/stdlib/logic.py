@@ -1,4 +1,4 @@
-"""``! && || ?:`` and what folds go on by."""
+"""Logical operators and the conditional. The interpreter implements those that short-circuit."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ _TWO: Final = (BOOL, BOOL)
 
 
 @LIBRARY.operator("!_", Overload("logical_not", (BOOL,), BOOL, member=False, inline="not {0}"))
-def negation(value: Value) -> bool:
-    """The other boolean."""
+def logical_not(value: Value) -> bool:
+    """Negate a boolean."""
     if value is True:
         return False
     if value is False:

@@ -1,4 +1,4 @@
-"""Optionals: values that may be there."""
+"""The optional type and its functions."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def none() -> Optional:
 
 @LIBRARY.function("optional.ofNonZeroValue", (_V,), _OPTIONAL, id="optional_ofNonZeroValue")
 def of_non_zero(value: Value) -> Optional:
-    """None for null, zeros and what is empty."""
+    """Return an optional of the value, or the empty optional for a zero value such as null, 0 or ``''``."""
     return NONE if _is_zero(value) else Optional(value)
 
 
@@ -56,10 +56,9 @@ def _is_zero(value: Value) -> bool:
 
 @LIBRARY.member("value", (_OPTIONAL,), _V, id="optional_value")
 def value_of(optional: Optional) -> Value:
-    """The value that is there."""
+    """Return the value of an optional, which must not be empty."""
     if optional is NONE:
-        msg = "optional.none() dereference"
-        raise EvaluationError(msg)
+        raise EvaluationError("optional.none() dereference")
     return optional.held()
 
 
@@ -91,25 +90,24 @@ LIBRARY.form("_[?_]")(special_forms.optional_index)
 
 @LIBRARY.member("last", (_LIST,), _OPTIONAL, id="list_last")
 def last(values: Value) -> Optional:
-    """The last element, if there is one."""
+    """Return the last element of a list as an optional."""
     return Optional(values[len(values) - 1]) if len(values) else NONE
 
 
 @LIBRARY.member("first", (_LIST,), _OPTIONAL, id="list_first")
 def first(values: Value) -> Optional:
-    """The first element, if there is one."""
+    """Return the first element of a list as an optional."""
     return Optional(values[0]) if len(values) else NONE
 
 
 @LIBRARY.function("optional.unwrap", (_OPTIONALS,), _LIST, id="optional_unwrap")
 @LIBRARY.member("unwrapOpt", (_OPTIONALS,), _LIST, id="optional_unwrapOpt")
 def unwrap(optionals: Value) -> list[Value]:
-    """The values that are there."""
-    found = []
+    """Return the values of the non-empty optionals in a list."""
+    values = []
     for optional in optionals:
         if optional.__class__ is not Optional:
-            msg = f"value {optional} is not optional"
-            raise EvaluationError(msg)
+            raise EvaluationError(f"value {optional} is not optional")
         if optional is not NONE:
-            found.append(optional.value)
-    return found
+            values.append(optional.value)
+    return values

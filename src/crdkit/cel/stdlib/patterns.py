@@ -29,20 +29,20 @@ class Pattern:
     def __init__(self, pattern: str) -> None:
         self._match = _re2.RE2(pattern.encode("utf-8", "surrogatepass"), _OPTIONS).Match
 
-    def search(self, text: str) -> Span | None:
+    def search(self, string: str) -> Span | None:
         """Where in the text's UTF-8 the pattern matches first."""
-        encoded = text.encode("utf-8", "surrogatepass")
+        encoded = string.encode("utf-8", "surrogatepass")
         return self._next(encoded, 0)
 
-    def find(self, text: str) -> str:
+    def find(self, string: str) -> str:
         """What matches first, or nothing."""
-        encoded = text.encode("utf-8", "surrogatepass")
+        encoded = string.encode("utf-8", "surrogatepass")
         span = self._next(encoded, 0)
         return "" if span is None else encoded[slice(*span)].decode("utf-8", "surrogatepass")
 
-    def find_all(self, text: str, limit: int = -1) -> list[str]:
+    def find_all(self, string: str, limit: int = -1) -> list[str]:
         """What matches one behind the other, at most so often; nothing is found right behind a match."""
-        encoded = text.encode("utf-8", "surrogatepass")
+        encoded = string.encode("utf-8", "surrogatepass")
         found: list[str] = []
         position, previous_end = 0, -1
         while len(found) != limit and position <= len(encoded) and (span := self._next(encoded, position)) is not None:

@@ -1,4 +1,4 @@
-"""The string functions of the base language; patterns are RE2's."""
+"""The standard string functions: ``contains``, ``startsWith``, ``endsWith`` and ``matches``."""
 
 from __future__ import annotations
 
@@ -6,68 +6,73 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 from crdkit.cel.ast import Call, Literal, Node
-from crdkit.cel.costs import Cost, by_sizes, quarters, tenths, traversal
-from crdkit.cel.declarations import Code, Library, Overload
+from crdkit.cel.costs import Cost, by_sizes, regex_cost, string_cost, traversal
+from crdkit.cel.declarations import Implementation, Library, Overload
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.stdlib.patterns import compile_pattern
 from crdkit.cel.types import BOOL, STRING, Type
 from crdkit.cel.values import Value
 
 LIBRARY: Final = Library("strings of the base language")
-_MATCHING: Final = by_sizes(
-    lambda text, pattern: tenths(text + 1) * quarters(pattern), by_name=False, inline="TENTHS[{0} + 1] * QUARTERS[{1}]"
+_MATCH_COST: Final = by_sizes(
+    lambda string, pattern: string_cost(string + 1) * regex_cost(pattern),
+    dynamic=False,
+    inline="STRING_COSTS[{0} + 1] * REGEX_COSTS[{1}]",
 )
-_CONTAINING: Final = by_sizes(
-    lambda text, part: tenths(text) * tenths(part), by_name=False, inline="TENTHS[{0}] * TENTHS[{1}]"
+_CONTAINS_COST: Final = by_sizes(
+    lambda string, substring: string_cost(string) * string_cost(substring),
+    dynamic=False,
+    inline="STRING_COSTS[{0}] * STRING_COSTS[{1}]",
 )
-_END: Final = Cost(traversal(1).estimate, traversal(0).actual, by_name=False, inline=traversal(0).inline)
-"""Estimated by what is looked for, charged by what is looked at: so the real server has it."""
+_AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=False, inline=traversal(0).inline)
+"""cel-go estimates by the length of the affix but charges by the length of the string."""
 
 
-def _test(name: str, id: str, cost: Cost, inline: str, test: Callable[[str, str], bool]) -> None:
+def _declare_predicate(name: str, id: str, cost: Cost, inline: str, predicate: Callable[[str, str], bool]) -> None:
     @LIBRARY.operator(name, Overload(id, (STRING, STRING), BOOL, member=True, cost=cost, inline=inline))
-    def code(text: Value, other: Value) -> bool:
-        if text.__class__ is str and other.__class__ is str:
-            return test(text, other)
+    def impl(string: Value, other: Value) -> bool:
+        if string.__class__ is str and other.__class__ is str:
+            return predicate(string, other)
         raise no_such_overload()
 
 
-_test("contains", "contains_string", _CONTAINING, "{1} in {0}", lambda text, part: part in text)
-_test("startsWith", "starts_with_string", _END, "{0}.startswith({1})", str.startswith)
-_test("endsWith", "ends_with_string", _END, "{0}.endswith({1})", str.endswith)
+_declare_predicate(
+    "contains", "contains_string", _CONTAINS_COST, "{1} in {0}", lambda string, substring: substring in string
+)
+_declare_predicate("startsWith", "starts_with_string", _AFFIX_COST, "{0}.startswith({1})", str.startswith)
+_declare_predicate("endsWith", "ends_with_string", _AFFIX_COST, "{0}.endswith({1})", str.endswith)
 
 
 @LIBRARY.operator(
     "matches",
     Overload("matches", (STRING, STRING), BOOL, member=False),
-    Overload("matches_string", (STRING, STRING), BOOL, member=True, cost=_MATCHING),
+    Overload("matches_string", (STRING, STRING), BOOL, member=True, cost=_MATCH_COST),
 )
-def matches(text: Value, pattern: Value) -> bool:
-    """Whether the pattern is found in the text."""
-    if text.__class__ is not str:
-        msg = "no such overload: matches"
-        raise EvaluationError(msg)
+def matches(string: Value, pattern: Value) -> bool:
+    """Return whether a regular expression matches anywhere in a string."""
+    if string.__class__ is not str:
+        raise EvaluationError("no such overload: matches")
     if pattern.__class__ is not str:
         raise no_such_overload()
-    return compile_pattern(pattern).search(text) is not None
+    return compile_pattern(pattern).search(string) is not None
 
 
-@LIBRARY.prepared("matches", 1)
-def prepare_pattern(pattern: str) -> Code:
-    """A test for a pattern that is known."""
+@LIBRARY.precompiler("matches", 1)
+def precompile_matches(pattern: str) -> Implementation:
+    """Return the implementation of ``matches`` for a constant pattern."""
     search = compile_pattern(pattern).search
 
-    def code(text: Value) -> bool:
-        if text.__class__ is not str:
+    def impl(string: Value) -> bool:
+        if string.__class__ is not str:
             raise no_such_overload()
-        return search(text) is not None
+        return search(string) is not None
 
-    return code
+    return impl
 
 
-@LIBRARY.literal_check("matches")
-def check_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
-    """The first argument is a pattern: that of the member form. (The real server looks at the text of the other form, too.)"""
+@LIBRARY.validator("matches")
+def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
+    """Validate a literal first argument as a pattern. cel-go does so even for ``matches(string, pattern)``."""
     argument = call.arguments[0] if call.arguments else None
     if not isinstance(argument, Literal) or argument.value.__class__ is not str:
         return

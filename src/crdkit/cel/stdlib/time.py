@@ -1,4 +1,4 @@
-"""``timestamp`` and ``duration``, and the parts of them."""
+"""The ``timestamp`` and ``duration`` conversions and their accessors, such as ``getHours``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Final
 from crdkit.cel.ast import Call, Literal, Node
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.conversions import unconvertible
+from crdkit.cel.stdlib.conversions import conversion_error
 from crdkit.cel.stdlib.durations import parse_duration
 from crdkit.cel.time_values import (
     DAY,
@@ -33,49 +33,47 @@ _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 @LIBRARY.function("duration", (DURATION,), DURATION, id="duration_to_duration")
 @LIBRARY.function("timestamp", (TIMESTAMP,), TIMESTAMP, id="timestamp_to_timestamp")
-def unchanged(value: Value) -> Value:
-    """The value itself."""
+def identity(value: Value) -> Value:
+    """Return the value unchanged."""
     return value
 
 
 @LIBRARY.function("duration", (STRING,), DURATION, id="string_to_duration")
-def duration_of_string(text: str) -> Duration:
-    """Go's syntax: ``1h30m``."""
+def string_to_duration(string: str) -> Duration:
+    """Parse a Go duration such as ``1h30m``."""
     try:
-        return parse_duration(text)
+        return parse_duration(string)
     except ValueError as error:
-        raise unconvertible(text, DURATION) from error
+        raise conversion_error(string, DURATION) from error
 
 
 @LIBRARY.function("duration", (INT,), DURATION, id="int64_to_duration")
-def duration_of_int(value: int) -> Duration:
-    """Declared, but no int can be converted."""
-    raise unconvertible(value, DURATION)
+def int_to_duration(value: int) -> Duration:
+    """Fail: cel-go declares this overload but does not implement it."""
+    raise conversion_error(value, DURATION)
 
 
 @LIBRARY.function("timestamp", (INT,), TIMESTAMP, id="int64_to_timestamp")
-def timestamp_of_int(seconds: int) -> Timestamp:
-    """Seconds since 1970."""
+def int_to_timestamp(seconds: int) -> Timestamp:
+    """Convert Unix time in seconds to a timestamp."""
     if not MIN_SECONDS <= seconds <= MAX_SECONDS:
-        msg = "timestamp overflow"
-        raise EvaluationError(msg)
+        raise EvaluationError("timestamp overflow")
     return Timestamp(seconds * NANOS)
 
 
 @LIBRARY.function("timestamp", (STRING,), TIMESTAMP, id="string_to_timestamp")
-def timestamp_of_string(text: str) -> Timestamp:
-    """RFC 3339."""
+def string_to_timestamp(string: str) -> Timestamp:
+    """Parse an RFC 3339 timestamp."""
     try:
-        return parse_timestamp(text)
+        return parse_timestamp(string)
     except TimestampRangeError as error:
-        msg = "timestamp overflow"
-        raise EvaluationError(msg) from error
+        raise EvaluationError("timestamp overflow") from error
     except ValueError as error:
-        raise unconvertible(text, TIMESTAMP) from error
+        raise conversion_error(string, TIMESTAMP) from error
 
 
-def _literal_check(function: str, convert: Mapping[type, Callable[[Value], Value]]) -> None:
-    @LIBRARY.literal_check(function)
+def _declare_validator(function: str, convert: Mapping[type, Callable[[Value], Value]]) -> None:
+    @LIBRARY.validator(function)
     def check(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
         argument = call.arguments[0] if call.arguments else None
         if not isinstance(argument, Literal):
@@ -86,25 +84,23 @@ def _literal_check(function: str, convert: Mapping[type, Callable[[Value], Value
             yield argument, f"invalid {function} argument"
 
 
-_literal_check("duration", {str: duration_of_string, int: duration_of_int})
-_literal_check("timestamp", {str: timestamp_of_string, int: timestamp_of_int})
+_declare_validator("duration", {str: string_to_duration, int: int_to_duration})
+_declare_validator("timestamp", {str: string_to_timestamp, int: int_to_timestamp})
 
 
 @lru_cache(maxsize=256)
-def _zone(name: str) -> tzinfo | int:
-    """A zone by its name, or its fixed offset in seconds."""
+def _time_zone(name: str) -> tzinfo | int:
+    """Return the time zone for an IANA name, or the offset in seconds for ``+hh:mm`` and UTC."""
     if ":" in name:
         return _fixed_offset(name)
     if name in ("", "UTC", "Local"):
         return 0
     if ".." in name or name[0] in "/\\" or "\\" in name:
-        msg = "time: invalid location name"
-        raise EvaluationError(msg)
+        raise EvaluationError("time: invalid location name")
     try:
         return zoneinfo.ZoneInfo(name)
     except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError) as error:
-        msg = f"unknown time zone {name}"
-        raise EvaluationError(msg) from error
+        raise EvaluationError(f"unknown time zone {name}") from error
 
 
 def _fixed_offset(name: str) -> int:
@@ -113,24 +109,23 @@ def _fixed_offset(name: str) -> int:
     return total * 60
 
 
-def _atoi(text: str) -> int:
-    """Go's strconv.Atoi."""
-    digits = text[1:] if text[:1] in ("+", "-") else text
+def _atoi(string: str) -> int:
+    """Parse an integer with the error message of Go's strconv.Atoi."""
+    digits = string[1:] if string[:1] in ("+", "-") else string
     if not (digits.isascii() and digits.isdigit()):
-        msg = f'strconv.Atoi: parsing "{text}": invalid syntax'
-        raise EvaluationError(msg)
-    return numeric.parse_decimal(text)
+        raise EvaluationError(f'strconv.Atoi: parsing "{string}": invalid syntax')
+    return numeric.parse_decimal(string)
 
 
 def _local_seconds(value: Timestamp, zone: str) -> int:
-    """Seconds since 1970 as a clock in the zone shows them."""
+    """Return a timestamp's Unix time plus the UTC offset that applies in a time zone."""
     seconds = value.nanos // NANOS
-    found = _zone(zone)
-    if isinstance(found, int):
-        return seconds + found
-    # The tables of zones reach beyond what datetime takes by at most a day at both ends.
-    inside = min(max(seconds, MIN_SECONDS + 2 * DAY), MAX_SECONDS - 2 * DAY)
-    offset = found.utcoffset((_EPOCH + timedelta(seconds=inside)).astimezone(found))
+    location = _time_zone(zone)
+    if isinstance(location, int):
+        return seconds + location
+    # Clamp the time, so that applying the offset stays within datetime's range.
+    clamped = min(max(seconds, MIN_SECONDS + 2 * DAY), MAX_SECONDS - 2 * DAY)
+    offset = location.utcoffset((_EPOCH + timedelta(seconds=clamped)).astimezone(location))
     return seconds + int((offset or timedelta()).total_seconds())
 
 
@@ -143,7 +138,7 @@ def _day_of_year(seconds: int) -> int:
     return days - days_from_civil(civil_from_days(days)[0], 1, 1)
 
 
-_PARTS: Final[dict[str, tuple[str, Callable[[int], int]]]] = {
+_ACCESSORS: Final[dict[str, tuple[str, Callable[[int], int]]]] = {
     "getFullYear": ("year", lambda seconds: _date(seconds)[0]),
     "getMonth": ("month", lambda seconds: _date(seconds)[1] - 1),
     "getDayOfYear": ("day_of_year", _day_of_year),
@@ -156,7 +151,7 @@ _PARTS: Final[dict[str, tuple[str, Callable[[int], int]]]] = {
 }
 
 
-def _getter(function: str, id: str, part: Callable[[int], int]) -> None:
+def _declare_timestamp_accessor(function: str, id: str, part: Callable[[int], int]) -> None:
     @LIBRARY.member(function, (TIMESTAMP,), INT, id=f"timestamp_to_{id}")
     def get(value: Timestamp) -> int:
         return part(value.nanos // NANOS)
@@ -166,31 +161,31 @@ def _getter(function: str, id: str, part: Callable[[int], int]) -> None:
         return part(_local_seconds(value, zone))
 
 
-for _function, (_id, _part) in _PARTS.items():
-    _getter(_function, _id, _part)
+for _function, (_id, _part) in _ACCESSORS.items():
+    _declare_timestamp_accessor(_function, _id, _part)
 
 
 @LIBRARY.member("getMilliseconds", (TIMESTAMP,), INT, id="timestamp_to_milliseconds")
 def get_milliseconds(value: Timestamp) -> int:
-    """The milliseconds of its second."""
+    """Return the milliseconds within a timestamp's second."""
     return value.nanos % NANOS // 1_000_000
 
 
 @LIBRARY.member("getMilliseconds", (TIMESTAMP, STRING), INT, id="timestamp_to_milliseconds_with_tz")
 def get_milliseconds_in_zone(value: Timestamp, zone: str) -> int:
-    """Likewise; the zone must be one."""
-    _zone(zone)
+    """Return the milliseconds within a timestamp's second, after validating the time zone."""
+    _time_zone(zone)
     return get_milliseconds(value)
 
 
-def _whole(function: str, id: str, unit: int) -> None:
+def _declare_duration_accessor(function: str, id: str, unit: int) -> None:
     @LIBRARY.member(function, (DURATION,), INT, id=id)
     def get(value: Duration) -> int:
         whole = abs(value.nanos) // unit
         return -whole if value.nanos < 0 else whole
 
 
-_whole("getHours", "duration_to_hours", 3600 * NANOS)
-_whole("getMinutes", "duration_to_minutes", 60 * NANOS)
-_whole("getSeconds", "duration_to_seconds", NANOS)
-_whole("getMilliseconds", "duration_to_milliseconds", 1_000_000)
+_declare_duration_accessor("getHours", "duration_to_hours", 3600 * NANOS)
+_declare_duration_accessor("getMinutes", "duration_to_minutes", 60 * NANOS)
+_declare_duration_accessor("getSeconds", "duration_to_seconds", NANOS)
+_declare_duration_accessor("getMilliseconds", "duration_to_milliseconds", 1_000_000)
