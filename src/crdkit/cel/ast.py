@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Final, TypeAlias
 
+from crdkit.cel.errors import TooComplex
 from crdkit.cel.values import Value
-from crdkit.meta.records import record
 
 ACCUMULATOR: Final = "@result"
 """The name of the accumulator in comprehensions that macros generate. It is not a valid identifier."""
@@ -71,8 +71,6 @@ class ListLiteral:
 class Entry:
     """One ``key: value`` entry of a map literal."""
 
-    id: int
-    offset: int
     key: Node
     value: Node
     optional: bool
@@ -91,7 +89,6 @@ class MapLiteral:
 class FieldValue:
     """One ``field: value`` initializer of an object literal."""
 
-    id: int
     offset: int
     field: str
     value: Node
@@ -149,16 +146,19 @@ class ErrorNode:
 Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | ObjectLiteral | Comprehension | ErrorNode
 
 
-@record(frozen=False)
 class IdGenerator:
-    """Gives every node a number of its own."""
+    """Assigns node IDs. The limit stops ``optMap`` chains, which double in size with each call."""
 
-    last: int = field(default=0)
+    def __init__(self, max_nodes: int) -> None:
+        self._max_nodes = max_nodes
+        self._last = 0
 
     def next(self) -> int:
-        """A number not given before."""
-        self.last += 1
-        return self.last
+        """Return a new ID. Raises `TooComplex` if there are too many nodes."""
+        self._last += 1
+        if self._last > self._max_nodes:
+            raise TooComplex("the expression is too large after macro expansion")
+        return self._last
 
 
 def children(node: Node) -> Iterator[Node]:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from typing import Final
 
 from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.limits import check_time
 from crdkit.cel.types import Type
 from crdkit.cel.values import (
     LISTS,
@@ -26,6 +28,10 @@ _NUMBERS: Final = frozenset({int, Uint, float})
 _NON_NUMERIC_SCALARS: Final = frozenset({str, bytes, bool, Timestamp, Duration})
 
 
+COMPARABLE: Final = _NUMBERS | _NON_NUMERIC_SCALARS
+"""The Python types of the values that have an ordering."""
+
+
 def equal(left: Value, right: Value) -> bool:
     """Return whether two values are equal. Raises `EvaluationError` if a library type rejects the other operand."""
     kind, right_kind = left.__class__, right.__class__
@@ -35,6 +41,7 @@ def equal(left: Value, right: Value) -> bool:
         return left is right
     if kind in _NUMBERS:
         return right_kind in _NUMBERS and _numbers_equal(left, right)
+    check_time()  # a value that shares its parts can be exponentially larger than its cost
     if isinstance(left, LISTS):
         return _lists_equal(left, right)
     if isinstance(left, MAPS):
@@ -61,13 +68,9 @@ def _elements_equal(left: Value, right: Value) -> bool:
 
 
 def _lists_equal(left: Value, right: Value) -> bool:
-    if isinstance(left, ListValue) and (result := left.equals(right)) is not None:
-        return result
-    if not isinstance(right, LISTS):
-        return False
-    return len(left) == len(right) and all(
-        _elements_equal(first, second) for first, second in zip(left, right, strict=True)
-    )
+    if isinstance(left, ListValue):
+        return left.equals(right)
+    return isinstance(right, LISTS) and len(left) == len(right) and all(map(_elements_equal, left, right))
 
 
 def _maps_equal(left: Value, right: Value) -> bool:
@@ -95,17 +98,35 @@ def compare(left: Value, right: Value) -> int:
     """
     kind, right_kind = left.__class__, right.__class__
     if kind in _NUMBERS and right_kind in _NUMBERS:
-        return _compare_numbers(left, right)
-    if kind is not right_kind or kind not in _NON_NUMERIC_SCALARS:
+        if float in (kind, right_kind):
+            left, right = float(left), float(right)
+            if math.isnan(left) or math.isnan(right):
+                raise EvaluationError("NaN values cannot be ordered")
+    elif kind is not right_kind or kind not in _NON_NUMERIC_SCALARS:
         raise no_such_overload()
     if kind is Timestamp or kind is Duration:
         left, right = left.nanos, right.nanos
     return -1 if left < right else int(left != right)
 
 
-def _compare_numbers(left: Value, right: Value) -> int:
-    if left.__class__ is float or right.__class__ is float:
-        left, right = float(left), float(right)
-        if left != left or right != right:  # noqa: PLR0124 (NaN)
-            raise EvaluationError("NaN values cannot be ordered")
-    return -1 if left < right else int(left > right)
+def compare_or_tie(left: Value, right: Value) -> int:
+    """Compare two values, returning 0 if they cannot be ordered."""
+    try:
+        return compare(left, right)
+    except EvaluationError:
+        return 0
+
+
+def equal_or_false(left: Value, right: Value) -> bool:
+    """Return whether two values are equal, treating a failed comparison as a difference."""
+    try:
+        return equal(left, right)
+    except EvaluationError:
+        return False
+
+
+def list_contains(values: Value, element: Value) -> bool:
+    """Return whether a list contains an equal element."""
+    if isinstance(values, ListValue):
+        return values.contains(element)
+    return element in values if element.__class__ is str else any(equal_or_false(element, value) for value in values)

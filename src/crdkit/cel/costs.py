@@ -15,6 +15,9 @@ from crdkit.cel.values import Value, size_of
 from crdkit.meta.records import record
 
 MAX_COST: Final = 2**64 - 1
+LIST_COST: Final = 10
+MAP_COST: Final = 30
+OBJECT_COST: Final = 40
 STRING_FACTOR: Final = 0.1
 """The cost of traversing one character of a string."""
 PATTERN_FACTOR: Final = 0.25
@@ -47,6 +50,11 @@ class Interval(NamedTuple):
 
     low: int
     high: int
+
+    @classmethod
+    def exactly(cls, value: int) -> Interval:
+        """Return the interval that contains only one value."""
+        return cls(value, value)
 
     def plus(self, other: Interval) -> Interval:
         """Add two intervals."""
@@ -101,25 +109,24 @@ Actual = Callable[[Sequence[Value], Value], int]
 
 @record
 class Cost:
-    """How a call is charged.
-
-    ``actual`` gets the arguments and the result (an `EvaluationError` in place of what failed). ``fixed`` repeats a
-    cost that depends on nothing. ``by_name``: the run-time rule also holds where operands of type dyn leave the
-    overload open; otherwise such a call costs 1. ``inline`` is ``actual`` as Python source for generated code, over the
-    sizes ``{0}``, ``{1}`` of the arguments and the tables ``STRING_COSTS`` and ``REGEX_COSTS``.
-    """
+    """The cost rule of an overload."""
 
     estimate: Estimate
     actual: Actual
+    """Computes the run-time cost from the arguments and the result, any of which may be an `EvaluationError`."""
     fixed: int | None = None
+    """The cost, if it is constant."""
     dynamic: bool = True
+    """Whether the rule also applies when ``dyn`` arguments leave the overload open; otherwise such a call costs 1."""
     inline: str | None = None
+    """``actual`` as a Python expression over the argument sizes ``{0}`` and ``{1}``, for generated code."""
+    uses_result: bool = False
+    """Whether ``actual`` needs the result. If not, the call is charged before it runs."""
 
 
 def fixed(cost: int) -> Cost:
     """Return a cost rule that does not depend on the arguments."""
-    interval = Interval(cost, cost)
-    return Cost(lambda _: interval, lambda _arguments, _result: cost, fixed=cost)
+    return Cost(lambda _: Interval.exactly(cost), lambda _arguments, _result: cost, fixed=cost)
 
 
 def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:

@@ -9,51 +9,26 @@ from typing import Final
 from crdkit.cel import stdlib
 from crdkit.cel.ast import Node, free_identifiers
 from crdkit.cel.checker.checker import Checked, Declarations, check
-from crdkit.cel.checker.cost_estimator import SizeHints, UnknownSizes, estimate
+from crdkit.cel.checker.cost_estimator import SizeHints, estimate
 from crdkit.cel.checker.validators import check_literals
 from crdkit.cel.codegen.generator import Evaluate, Layout, generate, layout_of
 from crdkit.cel.costs import Interval
 from crdkit.cel.declarations import Function, Library
-from crdkit.cel.errors import CompileError
+from crdkit.cel.errors import CompileError, TooComplex
 from crdkit.cel.interpreter.planner import plan
 from crdkit.cel.libraries import libraries
 from crdkit.cel.macros import Macro
 from crdkit.cel.parser.parser import parse
 from crdkit.cel.program import Program
-from crdkit.cel.types import (
-    BOOL,
-    BYTES,
-    DOUBLE,
-    DURATION,
-    DYN,
-    INT,
-    NULL,
-    STRING,
-    TIMESTAMP,
-    TYPE,
-    UINT,
-    Kind,
-    NoTypes,
-    Type,
-    TypeProvider,
-    list_of,
-    map_of,
-)  # fmt: skip
+from crdkit.cel.source import NO_LOCATION, Issue
+from crdkit.cel.types import DYN, NULL, PRIMITIVES, TYPE, Kind, NoTypes, Type, TypeProvider, list_of, map_of
+
+# fmt: skip
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 
-_STANDARD_LIBRARY: Final = (
-    stdlib.LOGIC,
-    stdlib.COMPARISONS,
-    stdlib.ARITHMETIC,
-    stdlib.CONTAINERS,
-    stdlib.CONVERSIONS,
-    stdlib.STRINGS,
-    stdlib.TIME,
-    stdlib.OPTIONALS,
-)
 _TYPE_NAMES: Final = {
-    **{type_.name: type_ for type_ in (BOOL, BYTES, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, UINT, TYPE)},
+    **{type_.name: type_ for type_ in (*PRIMITIVES.values(), NULL, TYPE)},
     "list": list_of(DYN),
     "map": map_of(DYN, DYN),
 }
@@ -88,11 +63,11 @@ class Expression:
 
     def estimate(self, sizes: SizeHints | None = None) -> Interval:
         """Return the minimum and maximum cost of evaluation; ``sizes`` bounds the sizes of the variables."""
-        return estimate(self.checked, self.functions, sizes or UnknownSizes())
+        return estimate(self.checked, self.functions, sizes)
 
     def program(self) -> Program:
         """Plan the expression for evaluation. Raises `ProgramError` if a constant subexpression fails."""
-        return Program(plan(self.checked, self.functions), self._generate if self.layout else None)
+        return Program(plan(self.checked, self.functions), self._generate)
 
     def _generate(self) -> Evaluate | None:
         return None if self.layout is None else generate(self.checked, self.functions, self.layout)
@@ -105,7 +80,7 @@ class Environment:
         self._functions: dict[str, Function] = {}
         self._macros: dict[tuple[str, int, bool], Macro] = {}
         self._types: dict[str, Type] = dict(_TYPE_NAMES)
-        for library in (*_STANDARD_LIBRARY, *libraries):
+        for library in (*stdlib.LIBRARIES, *libraries):
             self._add(library)
 
     def _add(self, library: Library) -> None:
@@ -118,8 +93,11 @@ class Environment:
     def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
         """Parse and type-check an expression with the given variables. Raises `CompileError`."""
         parsed = parse(source, self._macros)
-        checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
-        issues = checked.issues or check_literals(checked, self._functions)
+        try:
+            checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
+            issues = checked.issues or check_literals(checked, self._functions)
+        except (TooComplex, RecursionError):
+            issues = [Issue(NO_LOCATION, "the types in the expression are too complex")]
         if issues:
             raise CompileError(parsed.source.report(issues))
         return Expression(checked, self._functions, layout_of(provider))

@@ -14,6 +14,10 @@ class CompileError(CelError):
     """An expression does not parse or type-check. The message lists each issue with its source location."""
 
 
+class TooComplex(CelError):
+    """An expression exceeds a limit of the parser or checker. It is reported as an issue without a location."""
+
+
 class ProgramError(CelError):
     """A checked expression cannot be planned because a constant part of it fails, as in ``int('x')``."""
 

@@ -6,7 +6,20 @@ from typing import Final
 
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type
-from crdkit.cel.values import LISTS, MISSING, Duration, ListValue, MapValue, Optional, Timestamp, Uint, Value, type_of
+from crdkit.cel.values import (
+    LISTS,
+    MAPS,
+    MAX_INT,
+    MISSING,
+    Duration,
+    ListValue,
+    MapValue,
+    Optional,
+    Timestamp,
+    Uint,
+    Value,
+    type_of,
+)
 from crdkit.gocompat.fmt import format_float
 
 _KEY_TYPES: Final = (str, int, Uint, bool, float)
@@ -15,24 +28,14 @@ _GO_NAMES: Final = {
     bytes: "types.Bytes", type(None): "types.Null", Timestamp: "types.Timestamp", Duration: "types.Duration",
     list: "*types.baseList", dict: "*types.baseMap", Type: "*types.Type",
 }  # fmt: skip
-_MAX_INT: Final = 2**63 - 1
 
 
 def select(container: Value, key: Value) -> Value:
     """Return ``container[key]``. Raises `EvaluationError` if the key or index does not exist."""
-    if isinstance(container, dict):
-        found = container.get(key, MISSING) if key.__class__ is str else MISSING
-    elif isinstance(container, LISTS):
-        index = _list_index(key)
-        if not 0 <= index < len(container):
-            raise EvaluationError(f"index out of bounds: {describe_value(key)}")
-        return _list_element(container, index, key)
-    elif isinstance(container, MapValue):
-        found = container.find(key)
-    else:
-        found = MISSING
+    found = select_if_present(container, key)
     if found is MISSING:
-        raise EvaluationError(f"no such key: {describe_value(key)}")
+        problem = "index out of bounds" if isinstance(container, LISTS) else "no such key"
+        raise EvaluationError(f"{problem}: {describe_value(key)}")
     return found
 
 
@@ -40,39 +43,30 @@ def select_if_present(container: Value, key: Value) -> Value:
     """Return ``container[key]``, or `MISSING` if the key or index does not exist."""
     if isinstance(container, dict):
         return container.get(key, MISSING) if key.__class__ is str else MISSING
-    if isinstance(container, LISTS):
-        index = _list_index(key)
-        return _list_element(container, index, key) if 0 <= index < len(container) else MISSING
-    return container.find(key) if isinstance(container, MapValue) else MISSING
-
-
-def _list_element(values: Value, index: int, key: Value) -> Value:
-    """Return a list element. Schema-backed lists accept only an int as the original ``key``."""
-    if key.__class__ is not int and isinstance(values, ListValue):
+    if isinstance(container, MapValue):
+        return container.find(key)
+    if not isinstance(container, LISTS) or not 0 <= (index := _list_index(key)) < len(container):
+        return MISSING
+    if key.__class__ is not int and isinstance(container, ListValue):
         raise EvaluationError(f"unsupported index: {describe_value(key)}")
-    return values[index]
+    return container[index]
 
 
 def _list_index(key: Value) -> int:
     """Convert a number to a list index. Raises `EvaluationError` if the conversion is lossy."""
     kind = key.__class__
-    if kind is int:
-        return int(key)
-    if kind is Uint and key <= _MAX_INT:
-        return int(key)
-    if kind is float and key.is_integer() and abs(key) < _MAX_INT:
+    if kind is int or (kind is Uint and key <= MAX_INT) or (kind is float and key.is_integer() and abs(key) < MAX_INT):
         return int(key)
     if kind in (float, Uint):
-        msg = f"unsupported index value {describe_value(key)} in list"
-    else:
-        msg = f"unsupported index type '{type_of(key).name}' in list"
-    raise EvaluationError(msg)
+        raise EvaluationError(f"unsupported index value {describe_value(key)} in list")
+    raise EvaluationError(f"unsupported index type '{type_of(key).name}' in list")
 
 
-def check_key(key: Value) -> None:
-    """Raise `EvaluationError` if a value's type cannot be used as a key or index."""
+def check_key(key: Value) -> Value:
+    """Return a key or index, or raise `EvaluationError` if its type cannot be used as one."""
     if not isinstance(key, _KEY_TYPES):
         raise EvaluationError(f"invalid qualifier type: {go_type_name(key)}")
+    return key
 
 
 def go_type_name(value: Value) -> str:
@@ -87,8 +81,10 @@ def go_type_name(value: Value) -> str:
     return f"cel.{name.rpartition('.')[2]}" if "." in name else f"types.{name.title()}"
 
 
-def describe_value(key: Value) -> str:
+def describe_value(value: Value) -> str:
     """Format a value for an error message. Lists and maps may be huge, so only their type is named."""
-    if key.__class__ is bool:
-        return "true" if key else "false"
-    return format_float(key, high=6) if key.__class__ is float else str(key)
+    if isinstance(value, (*LISTS, *MAPS, Optional)):
+        return type_of(value).name
+    if value.__class__ is bool:
+        return "true" if value else "false"
+    return format_float(value) if value.__class__ is float else str(value)

@@ -5,24 +5,22 @@ An expansion may reuse its argument nodes. New nodes get the source offset of th
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import Final
 
 from crdkit.cel.ast import (
     ACCUMULATOR,
     Call,
     Comprehension,
-    Entry,
-    FieldValue,
     Ident,
     IdGenerator,
     ListLiteral,
     Literal,
     MapLiteral,
     Node,
-    ObjectLiteral,
     Select,
+    walk,
 )
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
@@ -78,10 +76,6 @@ class NodeFactory:
         """Create a call of a member function."""
         return Call(self.ids.next(), self.offset, function, target, [*arguments])
 
-    def test(self, operand: Node, field: str) -> Select:
-        """Whether a field is there."""
-        return Select(self.ids.next(), self.offset, operand, field, test_only=True)
-
     def comprehension(
         self, iter_range: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node
     ) -> Comprehension:
@@ -92,52 +86,18 @@ class NodeFactory:
 
     def bind(self, name: str, value: Node, result: Node) -> Comprehension:
         """Create an expression that evaluates ``result`` with ``name`` bound to ``value``."""
-        return Comprehension(
-            self.ids.next(),
-            self.offset,
-            self.list(),
-            _UNUSED,
-            "",
-            name,
-            value,
-            self.literal(False),
-            self.ident(name),
-            result,
-        )
+        loop = self.literal(False), self.ident(name)
+        return Comprehension(self.ids.next(), self.offset, self.list(), _UNUSED, "", name, value, *loop, result)
 
     def copy(self, node: Node) -> Node:
         """Return a deep copy of an expression with new node IDs."""
-        new_id = self.ids.next()
-        match node:
-            case Select():
-                return replace(node, id=new_id, operand=self.copy(node.operand))
-            case Call():
-                target = None if node.target is None else self.copy(node.target)
-                return replace(
-                    node, id=new_id, target=target, arguments=[self.copy(argument) for argument in node.arguments]
-                )
-            case ListLiteral():
-                return replace(node, id=new_id, elements=[self.copy(element) for element in node.elements])
-            case MapLiteral():
-                return replace(node, id=new_id, entries=[self._copy_entry(entry) for entry in node.entries])
-            case ObjectLiteral():
-                return replace(node, id=new_id, fields=[self._copy_field(field) for field in node.fields])
-            case Comprehension():
-                return Comprehension(
-                    new_id, node.offset, self.copy(node.range), node.variable, node.second_variable, node.accumulator,
-                    self.copy(node.init), self.copy(node.condition), self.copy(node.step), self.copy(node.result),
-                )  # fmt: skip
-            case _:
-                return replace(node, id=new_id)
-
-    def _copy_entry(self, entry: Entry) -> Entry:
-        return replace(entry, id=self.ids.next(), key=self.copy(entry.key), value=self.copy(entry.value))
-
-    def _copy_field(self, field: FieldValue) -> FieldValue:
-        return replace(field, id=self.ids.next(), value=self.copy(field.value))
+        duplicate = copy.deepcopy(node)
+        for descendant in walk(duplicate):
+            descendant.id = self.ids.next()
+        return duplicate
 
 
-Expand = Callable[[NodeFactory, Node, Sequence[Node]], Node | None]
+Expand = Callable[[NodeFactory, Node, Sequence[Node]], Node]
 """Expands a macro call, given its target (a placeholder for a global macro) and its arguments."""
 
 
@@ -274,7 +234,7 @@ def _has(factory: NodeFactory, _target: Node, arguments: Sequence[Node]) -> Node
     tested = arguments[0]
     if not isinstance(tested, Select) or tested.test_only:
         raise MacroError(tested, "invalid argument to has() macro")
-    return factory.test(tested.operand, tested.field)
+    return Select(factory.ids.next(), factory.offset, tested.operand, tested.field, test_only=True)
 
 
 def _opt_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
@@ -291,26 +251,17 @@ def _opt_flat_map(factory: NodeFactory, target: Node, arguments: Sequence[Node])
     return factory.call("_?_:_", has_value, bound, factory.call("optional.none"))
 
 
-def expand_map(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
-    """What the ``map`` macro makes; other macros are made of it."""
-    expanded = _map(_transform_variable)(factory, target, arguments)
-    assert expanded is not None
-    return expanded
-
-
+expand_map: Final = _map(_transform_variable)
 STANDARD: Final = (
     Macro("has", 1, False, _has),
     Macro("all", 2, True, _all(_one_variable)),
     Macro("exists", 2, True, _exists(_one_variable)),
     Macro("exists_one", 2, True, _exists_one(_one_variable)),
-    Macro("map", 2, True, _map(_transform_variable)),
-    Macro("map", 3, True, _map(_transform_variable)),
+    Macro("map", 2, True, expand_map),
+    Macro("map", 3, True, expand_map),
     Macro("filter", 2, True, _filter),
 )
-OPTIONAL: Final = (
-    Macro("optMap", 2, True, _opt_map),
-    Macro("optFlatMap", 2, True, _opt_flat_map),
-)
+OPTIONAL: Final = (Macro("optMap", 2, True, _opt_map), Macro("optFlatMap", 2, True, _opt_flat_map))
 TWO_VARIABLES: Final = (
     Macro("all", 3, True, _all(_two_variables)),
     Macro("exists", 3, True, _exists(_two_variables)),

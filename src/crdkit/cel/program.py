@@ -1,4 +1,4 @@
-"""An expression that can be evaluated."""
+"""A planned expression, evaluated by the interpreter or by generated code."""
 
 from __future__ import annotations
 
@@ -7,79 +7,51 @@ from typing import Final
 
 from crdkit.cel.codegen.generator import Evaluate
 from crdkit.cel.codegen.writer import Fallback, OverLimit
-from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
-from crdkit.cel.interpreter.planner import Plan
-from crdkit.cel.interpreter.plans import UNSET, Frame
+from crdkit.cel.errors import CelError, CostLimitExceeded
+from crdkit.cel.interpreter.planner import Interpretable
+from crdkit.cel.limits import PER_CALL_LIMIT, run_limited
 from crdkit.cel.values import Value
+from crdkit.meta import codegen
 
-PER_CALL_LIMIT: Final = 1_000_000
-"""What one evaluation may cost on a real server."""
+__all__ = ["PER_CALL_LIMIT", "Program"]
 
-
-_OFTEN: Final = 50
-"""Evaluations from which on it pays to generate code."""
-_DEAR: Final = 10_000
-"""The cost of one evaluation after which it pays, too."""
+_CODEGEN_COST: Final = 10_000
+"""Generating code pays off once the interpreted evaluations have cost this much in total."""
 
 
 class Program:
-    """A planned expression; it keeps nothing between evaluations, so any number may run at the same time.
+    """A thread-safe evaluator for one expression. It calls ``generate`` once the expression has been used enough."""
 
-    One that is evaluated often gets generated code for the straight way, made by ``hasten``; where that leaves the way,
-    the plan evaluates again.
-    """
+    __slots__ = ("_cost_until_codegen", "_generate", "_generated", "_interpretable")
 
-    __slots__ = ("_fast", "_hasten", "_plan", "_runs", "_variables")
+    def __init__(self, interpretable: Interpretable, generate: Callable[[], Evaluate | None]) -> None:
+        self._interpretable = interpretable
+        self._generate: Callable[[], Evaluate | None] | None = generate
+        self._generated: Evaluate | None = None
+        self._cost_until_codegen = codegen.threshold(_CODEGEN_COST)
 
-    def __init__(self, plan: Plan, hasten: Callable[[], Evaluate | None] | None = None) -> None:
-        self._plan = plan
-        self._variables = tuple(plan.variables.items())
-        self._hasten = hasten
-        self._runs = 0
-        self._fast: Evaluate | None = None
+    def evaluate(self, activation: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
+        """Return the expression's value and actual cost, given the values of its variables.
 
-    def evaluate(self, bindings: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
-        """The value, and what it cost. A variable that is not bound counts as one that has no value.
-
-        Raises `EvaluationError`, or `CostLimitExceeded` above the limit; the ``cost`` of either is what was charged.
+        Raises `EvaluationError`, `Panic` or `CostLimitExceeded`, with the cost so far in ``cost``. See `run_limited`
+        for the meaning of a lower ``limit``.
         """
-        if self._hasten is not None:
-            self._count()
-        if self._fast is not None:
+        if self._cost_until_codegen <= 0 and (generate := self._generate) is not None:
+            self._generated, self._generate = generate(), None
+        if self._generated is not None:
             try:
-                found = self._fast(bindings, limit)
-            except OverLimit as error:
-                if limit < PER_CALL_LIMIT:  # who set that asks no more than whether it was passed
+                result = run_limited(limit, self._generated, activation, limit)
+                if result[1] <= limit:
+                    return result
+            except (OverLimit, CostLimitExceeded) as error:
+                if limit < PER_CALL_LIMIT:  # the caller will start over, so it does not need the exact cost
                     raise CostLimitExceeded from error
             except (Fallback, CelError, LookupError):
-                pass
-            else:
-                if found[1] <= limit:
-                    return found
-        return self._evaluate(bindings, limit)
-
-    def _count(self) -> None:
-        self._runs += 1
-        hasten = self._hasten
-        if self._runs >= _OFTEN and hasten is not None:  # another thread may have been here
-            self._fast, self._hasten = hasten(), None
-
-    def _evaluate(self, bindings: Mapping[str, Value], limit: int) -> tuple[Value, int]:
-        plan = self._plan
-        slots = [UNSET] * plan.slots
-        for name, slot in self._variables:
-            slots[slot] = bindings.get(name, UNSET)
-        frame = Frame(slots, limit)
+                pass  # the interpreter determines the exact error and cost
         try:
-            return plan.run(frame), frame.cost
+            result = run_limited(limit, self._interpretable.evaluate, activation, limit)
         except CelError as error:
-            error.cost = frame.cost
+            self._cost_until_codegen -= error.cost
             raise
-        except RecursionError as error:
-            msg = "internal error: stack overflow"
-            failure = EvaluationError(msg)
-            failure.cost = frame.cost
-            raise failure from error
-        finally:
-            if frame.cost > _DEAR:
-                self._runs = _OFTEN
+        self._cost_until_codegen -= result[1]
+        return result

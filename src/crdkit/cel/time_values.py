@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+from datetime import date
 from typing import Final
 
+from crdkit.cel.errors import EvaluationError
 from crdkit.cel.values import Duration, Timestamp
 from crdkit.gocompat.fmt import format_float
 
@@ -18,39 +20,44 @@ DAY: Final = 86400
 
 
 _RFC3339: Final = re.compile(
-    r"([0-9]{4})-([0-9]{2})-([0-9]{2})T([0-9]{1,2}):([0-9]{2}):([0-9]{2})(?:[.,]([0-9]+))?(?:Z|([+-])([0-9]{2}):([0-9]{2}))\Z"
+    r"\A(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d++))?(?:Z|([+-])(\d\d):(\d\d))\Z", re.ASCII
 )
-_DAYS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
+_EPOCH: Final = date(1970, 1, 1).toordinal()
+_CYCLE_DAYS: Final = 146097
+"""The calendar repeats every 400 years, which extends ``date`` to years such as 0 and 10000."""
 
 
-class TimestampRangeError(ValueError):
-    """A moment outside the years 1 to 9999."""
+def days_from_civil(year: int, month: int, day: int) -> int:
+    """Return the days from 1970-01-01 to a date. Raises `ValueError` for an invalid month or day."""
+    cycles, year_in_cycle = divmod(year - 1, 400)
+    return cycles * _CYCLE_DAYS + date(year_in_cycle + 1, month, day).toordinal() - _EPOCH
+
+
+def civil_from_days(days: int) -> tuple[int, int, int]:
+    """Return the year, month and day of the date that is ``days`` after 1970-01-01."""
+    cycles, day_in_cycle = divmod(days + _EPOCH - 1, _CYCLE_DAYS)
+    civil = date.fromordinal(day_in_cycle + 1)
+    return cycles * 400 + civil.year, civil.month, civil.day
+
+
+def checked_timestamp(nanos: int, offset: int = 0) -> Timestamp:
+    """Return a timestamp, or raise `EvaluationError` if it is outside the years 1 to 9999."""
+    if not MIN_SECONDS <= nanos // NANOS <= MAX_SECONDS:
+        raise EvaluationError("timestamp overflow")
+    return Timestamp(nanos, offset)
 
 
 def parse_timestamp(string: str) -> Timestamp:
-    """Raises `ValueError`; `TimestampRangeError` for what can be read but is out of range."""
-    value = read_timestamp(string)
-    if not MIN_SECONDS <= value.nanos // NANOS <= MAX_SECONDS:
-        raise TimestampRangeError(string)
-    return value
-
-
-def read_timestamp(string: str) -> Timestamp:
-    """Likewise, in whatever year. Raises `ValueError`."""
+    """Parse an RFC 3339 timestamp as Go does, without checking its range. Raises `ValueError`."""
     match = _RFC3339.match(string)
     if match is None:
         raise ValueError(string)
     year, month, day, hour, minute, second = (int(part) for part in match.group(1, 2, 3, 4, 5, 6))
-    if not (1 <= month <= 12 and 1 <= day <= _month_length(year, month) and hour < 24 and minute < 60 and second < 60):
+    if hour > 23 or minute > 59 or second > 59:
         raise ValueError(string)
     offset = _parse_offset(match)
     seconds = days_from_civil(year, month, day) * DAY + hour * 3600 + minute * 60 + second - offset
     return Timestamp(seconds * NANOS + int(((match[7] or "") + "000000000")[:9]), offset)
-
-
-def _month_length(year: int, month: int) -> int:
-    leap = year % 4 == 0 and (year % 100 != 0 or year % 400 == 0)
-    return 29 if month == 2 and leap else _DAYS[month - 1]
 
 
 def _parse_offset(match: re.Match[str]) -> int:
@@ -68,7 +75,8 @@ def format_timestamp(value: Timestamp) -> str:
     days, rest = divmod(seconds + value.offset, DAY)
     year, month, day = civil_from_days(days)
     fraction = f".{nanos:09d}".rstrip("0") if nanos else ""
-    return f"{year:04d}-{month:02d}-{day:02d}T{rest // 3600:02d}:{rest // 60 % 60:02d}:{rest % 60:02d}{fraction}{_format_offset(value.offset)}"
+    clock = f"{rest // 3600:02d}:{rest // 60 % 60:02d}:{rest % 60:02d}"
+    return f"{year:04d}-{month:02d}-{day:02d}T{clock}{fraction}{_format_offset(value.offset)}"
 
 
 def _format_offset(offset: int) -> str:
@@ -84,24 +92,3 @@ def format_seconds(value: Duration) -> str:
     nanos = abs(value.nanos) % NANOS
     total = float(seconds) + nanos / 1e9
     return format_float(-total if value.nanos < 0 else total, low=-400, high=400) + "s"
-
-
-def days_from_civil(year: int, month: int, day: int) -> int:
-    """Days from 1970-01-01 to a date of the proleptic Gregorian calendar, year 0 and before included."""
-    year -= month <= 2
-    era = year // 400
-    year_of_era = year - era * 400
-    day_of_year = (153 * (month + (-3 if month > 2 else 9)) + 2) // 5 + day - 1
-    return era * 146097 + year_of_era * 365 + year_of_era // 4 - year_of_era // 100 + day_of_year - 719468
-
-
-def civil_from_days(days: int) -> tuple[int, int, int]:
-    """Year, month and day of a day counted from 1970-01-01."""
-    days += 719468
-    era = days // 146097
-    day_of_era = days - era * 146097
-    year_of_era = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
-    day_of_year = day_of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)
-    shifted = (5 * day_of_year + 2) // 153
-    month = shifted + 3 if shifted < 10 else shifted - 9
-    return year_of_era + era * 400 + (month <= 2), month, day_of_year - (153 * shifted + 2) // 5 + 1

@@ -82,6 +82,10 @@ TYPE: Final = Type(Kind.TYPE, "type")
 OPTIONAL: Final = Type(Kind.OPAQUE, "optional_type")
 
 
+PRIMITIVES: Final = {str(type_): type_ for type_ in (INT, UINT, DOUBLE, BOOL, DURATION, TIMESTAMP, STRING, BYTES)}
+"""The scalar types by name. These are also the types that have an ordering."""
+
+
 def list_of(element: Type) -> Type:
     """Return the type ``list(element)``."""
     return Type(Kind.LIST, "list", (element,))

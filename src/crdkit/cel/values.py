@@ -23,6 +23,11 @@ Value: TypeAlias = Any
 """Any CEL value."""
 
 
+MIN_INT: Final = -(2**63)
+MAX_INT: Final = 2**63 - 1
+MAX_UINT: Final = 2**64 - 1
+
+
 class Uint(int):
     """An unsigned integer. Python arithmetic returns an ``int``, so results must be wrapped again."""
 
@@ -79,10 +84,7 @@ class Opaque(ABC):
 
 
 class ListValue(ABC):
-    """A list that is not a Python list: its elements become values when they are looked at.
-
-    An element that cannot become a value raises `EvaluationError` there.
-    """
+    """A list with its own semantics that converts its elements on access, which may raise `EvaluationError`."""
 
     __slots__ = ()
 
@@ -96,24 +98,30 @@ class ListValue(ABC):
     def __iter__(self) -> Iterator[Value]: ...
 
     def each(self) -> Iterator[Value]:
-        """The elements, with an `EvaluationError` in the place of one that cannot become a value."""
+        """Yield the elements, with an `EvaluationError` in place of each one that cannot be converted."""
         for index in range(len(self)):
             try:
                 yield self[index]
             except EvaluationError as error:
                 yield error
 
-    def equals(self, other: Value) -> bool | None:
-        """Whether the list equals any other value by rules of its own; None: element by element."""
-        return None
+    @abstractmethod
+    def equals(self, other: Value) -> bool:
+        """Return whether ``self == other``."""
 
-    def contains(self, element: Value) -> bool | None:
-        """Whether an element is in the list by rules of its own; None: whether one equals it."""
-        return None
+    @abstractmethod
+    def contains(self, element: Value) -> bool:
+        """Return whether ``element in self``."""
 
-    def plus(self, other: Value) -> Value | None:
-        """``self + other`` by rules of its own; None: one after the other."""
-        return None
+    def plus(self, other: Value) -> Value:
+        """Return ``self + other`` for another non-empty list."""
+        return ConcatList([*self, *other]) if len(self) else other
+
+
+class MutableList(list[Value]):
+    """The accumulator of a comprehension that builds a list; ``+`` extends it in place."""
+
+    __slots__ = ()
 
 
 class MapValue(ABC):
@@ -154,13 +162,7 @@ LISTS: Final = (list, ListValue)
 MAPS: Final = (dict, MapValue)
 
 
-class Missing:
-    """The class of `MISSING`."""
-
-    __slots__ = ()
-
-
-MISSING: Final = Missing()
+MISSING: Final = object()
 """The result of looking up a key that does not exist. It is never a CEL value."""
 
 _NUMERIC_KEY_FALLBACKS: Final[dict[type, tuple[type, ...]]] = {int: (Uint,), Uint: (int,), float: (int, Uint)}
@@ -181,7 +183,7 @@ class GenericMap(MapValue):
         return len(self._entries)
 
     def __iter__(self) -> Iterator[Value]:
-        return iter([key for key, _ in self._entries.values()])
+        return (key for key, _ in self._entries.values())
 
     @override
     def find(self, key: Value) -> Value:
@@ -191,6 +193,20 @@ class GenericMap(MapValue):
                 if (found := self._entries.get((other, key))) is not None:
                     break
         return MISSING if found is None else found[1]
+
+    def entries(self) -> list[tuple[Value, Value]]:
+        """Return the key-value pairs."""
+        return list(self._entries.values())
+
+
+class MutableMap(GenericMap):
+    """The accumulator of a comprehension that builds a map."""
+
+    __slots__ = ()
+
+    def insert(self, key: Value, value: Value) -> None:
+        """Add an entry in place."""
+        self._entries[_hash_key(key)] = key, value
 
 
 def _hash_key(key: Value) -> tuple[type, Value]:
@@ -233,9 +249,14 @@ def unknown_operator(name: str, operand: Value) -> EvaluationError:
     return no_such_overload() if isinstance(operand, _RECEIVER_TYPES) else EvaluationError(f"no such overload: {name}")
 
 
+def overload_mismatch(name: str, arguments: Sequence[Value]) -> EvaluationError:
+    """Return the error for a function call whose argument types match no overload."""
+    return EvaluationError(f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})")
+
+
 def size_of(value: Value) -> int:
     """Return the size that cost rules use: the length of a string, bytes, list or map, and 1 for a scalar."""
-    if isinstance(value, str | bytes | list | dict | ListValue | MapValue):
+    if hasattr(value, "__len__"):
         return len(value)
     if isinstance(value, Optional) and value is not NONE:
         return size_of(value.value)
@@ -247,6 +268,19 @@ def find(container: Value, key: Value) -> Value:
     if isinstance(container, dict):
         return container.get(key, MISSING) if key.__class__ is str else MISSING
     return container.find(key)
+
+
+def find_or_error(container: Value, key: Value) -> Value:
+    """Look up a key in a map, returning an `EvaluationError` instead of raising it."""
+    try:
+        return find(container, key)
+    except EvaluationError as error:
+        return error
+
+
+def elements_or_errors(values: Value) -> Iterable[Value]:
+    """Return the elements of any list, with an `EvaluationError` in place of each one that cannot be converted."""
+    return values.each() if isinstance(values, ListValue) else values
 
 
 def make_map(entries: Sequence[tuple[Value, Value]]) -> Value:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-from crdkit.cel.stdlib.arithmetic import checked_timestamp
-from crdkit.cel.time_values import NANOS
+from crdkit.cel.time_values import NANOS, checked_timestamp
 from crdkit.cel.types import (
     BOOL,
     BYTES,

@@ -81,7 +81,7 @@ _ESCAPES: Final = str.maketrans({"/": "~1", "~": "~0"})
 _JSON_PATCH: Final = Library("kubernetes.jsonpatch")
 
 
-@_JSON_PATCH.function("jsonpatch.escapeKey", (STRING,), STRING, id="string_jsonpatch_escapeKey_string")
+@_JSON_PATCH.function("jsonpatch.escapeKey", (STRING,), STRING)
 def escape_key(key: str) -> str:
     """Escape a key for use in a JSON Pointer: ``jsonpatch.escapeKey('a/b') == 'a~1b'``."""
     return key.translate(_ESCAPES)

@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from typing import Final, cast
 
-from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
+from crdkit.cel.ast import (
+    Call,
+    Comprehension,
+    FieldValue,
+    Ident,
+    ListLiteral,
+    Literal,
+    MapLiteral,
+    Node,
+    ObjectLiteral,
+    Select,
+)
 from crdkit.cel.checker.unification import Substitutions, is_dyn, is_dyn_or_error, most_general, primitives_conflict
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.parser.parser import Parsed
@@ -74,14 +86,14 @@ class Declarations:
 
 def check(parsed: Parsed, declarations: Declarations) -> Checked:
     """Type-check an expression. Errors are returned in `Checked.issues`. Raises `TooComplex`."""
-    return _Checker(declarations).run(parsed.root)
+    return _Checker(declarations, Substitutions(max_steps=30 * len(parsed.source.text) + 100_000)).run(parsed.root)
 
 
 class _Checker:
-    def __init__(self, declarations: Declarations) -> None:
+    def __init__(self, declarations: Declarations, substitutions: Substitutions) -> None:
         self._declarations = declarations
         self._scopes: list[dict[str, Type]] = []
-        self._substitutions = Substitutions()
+        self._substitutions = substitutions
         self._types: dict[int, Type] = {}
         self._overloads: dict[int, list[Overload]] = {}
         self._issues: list[Issue] = []
@@ -93,8 +105,6 @@ class _Checker:
         provider = self._declarations.provider
         make = cast("MessageProvider", provider).make if issubclass(type(provider), MessageProvider) else None
         return Checked(root, types, self._overloads, self._issues, make)
-
-    # Nodes: each method sets the node's type and gives what it is replaced by.
 
     def _check(self, node: Node) -> Node:
         """Record the type of a node and return the node that replaces it."""
@@ -206,9 +216,7 @@ class _Checker:
     def _optional_select(self, node: Call) -> None:
         operand, name = node.arguments
         operand = node.arguments[0] = self._check(operand)
-        if not isinstance(name, Literal):
-            self._report(name, f"unsupported optional field selection: {name}")
-            return
+        assert isinstance(name, Literal)
         self._types[name.id] = type_of(name.value)
         self._types[node.id] = self._substitutions.resolve(self._field(node, operand, name.value, optional=True))
         self._overloads[node.id] = self._declarations.functions[OPTIONAL_SELECT].overloads[:1]
@@ -216,7 +224,7 @@ class _Checker:
     def _resolve_call(self, node: Call, function: Function) -> None:
         operands = node.operands()
         types = [self._types[operand.id] for operand in operands]
-        if function.logical:
+        if function.name in ("_&&_", "_||_"):
             self._logical(node, function, operands, types)
             return
         member, result = node.target is not None, None
@@ -240,20 +248,9 @@ class _Checker:
         """Return the result type if the overload accepts these argument types, otherwise None."""
         if len(types) != len(overload.arguments) or primitives_conflict(types, overload.arguments):
             return None
-        expected, result = self._instantiate(overload)
-        assigned = self._substitutions.assign(types, expected)
-        if assigned is None:
-            return None
-        self._substitutions = assigned
-        return assigned.resolve(result)
-
-    def _instantiate(self, overload: Overload) -> tuple[Sequence[Type], Type]:
-        """Return an overload's argument and result types with fresh type parameters."""
-        names = _parameters((*overload.arguments, overload.result))
-        if not names:
-            return overload.arguments, overload.result
-        fresh = Substitutions({name: self._new_parameter() for name in names})
-        return [fresh.resolve(argument) for argument in overload.arguments], fresh.resolve(overload.result)
+        fresh: dict[str, Type] = defaultdict(self._new_parameter)
+        *expected, result = [_instantiate(type_, fresh) for type_ in (*overload.arguments, overload.result)]
+        return self._substitutions.resolve(result) if self._substitutions.assign(types, expected) else None
 
     def _logical(self, node: Call, function: Function, operands: Sequence[Node], types: Sequence[Type]) -> None:
         failed = False
@@ -327,7 +324,7 @@ class _Checker:
                 type_ = self._unwrap(initializer.value, type_)
             if not self._assign(expected, type_):
                 detail = f"expected type of field '{initializer.field}' is '{expected}' but provided type is '{type_}'"
-                self._issues.append(Issue(initializer.offset, detail))
+                self._report(initializer, detail)
 
     def _initializer_type(self, offset: int, type_name: str, name: str) -> Type:
         message = MESSAGES.get(type_name)
@@ -372,19 +369,13 @@ class _Checker:
             variables[node.second_variable] = second
         return variables
 
-    # Helpers.
-
     def _new_parameter(self) -> Type:
         fresh = type_parameter(f"_var{self._parameter_count}")
         self._parameter_count += 1
         return fresh
 
-    def _assign(self, to: Type, type_: Type) -> bool:
-        assigned = self._substitutions.assign((to,), (type_,))
-        if assigned is None:
-            return False
-        self._substitutions = assigned
-        return True
+    def _assign(self, target: Type, type_: Type) -> bool:
+        return self._substitutions.assign((target,), (type_,))
 
     def _expect(self, node: Node, expected: Type) -> None:
         if not self._assign(expected, self._types[node.id]):
@@ -396,7 +387,7 @@ class _Checker:
     def _undeclared(self, node: Node, name: str) -> None:
         self._report(node, f"undeclared reference to '{name}' (in container '')")
 
-    def _report(self, node: Node, message: str) -> None:
+    def _report(self, node: Node | FieldValue, message: str) -> None:
         self._issues.append(Issue(node.offset, message))
 
 
@@ -413,11 +404,8 @@ def _qualifiers(node: Node) -> list[str] | None:
     return names
 
 
-def _parameters(types: Sequence[Type]) -> set[Type]:
-    found: set[Type] = set()
-    for type_ in types:
-        if type_.kind is Kind.PARAMETER:
-            found.add(type_)
-        elif type_.parameters:
-            found |= _parameters(type_.parameters)
-    return found
+def _instantiate(type_: Type, fresh: Mapping[str, Type]) -> Type:
+    """Replace the type parameters of a signature with fresh ones, by name."""
+    if not type_.parameters:
+        return fresh[type_.name] if type_.kind is Kind.PARAMETER else type_
+    return Type(type_.kind, type_.name, tuple(_instantiate(parameter, fresh) for parameter in type_.parameters))

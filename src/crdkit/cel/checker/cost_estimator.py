@@ -7,8 +7,9 @@ and the size of the comprehension variable that it names.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field
+from functools import reduce
 from typing import Any, Final, Protocol
 
 from crdkit.cel.ast import (
@@ -24,15 +25,12 @@ from crdkit.cel.ast import (
     Select,
 )
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.costs import MAX_COST, ONE, UNKNOWN, ZERO, Interval
+from crdkit.cel.costs import LIST_COST, MAP_COST, MAX_COST, OBJECT_COST, ONE, UNKNOWN, ZERO, Interval
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.types import Kind, Type, is_optional
-from crdkit.cel.values import Duration, Timestamp, Uint
+from crdkit.cel.values import size_of
 from crdkit.meta.records import record
 
-_LIST_COST: Final = Interval(10, 10)
-_MAP_COST: Final = Interval(30, 30)
-_OBJECT_COST: Final = Interval(40, 40)
 _SCALARS: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DURATION, Kind.TIMESTAMP})
 _SELECTABLE: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})
 _EMPTY: Final = Interval(MAX_COST, 0)
@@ -47,15 +45,7 @@ class SizeHints(Protocol):
         """Return the size bounds for a path that starts with a variable name, or None if they are unknown."""
 
 
-class UnknownSizes:
-    """Hints of one who knows nothing."""
-
-    def size_of(self, path: Path) -> Interval | None:
-        """Nothing is known."""
-        return None
-
-
-def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHints) -> Interval:
+def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHints | None) -> Interval:
     """Return the minimum and maximum cost of evaluating an expression."""
     return _Estimator(checked, functions, hints).cost(checked.root)
 
@@ -85,7 +75,7 @@ class _Local:
 class _Argument:
     """A call argument as presented to cost rules."""
 
-    estimator: _Estimator
+    hints: SizeHints | None
     node: Node
     computed: Interval | None
     type: Type
@@ -103,14 +93,14 @@ class _Argument:
     def element(self) -> Interval | None:
         if not self.type.parameters:
             return None
-        return self.estimator.element_size(self.path)
+        return (self.hints.size_of((*self.path, "@items")) if self.hints and self.path else None) or UNKNOWN
 
 
 @record(frozen=False)
 class _Estimator:
     checked: Checked
     functions: Mapping[str, Function]
-    hints: SizeHints
+    hints: SizeHints | None
     paths: dict[int, Path] = field(default_factory=dict)
     sizes: dict[int, Interval] = field(default_factory=dict)
     entries: dict[int, _EntrySizes] = field(default_factory=dict)
@@ -135,7 +125,9 @@ class _Estimator:
             case MapLiteral():
                 return self.map(node)
             case ObjectLiteral():
-                return _total(self.cost(initializer.value) for initializer in node.fields).plus(_OBJECT_COST)
+                return _total(self.cost(initializer.value) for initializer in node.fields).plus(
+                    Interval.exactly(OBJECT_COST)
+                )
             case Comprehension():
                 return self.bind(node) if node.is_binding() else self.comprehension(node)
             case _:
@@ -203,7 +195,7 @@ class _Estimator:
         rule = overload.cost
         if (types := self.functions[node.function].type_costs) and arguments[0].type == arguments[1].type:
             rule = types.get(arguments[0].type.name, rule)
-        if overload.id in _CONCATENATIONS:
+        if node.function == "_+_" and overload.size is not None:
             self.merge_entry_sizes(node)
         size = None if overload.size is None else overload.size(arguments)
         return rule.estimate(arguments).plus(_total(costs)), size
@@ -212,18 +204,16 @@ class _Estimator:
         self, node: Call, arguments: list[_Argument], costs: list[Interval]
     ) -> tuple[Interval, Interval | None]:
         _, if_true, if_false = arguments
-        left, right = self.known_entries(if_true.node), self.known_entries(if_false.node)
-        if left is not None and right is not None:
-            self.entries[node.id] = left.union(right)
+        self.merge_entry_sizes(node)
         return costs[0].plus(costs[1].union(costs[2])), if_true.size.union(if_false.size)
 
     def merge_entry_sizes(self, node: Call) -> None:
-        left, right = (self.known_entries(argument) for argument in node.arguments)
+        left, right = (self.known_entries(argument) for argument in node.arguments[-2:])
         if left is not None and right is not None:
             self.entries[node.id] = left.union(right)
 
     def list(self, node: ListLiteral) -> Interval:
-        cost, size = _LIST_COST, _EMPTY if node.elements else ZERO
+        cost, size = Interval.exactly(LIST_COST), _EMPTY if node.elements else ZERO
         for element in node.elements:
             cost = cost.plus(self.cost(element))
             size = size.union(self.size(element))
@@ -231,7 +221,7 @@ class _Estimator:
         return cost
 
     def map(self, node: MapLiteral) -> Interval:
-        cost = _MAP_COST
+        cost = Interval.exactly(MAP_COST)
         key = value = _EMPTY if node.entries else ZERO
         for entry in node.entries:
             cost = cost.plus(self.cost(entry.key)).plus(self.cost(entry.value))
@@ -296,7 +286,7 @@ class _Estimator:
             return size
         if (size := _literal_size(node)) is not None:
             return size
-        if (size := self.hints.size_of(self.path(node))) is not None:
+        if self.hints and (size := self.hints.size_of(self.path(node))) is not None:
             self.sizes[node.id] = size
             return size
         if _is_scalar(self.checked.type(node)):
@@ -309,10 +299,6 @@ class _Estimator:
             return entries
         local = self.local(node.name) if isinstance(node, Ident) else None
         return None if local is None else local.entries
-
-    def element_size(self, path: Path) -> Interval:
-        size = self.hints.size_of((*path, "@items")) if path else self.hints.size_of(())
-        return UNKNOWN if size is None else size
 
     def copy_sizes(self, target: Node, origin: Node) -> None:
         if (size := self.known_size(origin)) is not None:
@@ -331,7 +317,7 @@ class _Estimator:
         path = self.path(node)
         if path and path[0] == ACCUMULATOR:
             path = ()
-        return _Argument(self, node, self.known_size(node), self.checked.type(node), path)
+        return _Argument(self.hints, node, self.known_size(node), self.checked.type(node), path)
 
     def local_for(self, node: Node) -> _Local:
         return _Local(self.path(node), self.known_size(node), self.known_entries(node))
@@ -348,27 +334,16 @@ class _Estimator:
 
 
 _INDEX_STEPS: Final = {"index_list": "@items", "index_map": "@values"}
-_CONCATENATIONS: Final = frozenset({"add_list", "add_string", "add_bytes"})
 
 
-def _total(costs: Any) -> Interval:
-    total = ZERO
-    for cost in costs:
-        total = total.plus(cost)
-    return total
+def _total(costs: Iterable[Interval]) -> Interval:
+    return reduce(Interval.plus, costs, ZERO)
 
 
 def _literal_size(node: Node) -> Interval | None:
-    if isinstance(node, ListLiteral):
-        return Interval(len(node.elements), len(node.elements))
-    if isinstance(node, MapLiteral):
-        return Interval(len(node.entries), len(node.entries))
-    if not isinstance(node, Literal):
-        return None
-    value = node.value
-    if isinstance(value, str | bytes):
-        return Interval(len(value), len(value))
-    return ONE if value is None or isinstance(value, bool | int | Uint | float | Timestamp | Duration) else None
+    if isinstance(node, ListLiteral | MapLiteral):
+        return Interval.exactly(len(node.elements if isinstance(node, ListLiteral) else node.entries))
+    return Interval.exactly(size_of(node.value)) if isinstance(node, Literal) else None
 
 
 def _is_scalar(type_: Type) -> bool:

@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.cel.types import DYN, Kind, Type, list_of, map_of, opaque, type_of_type
+from crdkit.cel.errors import TooComplex
+from crdkit.cel.types import DYN, PRIMITIVES, Kind, Type
 
 _NULLABLE: Final = frozenset(
     {Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.ANY, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER}
 )
 _COMPOUND: Final = frozenset({Kind.OPAQUE, Kind.LIST, Kind.MAP})
 _WILDCARDS: Final = frozenset({Kind.DYN, Kind.ANY, Kind.ERROR})
-_PRIMITIVES: Final = frozenset(
-    {Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.STRING, Kind.BYTES, Kind.TIMESTAMP, Kind.DURATION}
-)
+_PRIMITIVES: Final = frozenset(type_.kind for type_ in PRIMITIVES.values())
 
 
 def is_dyn(type_: Type) -> bool:
@@ -43,47 +42,48 @@ def _unwrap(type_: Type) -> Type:
 class Substitutions:
     """The types bound to type parameters. Raises `TooComplex` after ``max_steps`` steps of work."""
 
-    __slots__ = ("_bindings",)
+    __slots__ = ("_bindings", "_steps_left", "_undo")
 
-    def __init__(self, bound: dict[Type, Type] | None = None) -> None:
-        self._bindings: dict[Type, Type] = {} if bound is None else bound
+    def __init__(self, max_steps: int) -> None:
+        self._bindings: dict[str, Type | None] = {}
+        self._undo: dict[str, Type | None] = {}
+        self._steps_left = max_steps
 
-    def assign(self, to: Sequence[Type], types: Sequence[Type]) -> Substitutions | None:
-        """What is known if each of ``types`` goes where ``to`` is wanted; None if it does not."""
-        attempt = Substitutions(self._bindings.copy())
-        return attempt if attempt._assignable_all(to, types) else None
+    def assign(self, targets: Sequence[Type], types: Sequence[Type]) -> bool:
+        """Return whether each type is assignable to its target, and bind type parameters only if all are."""
+        self._undo = {}
+        assignable = self._assignable_all(targets, types)
+        if not assignable:
+            self._bindings |= self._undo
+        return assignable
 
     def resolve(self, type_: Type, *, unbound_to_dyn: bool = False) -> Type:
-        """The type with its parameters replaced by what they stand for; those that are open stay, or become dyn."""
-        while type_.kind is Kind.PARAMETER:
-            bound = self._bindings.get(type_)
-            if bound is None:
+        """Replace the type parameters in a type with their bindings."""
+        self._step()
+        if type_.kind is Kind.PARAMETER:
+            if (bound := self._bindings.get(type_.name)) is None:
                 return DYN if unbound_to_dyn else type_
-            type_ = bound
+            return self.resolve(bound, unbound_to_dyn=unbound_to_dyn)
         if not type_.parameters:
             return type_
         parameters = [self.resolve(parameter, unbound_to_dyn=unbound_to_dyn) for parameter in type_.parameters]
-        match type_.kind:
-            case Kind.LIST:
-                return list_of(parameters[0])
-            case Kind.MAP:
-                return map_of(parameters[0], parameters[1])
-            case Kind.TYPE:
-                return type_of_type(parameters[0])
-            case Kind.OPAQUE:
-                return opaque(type_.name, *parameters)
-            case _:
-                return type_
+        return Type(type_.kind, type_.name, tuple(parameters))
 
-    def _assignable_all(self, to: Sequence[Type], types: Sequence[Type]) -> bool:
-        if len(to) != len(types):
-            return False
-        for left, right in zip(to, types, strict=True):  # noqa: SIM110 (a generator takes twice as long)
-            if not self._assignable(left, right):
-                return False
-        return True
+    def _step(self) -> None:
+        """Count a unit of work. A short expression can have a huge type: ``map(x, {x: x})`` doubles it."""
+        self._steps_left -= 1
+        if self._steps_left < 0:
+            raise TooComplex
+
+    def _bind(self, parameter: Type, type_: Type) -> None:
+        self._undo.setdefault(parameter.name, self._bindings.get(parameter.name))
+        self._bindings[parameter.name] = type_
+
+    def _assignable_all(self, targets: Sequence[Type], types: Sequence[Type]) -> bool:
+        return len(targets) == len(types) and all(map(self._assignable, targets, types))
 
     def _assignable(self, left: Type, right: Type) -> bool:
+        self._step()
         if right.kind is Kind.PARAMETER:
             valid, bound = self._unify(left, right)
             if valid or bound:
@@ -115,11 +115,11 @@ class Substitutions:
         """Try to bind a parameter to a type; return whether that succeeded and whether it was already bound."""
         if type_ == parameter:
             return True, True
-        bound = self._bindings.get(parameter)
+        bound = self._bindings.get(parameter.name)
         if bound is None:
             if not self._absent_from(parameter, type_):
                 return False, False
-            self._bindings[parameter] = type_
+            self._bind(parameter, type_)
             return True, False
         if type_ == bound:
             return True, True
@@ -127,14 +127,15 @@ class Substitutions:
             return False, True
         general = most_general(type_, bound)
         if self._absent_from(parameter, general):
-            self._bindings[parameter] = general
+            self._bind(parameter, general)
         return True, True
 
     def _absent_from(self, parameter: Type, within: Type) -> bool:
+        self._step()
         if parameter == within:
             return False
         if within.kind is Kind.PARAMETER:
-            bound = self._bindings.get(within)
+            bound = self._bindings.get(within.name)
             return bound is None or self._absent_from(parameter, bound)
         return all(self._absent_from(parameter, inner) for inner in within.parameters)
 

@@ -8,7 +8,7 @@ from crdkit.cel.ast import Call, ListLiteral, MapLiteral, Node, children, walk
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.declarations import Function
 from crdkit.cel.source import Issue
-from crdkit.cel.types import Kind, Type
+from crdkit.cel.types import Type
 
 
 def check_literals(checked: Checked, functions: Mapping[str, Function]) -> list[Issue]:
@@ -23,8 +23,8 @@ def _check_arguments(checked: Checked, functions: Mapping[str, Function]) -> Ite
     for node in walk(checked.root):
         if isinstance(node, Call):
             function = functions.get(node.function)
-            if function is not None and function.check is not None:
-                yield from function.check(node, checked.types)
+            if function is not None and function.validate is not None:
+                yield from function.validate(node, checked.types)
 
 
 class _HomogeneityValidator:
@@ -52,11 +52,11 @@ class _HomogeneityValidator:
         first: Type | None = None
         for index, element in enumerate(node.elements):
             type_ = self.checked.type(element)
-            if index in node.optional:
+            if index in node.optional and type_.parameters:
                 type_ = type_.parameters[0]
             if first is None:
                 first = type_
-            elif not _equivalent(first, type_):
+            elif type_ != first:
                 self.lists.append(_mismatch(element, first, type_))
                 return
 
@@ -64,24 +64,15 @@ class _HomogeneityValidator:
         first: tuple[Type, Type] | None = None
         for entry in node.entries:
             key, value = self.checked.type(entry.key), self.checked.type(entry.value)
-            if entry.optional:
+            if entry.optional and value.parameters:
                 value = value.parameters[0]
             if first is None:
                 first = key, value
                 continue
-            if not _equivalent(first[0], key):
+            if key != first[0]:
                 self.maps.append(_mismatch(entry.key, first[0], key))
-            if not _equivalent(first[1], value):
+            if value != first[1]:
                 self.maps.append(_mismatch(entry.value, first[1], value))
-
-
-def _equivalent(one: Type, other: Type) -> bool:
-    """Whether two types are the same whatever their open parameters are called."""
-    if one.kind is not other.kind or len(one.parameters) != len(other.parameters):
-        return False
-    if one.kind is not Kind.PARAMETER and one.name != other.name:
-        return False
-    return all(_equivalent(*pair) for pair in zip(one.parameters, other.parameters, strict=True))
 
 
 def _mismatch(node: Node, expected: Type, actual: Type) -> Issue:

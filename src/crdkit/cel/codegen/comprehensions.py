@@ -3,16 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from contextlib import AbstractContextManager
+from typing import Protocol
 
 from crdkit.cel.ast import ACCUMULATOR, Call, Comprehension, Ident, ListLiteral, Literal, Node
 from crdkit.cel.codegen.operands import SCALARS, Operand, guard_type
-from crdkit.cel.codegen.writer import Unsupported
-from crdkit.cel.types import BOOL, Kind
+from crdkit.cel.codegen.writer import CodeWriter, Unsupported
+from crdkit.cel.types import BOOL, Kind, Type
 from crdkit.meta.records import record
 
-if TYPE_CHECKING:
-    from crdkit.cel.codegen.generator import Generator
+
+class Emitter(Protocol):
+    """The part of the generator that emits the body of a loop."""
+
+    writer: CodeWriter
+
+    def node(self, node: Node) -> Operand:
+        """Emit a node."""
+
+    def condition(self, node: Node) -> Operand:
+        """Emit a node that must have type bool."""
+
+    def bind(self, variable: str, var: Operand) -> AbstractContextManager[None]:
+        """Bind an iteration variable within the context."""
 
 
 @record
@@ -24,7 +37,7 @@ class _Quantifier:
     predicate: Node
 
 
-def emit_comprehension(generator: Generator, node: Comprehension) -> Operand:
+def emit_comprehension(generator: Emitter, node: Comprehension, type_: Type) -> Operand:
     """Emit the loop for a comprehension. Raises `Unsupported` unless it comes from a known macro."""
     if node.second_variable or node.accumulator != ACCUMULATOR:
         raise Unsupported
@@ -32,7 +45,7 @@ def emit_comprehension(generator: Generator, node: Comprehension) -> Operand:
     if iter_range.type.kind not in (Kind.LIST, Kind.MAP) or (iter_range.type.kind is Kind.MAP and not iter_range.raw):
         raise Unsupported
     if isinstance(node.init, ListLiteral):
-        return _Loop(generator, node, iter_range).collect()
+        return _Loop(generator, node, iter_range).collect(type_)
     if isinstance(node.init, Literal) and node.init.value.__class__ is int:
         return _Loop(generator, node, iter_range).count()
     quantifier = _quantifier(node)
@@ -43,7 +56,7 @@ def emit_comprehension(generator: Generator, node: Comprehension) -> Operand:
 
 @record
 class _Loop:
-    generator: Generator
+    generator: Emitter
     node: Comprehension
     iter_range: Operand
 
@@ -55,7 +68,7 @@ class _Loop:
             raise Unsupported
         return var
 
-    def emit_if(self, element: Operand, node: Node, then: Callable[[], None]) -> None:
+    def emit_if(self, node: Node, then: Callable[[], None]) -> None:
         """Emit ``then`` under the condition ``node``."""
         generator = self.generator
         predicate = generator.condition(node)
@@ -106,11 +119,11 @@ class _Loop:
             writer.charge(2)
             writer.line(f"{counted} += 1")
 
-        self.emit_loop(element, lambda: self.emit_if(element, step.arguments[0], increment))
+        self.emit_loop(element, lambda: self.emit_if(step.arguments[0], increment))
         writer.charge(2)
         return Operand(writer.let(f"{counted} == 1"), BOOL)
 
-    def collect(self) -> Operand:
+    def collect(self, type_: Type) -> Operand:
         """Emit ``map`` or ``filter``."""
         writer, element = self.generator.writer, self.element()
         collected = writer.let("[]")
@@ -126,9 +139,9 @@ class _Loop:
             raws.append(not var.is_value)
             writer.line(f"{collected}.append({var.name})")
 
-        self.emit_loop(element, append if predicate is None else lambda: self.emit_if(element, predicate, append))
+        self.emit_loop(element, append if predicate is None else lambda: self.emit_if(predicate, append))
         writer.charge(1)
-        return Operand(collected, self.generator.type(self.node), raw=raws[0])
+        return Operand(collected, type_, raw=raws[0])
 
 
 def _appended(step: Node) -> Node:

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any, TypeAlias
 
 from crdkit.cel.ast import free_identifiers
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.codegen.generator import Generator, Layout, interpreted
+from crdkit.cel.codegen.generator import Generator, Layout, check_size
 from crdkit.cel.codegen.operands import Operand, guard_type
 from crdkit.cel.codegen.writer import CodeWriter, Fallback, Unsupported
 from crdkit.cel.declarations import Function
+from crdkit.cel.interpreter.planner import plan
+from crdkit.cel.limits import run_limited
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
 from crdkit.meta.types import Json
@@ -75,8 +78,7 @@ class _ConditionsGenerator:
                 self._condition(condition)
         writer.flush_cost()
         writer.lines[:0] = [f" {name} = {writer.constant(bind)}(new, old)" for name, bind in self._used.items()]
-        function: EvaluateConditions = writer.function("cost", f"new, old, failed, limit={limit:d}")
-        return function
+        return partial(run_limited, limit, writer.function("cost", f"new, old, failed, limit={limit:d}"))
 
     def _condition(self, condition: Condition) -> None:
         writer = self._writer
@@ -84,12 +86,15 @@ class _ConditionsGenerator:
         generator = Generator(condition.checked, condition.functions, condition.layout, writer)
         generator.activation = "optional" if condition.is_optional else "activation"
         try:
+            check_size(condition.checked.root)
             self._declare_variables(generator, condition)
             result = generator.condition(condition.checked.root).name
         except Unsupported:
             writer.rollback(checkpoint)
             generator.uses_interpreter = True
-            result = self._delegate(condition, generator.activation)
+            result = writer.call_interpreter(
+                plan(condition.checked, condition.functions).evaluate, generator.activation
+            )
         if generator.uses_interpreter:
             self._used[generator.activation] = (
                 self._variables.bind_optional if condition.is_optional else self._variables.bind
@@ -105,11 +110,3 @@ class _ConditionsGenerator:
                 and not (condition.is_optional and name == "old")
             ):
                 generator.globals[ident.name] = guard_type(self._writer, Operand(name, generator.type(ident), raw=True))
-
-    def _delegate(self, condition: Condition, activation: str) -> str:
-        evaluate: Any = interpreted(condition.checked, condition.functions)
-        writer = self._writer
-        result, cost = writer.name(), writer.name()
-        writer.line(f"{result}, {cost} = {writer.constant(evaluate)}({activation}, limit)")
-        writer.line(f"cost += {cost}")
-        return result

@@ -6,17 +6,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any, Final, Protocol, cast, runtime_checkable
 
-from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, Node, Select, free_identifiers
+from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, Node, Select, free_identifiers, walk
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.codegen.comprehensions import emit_comprehension
 from crdkit.cel.codegen.operands import LITERALS, SCALARS, SIZED, Operand, guard_type
 from crdkit.cel.codegen.writer import CodeWriter, Unsupported
-from crdkit.cel.costs import Cost
+from crdkit.cel.costs import LIST_COST, Cost
 from crdkit.cel.declarations import Function, Overload
-from crdkit.cel.errors import CelError, EvaluationError
 from crdkit.cel.interpreter import calls
 from crdkit.cel.interpreter.planner import plan
-from crdkit.cel.interpreter.plans import UNSET, Frame
+from crdkit.cel.interpreter.special_forms import SPECIAL_FORMS
 from crdkit.cel.types import BOOL, INT, STRING, Kind, Type, TypeProvider
 from crdkit.cel.values import Value
 
@@ -24,6 +23,7 @@ Evaluate = Callable[[Mapping[str, Value], int], tuple[Value, int]]
 """Takes an activation and a cost limit, and returns the value and the cost. May raise `Fallback`."""
 
 _INT_RANGE: Final = "-9223372036854775808 <= {0} <= 9223372036854775807"
+_MAX_NODES: Final = 1000
 _INDEXES: Final = frozenset({"index_list", "index_map"})
 
 
@@ -47,11 +47,17 @@ def layout_of(provider: TypeProvider | None) -> Layout | None:
 
 
 def generate(checked: Checked, functions: Mapping[str, Function], layout: Layout) -> Evaluate | None:
-    """Return a generated function that evaluates an expression, or None if the expression is not supported."""
+    """Return a generated function for an expression that has been planned, or None if it is not supported."""
     try:
         return Generator(checked, functions, layout).run()
     except Unsupported:
         return None
+
+
+def check_size(root: Node) -> None:
+    """Raise `Unsupported` for an expression so large that generating its code would stall other requests."""
+    if sum(1 for _ in walk(root)) > _MAX_NODES:
+        raise Unsupported
 
 
 class Generator:
@@ -76,6 +82,7 @@ class Generator:
     def run(self) -> Evaluate:
         """Emit and compile the whole function. Raises `Unsupported`."""
         root = self._checked.root
+        check_size(root)
         json_of = self.writer.constant(self._layout.json_of)
         for ident in free_identifiers(root):
             if self.type(ident).kind is not Kind.TYPE and ident.name not in self.globals:
@@ -123,7 +130,7 @@ class Generator:
             case ListLiteral():
                 return self._list(node)
             case Comprehension():
-                return emit_comprehension(self, node)
+                return emit_comprehension(self, node, self.type(node))
             case Ident() | Select():
                 return self._attribute(node)
             case Call():
@@ -140,11 +147,8 @@ class Generator:
         ):
             raise Unsupported
         self.uses_interpreter = True
-        evaluate = interpreted(Checked(node, self._checked.types, self._checked.overloads), self._functions)
-        value, cost = self.writer.name(), self.writer.name()
-        self.writer.line(f"{value}, {cost} = {self.writer.constant(evaluate)}({self.activation}, limit)")
-        self.writer.line(f"cost += {cost}")
-        return guard_type(self.writer, Operand(value, type_))
+        evaluate = plan(Checked(node, self._checked.types, self._checked.overloads), self._functions).evaluate
+        return guard_type(self.writer, Operand(self.writer.call_interpreter(evaluate, self.activation), type_))
 
     def _literal(self, value: Value) -> Operand:
         type_ = LITERALS.get(value.__class__)
@@ -158,7 +162,7 @@ class Generator:
             raise Unsupported
         if all(var.name in self.writer.globals for var in operands):
             return Operand(self.writer.constant([self.writer.globals[var.name] for var in operands]), self.type(node))
-        self.writer.charge(10)
+        self.writer.charge(LIST_COST)
         return Operand(self.writer.let(f"[{', '.join(var.name for var in operands)}]"), self.type(node))
 
     # Attributes.
@@ -256,7 +260,7 @@ class Generator:
                 return self._conditional(node)
             case "in_list" | "in_map":
                 return self._membership(*node.arguments)
-        if function.form is not None:
+        if function.name in SPECIAL_FORMS:
             raise Unsupported
         return self._function_call(node, function, overloads[0])
 
@@ -314,49 +318,35 @@ class Generator:
         if any(var.type.kind is Kind.PARAMETER for var in operands):
             raise Unsupported
         if function.foldable and len(operands) == 1 and operands[0].name in self.writer.globals:
-            return self._fold_constant(node, function, overload, self.writer.globals[operands[0].name])
+            value = calls.dispatcher(function, [overload])(self.writer.globals[operands[0].name])
+            return Operand(self.writer.constant(value), self.type(node))
         if function.foldable and next(free_identifiers(node), None) is None:
             raise Unsupported
-        result = self._invoke(node, function, overload, operands)
         builtin_types = all(var.type in SCALARS or var.type.kind in SIZED for var in operands)
-        self._charge(overload.cost if builtin_types else calls.run_time_cost(function, [overload]), operands, result)
+        cost = overload.cost if builtin_types else calls.runtime_cost(function, [overload])
+        if not cost.uses_result:
+            self._charge(cost, operands, "None")
+        result = self._invoke(node, function, overload, operands)
+        if cost.uses_result:
+            self._charge(cost, operands, result.name)
         return result
-
-    def _fold_constant(self, node: Call, function: Function, overload: Overload, value: Value) -> Operand:
-        """Evaluate the conversion of a constant now; it is free at run time."""
-        try:
-            return Operand(self.writer.constant(calls.guarded(function, [overload])(value)), self.type(node))
-        except EvaluationError as error:
-            raise Unsupported from error
 
     def _invoke(self, node: Call, function: Function, overload: Overload, operands: Sequence[Operand]) -> Operand:
         writer, type_ = self.writer, self.type(node)
         if overload.inline is not None and _can_inline(overload, operands):
             name = writer.let(overload.inline.format(*[var.name for var in operands]))
-            if overload.checked:
+            if type_ == INT:
                 writer.fall_back_if(f"not {_INT_RANGE.format(name)}")
             return Operand(name, type_)
         if not all(var.is_value for var in operands) or type_.kind in (Kind.DYN, Kind.PARAMETER):
             raise Unsupported
-        impl, used = self._callee(node, function, overload, operands)
-        return Operand(writer.let(f"{impl}({', '.join(var.name for var in used)})"), type_)
+        impl = calls.dispatcher(function, [overload])
+        match node.operands():
+            case [_, Literal(value=str(pattern)), *_] if function.precompile:
+                impl = function.precompile(pattern)
+        return Operand(writer.let(f"{writer.constant(impl)}({', '.join(var.name for var in operands)})"), type_)
 
-    def _callee(
-        self, node: Call, function: Function, overload: Overload, operands: Sequence[Operand]
-    ) -> tuple[str, Sequence[Operand]]:
-        """Return the name of the implementation to call and the operands to pass to it."""
-        if function.precompiler is not None:
-            position, prepare = function.precompiler
-            literal = node.operands()[position] if position < len(operands) else None
-            if isinstance(literal, Literal) and literal.value.__class__ is str:
-                try:
-                    precompiler = prepare(literal.value)
-                except EvaluationError as error:
-                    raise Unsupported from error
-                return self.writer.constant(precompiler), [*operands[:position], *operands[position + 1 :]]
-        return self.writer.constant(calls.guarded(function, [overload])), operands
-
-    def _charge(self, cost: Cost, operands: Sequence[Operand], result: Operand) -> None:
+    def _charge(self, cost: Cost, operands: Sequence[Operand], result: str) -> None:
         writer = self.writer
         if cost.fixed is not None:
             writer.charge(cost.fixed)
@@ -364,7 +354,8 @@ class Generator:
         sizes = [f"len({var.name})" if var.type.kind in SIZED else "1" for var in operands]
         if cost.inline is None:
             arguments = ", ".join(var.name for var in operands)
-            writer.line(f"cost += {writer.constant(cost.actual)}(({arguments},), {result.name})")
+            writer.line(f"cost += {writer.constant(cost.actual)}(({arguments},), {result})")
+            writer.check_limits()
         elif all(size == "1" for size in sizes):
             writer.charge(cost.actual([0] * len(sizes), None))
         else:
@@ -379,21 +370,3 @@ def _can_inline(overload: Overload, operands: Sequence[Operand]) -> bool:
         if expected.kind not in (Kind.PARAMETER, var.type.kind):
             return False
     return True
-
-
-def interpreted(checked: Checked, functions: Mapping[str, Function]) -> Evaluate:
-    """Return a function that interprets a subexpression. Raises `Unsupported`."""
-    try:
-        planned = plan(checked, functions)
-    except CelError as error:
-        raise Unsupported from error
-    variables = tuple(planned.variables.items())
-
-    def evaluate(activation: Mapping[str, Value], limit: int) -> tuple[Value, int]:
-        slots: list[Any] = [UNSET] * planned.slots
-        for name, slot in variables:
-            slots[slot] = activation.get(name, UNSET)
-        frame = Frame(slots, limit)
-        return planned.run(frame), frame.cost
-
-    return evaluate

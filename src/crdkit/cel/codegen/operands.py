@@ -13,7 +13,10 @@ SCALARS: Final = frozenset({STRING, INT, BOOL, DOUBLE})
 """The types whose JSON form is also their CEL value."""
 SIZED: Final = frozenset({Kind.STRING, Kind.BYTES, Kind.LIST, Kind.MAP})
 LITERALS: Final = {str: STRING, int: INT, bool: BOOL, float: DOUBLE, bytes: BYTES, Uint: UINT}
-_CLASSES: Final = {STRING: "str", INT: "int", BOOL: "bool", DOUBLE: "float"}
+_JSON_CLASSES: Final = {
+    Kind.STRING: "str", Kind.INT: "int", Kind.BOOL: "bool", Kind.DOUBLE: "float",
+    Kind.LIST: "list", Kind.MAP: "dict", Kind.OBJECT: "dict",
+}  # fmt: skip
 
 
 @record
@@ -32,12 +35,7 @@ class Operand:
 
 def guard_type(writer: CodeWriter, var: Operand) -> Operand:
     """Emit a guard that falls back to the interpreter unless the operand has its declared type."""
-    if (kind := _CLASSES.get(var.type)) is None:
-        if var.type.kind in (Kind.OBJECT, Kind.MAP):
-            kind = "dict"
-        elif var.type.kind is Kind.LIST:
-            kind = "list"
-        else:
-            raise Unsupported
-    writer.fall_back_if(f"{var.name}.__class__ is not {kind}")
+    if var.type.kind not in _JSON_CLASSES:
+        raise Unsupported
+    writer.fall_back_if(f"{var.name}.__class__ is not {_JSON_CLASSES[var.type.kind]}")
     return var

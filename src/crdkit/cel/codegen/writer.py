@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from typing import Any, Final
 
 from crdkit.cel.costs import regex_cost, string_cost
+from crdkit.cel.limits import check_time
 from crdkit.meta.records import record
 
 _MAX_NESTING: Final = 20
@@ -46,6 +47,7 @@ class CodeWriter:
         self.globals: dict[str, Any] = {
             "Fallback": Fallback,
             "OverLimit": OverLimit,
+            "check_time": check_time,
             "STRING_COSTS": STRING_COSTS,
             "REGEX_COSTS": REGEX_COSTS,
         }
@@ -74,14 +76,22 @@ class CodeWriter:
         self.globals[name] = value
         return name
 
+    def call_interpreter(self, evaluate: object, activation: str) -> str:
+        """Emit a call of an interpreted subexpression, charge for it, and return the variable with its value."""
+        value, cost = self.name(), self.name()
+        self.line(f"{value}, {cost} = {self.constant(evaluate)}({activation}, limit - cost)")
+        self.line(f"cost += {cost}")
+        return value
+
     def fall_back_if(self, condition: str) -> None:
         """Emit a fallback to the interpreter under a Python condition."""
         self.line(f"if {condition}: raise Fallback")
 
     def check_limits(self) -> None:
-        """Emit the cost and time checks that end each loop iteration."""
+        """Emit the cost and time checks that end each loop iteration and precede an expensive call."""
         self.flush_cost()
         self.line("if cost > limit: raise OverLimit")
+        self.line("check_time()")
 
     def charge(self, cost: int) -> None:
         """Add a constant to the pending cost."""
@@ -123,5 +133,5 @@ class CodeWriter:
         self.line(f"return {result}")
         code = "\n".join([f"def evaluate({parameters}):", " cost = 0", *self.lines])
         namespace = self.globals
-        exec(compile(code, "<cel>", "exec"), namespace)  # noqa: S102 (made of names and constants only)
+        exec(compile(code, "<cel>", "exec"), namespace)  # noqa: S102 (contains no user input)
         return namespace["evaluate"]

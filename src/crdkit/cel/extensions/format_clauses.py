@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
-from functools import lru_cache
+from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 
 from crdkit.cel.errors import EvaluationError
+from crdkit.cel.limits import check_time, reserve
 from crdkit.cel.stdlib.conversions import bytes_to_string, double_to_string
 from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type
@@ -19,7 +19,6 @@ from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, fin
 from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 
-_REMEMBERED: Final = 256
 _DEFAULT_PRECISION: Final = 6
 _MAX_PRECISION: Final = 1_000_000
 """Go's formatter rejects a larger precision."""
@@ -68,28 +67,21 @@ Segment: TypeAlias = str | Clause | MalformedClause
 Render: TypeAlias = Callable[[Clause, int], str]
 
 
-@lru_cache(maxsize=_REMEMBERED)
-def parse(template: str) -> tuple[Segment, ...]:
-    """The clauses of a text and what stands between them, up to the first that is broken."""
-    segments: list[Segment] = []
+def _segments(template: str) -> Iterator[Segment]:
+    """Yield the clauses of a format string and the literal strings between them."""
     position = 0
     while (start := template.find("%", position)) >= 0:
-        segments.append(template[position:start])
-        if template.startswith("%%", start):
-            segments.append("%")
-            position = start + 2
-            continue
-        if start + 1 == len(template):
-            return (*segments, MalformedClause("unexpected end of string", at_end=True))
+        yield template[position:start]
         segment, position = _parse_clause(template, start + 1)
-        segments.append(segment)
-        if isinstance(segment, MalformedClause):
-            return tuple(segments)
-    segments.append(template[position:])
-    return tuple(segment for segment in segments if segment)
+        yield segment
+    yield template[position:]
 
 
 def _parse_clause(template: str, position: int) -> tuple[Segment, int]:
+    if position == len(template):
+        return MalformedClause("unexpected end of string", at_end=True), position
+    if template[position] == "%":
+        return "%", position + 1
     precision = None
     if match := _PRECISION.match(template, position):
         message, precision = _parse_precision(match[1])
@@ -117,7 +109,7 @@ def _parse_precision(digits: str) -> tuple[str, int]:
             f"error while converting precision to integer: strconv.Atoi: parsing {quote(digits)}: value out of range",
             0,
         )
-    return "", int(digits)
+    return "", int(digits[-18:])
 
 
 def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
@@ -127,7 +119,7 @@ def interpolate(template: str, count: int, render: Render, *, evaluating: bool =
     """
     parts: list[str] = []
     index = 0
-    for segment in parse(template):
+    for segment in _segments(template):
         if isinstance(segment, str):
             parts.append(segment)
             continue
@@ -136,6 +128,7 @@ def interpolate(template: str, count: int, render: Render, *, evaluating: bool =
         if isinstance(segment, MalformedClause):
             raise FormatError(segment.message)
         parts.append(render(segment, index))
+        reserve(len(parts[-1]))
         index += 1
     return "".join(parts), index
 
@@ -199,7 +192,9 @@ def _format_scalar(value: Value) -> str | None:
 def _format_literal(value: Value) -> str:
     """Format an element of a list or map in literal syntax."""
     kind = value.__class__
+    check_time()
     formatted = _format_scalar(value)
+    reserve(64 + len(formatted or ""))
     if formatted is not None:
         return quote(formatted) if kind is str else f"b{quote(formatted)}" if kind is bytes else formatted
     if kind is float:

@@ -7,14 +7,15 @@ from functools import cmp_to_key
 from typing import Final
 
 from crdkit.cel.ast import Node
-from crdkit.cel.costs import MAX_COST, CallSite, Cost, Interval
+from crdkit.cel.comparison import COMPARABLE, compare_or_tie, equal_or_false
+from crdkit.cel.costs import MAX_COST, CallSite, Cost, Estimate, Interval, same_size
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panic
 from crdkit.cel.indexing import go_type_name
-from crdkit.cel.libraries.elements import COMPARABLE, COMPARABLE_TYPES, compare_or_tie, equal_or_false
+from crdkit.cel.limits import ELEMENT_BYTES, check_time, reserve
 from crdkit.cel.macros import Macro, NodeFactory, expand_map
-from crdkit.cel.types import BYTES, DYN, INT, STRING, Type, list_of, parameter
-from crdkit.cel.values import LISTS, Value, size_of, type_of
+from crdkit.cel.types import BYTES, DYN, INT, PRIMITIVES, STRING, Type, list_of, parameter
+from crdkit.cel.values import LISTS, Value, overload_mismatch, size_of, type_of
 
 LIBRARY: Final = Library("cel.lib.ext.lists")
 
@@ -35,24 +36,20 @@ def _literal_size(literal: Value, default: int) -> int:
     return max(int(literal), 0) if literal.__class__ is int else default
 
 
-def _result_cost(_arguments: Sequence[Value], result: Value) -> int:
-    return size_of(result) + _BASE_COST
+def _cost_by_result(size: Estimate) -> Cost:
+    """Return the cost rule for a function that is charged by the size of the list that it creates."""
+    return Cost(
+        lambda site: _list_cost(1, size(site)), lambda _, result: size_of(result) + _BASE_COST, uses_result=True
+    )
 
 
 def _slice_size(site: CallSite) -> Interval:
     """Estimate the size of a slice; the subtraction wraps around, as in cel-go."""
     size = (_literal_size(site[2].literal, site[0].size.high) - _literal_size(site[1].literal, 0)) & MAX_COST
-    return Interval(size, size)
+    return Interval.exactly(size)
 
 
-@LIBRARY.member(
-    "slice",
-    (_T, INT, INT),
-    _T,
-    id="list_slice",
-    cost=Cost(lambda site: _list_cost(1, _slice_size(site)), _result_cost),
-    size=_slice_size,
-)
+@LIBRARY.member("slice", (_T, INT, INT), _T, cost=_cost_by_result(_slice_size), size=_slice_size)
 def slice_list(values: Value, start: int, end: int) -> list[Value]:
     """Return the elements from ``start`` up to ``end``: ``[1, 2, 3].slice(0, 2) == [1, 2]``."""
     reason = ""
@@ -90,15 +87,8 @@ _FLATTEN_COST: Final = Cost(_estimate_flatten, _flatten_cost)
 
 @LIBRARY.operator(
     "flatten",
-    Overload("list_flatten", (list_of(_T),), _T, member=True, cost=_FLATTEN_COST, size=lambda site: site[0].size),
-    Overload(
-        "list_flatten_int",
-        (list_of(DYN), INT),
-        list_of(DYN),
-        member=True,
-        cost=_FLATTEN_COST,
-        size=lambda site: site[0].size,
-    ),
+    Overload((list_of(_T),), _T, member=True, cost=_FLATTEN_COST, size=same_size(0)),
+    Overload((list_of(DYN), INT), list_of(DYN), member=True, cost=_FLATTEN_COST, size=same_size(0)),
 )
 def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
     """Flatten nested lists up to a depth: ``[[1], [2]].flatten() == [1, 2]``."""
@@ -106,6 +96,8 @@ def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
         raise EvaluationError(f"no such overload: {type_of(values).name}.flatten()")
     if depth < 0:
         raise EvaluationError("level must be non-negative")
+    check_time()
+    reserve(len(values) * ELEMENT_BYTES)
     flat: list[Value] = []
     for value in values:
         if depth and isinstance(value, LISTS):
@@ -117,17 +109,10 @@ def flatten(values: Value, depth: Value = 1, *more: Value) -> list[Value]:
 
 def _range_size(site: CallSite) -> Interval:
     size = _literal_size(site[0].literal, MAX_COST)
-    return Interval(size, size)
+    return Interval.exactly(size)
 
 
-@LIBRARY.function(
-    "lists.range",
-    (INT,),
-    list_of(INT),
-    id="lists_range",
-    cost=Cost(lambda site: _list_cost(1, _range_size(site)), _result_cost),
-    size=_range_size,
-)
+@LIBRARY.function("lists.range", (INT,), list_of(INT), cost=_cost_by_result(_range_size), size=_range_size)
 def make_range(size: int) -> list[int]:
     """Return the integers below ``size``: ``lists.range(3) == [0, 1, 2]``."""
     if size > _MAX_RANGE:
@@ -135,14 +120,7 @@ def make_range(size: int) -> list[int]:
     return list(range(size))
 
 
-@LIBRARY.member(
-    "reverse",
-    (_T,),
-    _T,
-    id="list_reverse",
-    cost=Cost(lambda site: _list_cost(1, site[0].size), _result_cost),
-    size=lambda site: site[0].size,
-)
+@LIBRARY.member("reverse", (_T,), _T, cost=_cost_by_result(same_size(0)), size=same_size(0))
 def reverse(values: Value) -> list[Value]:
     """Reverse a list: ``[1, 2].reverse() == [2, 1]``."""
     return list(values)[::-1]
@@ -160,13 +138,13 @@ def _quadratic_cost(position: int, element: Type | None = None, *, dynamic: bool
         values = arguments[position]
         if not isinstance(values, LISTS):
             raise _panic(f"{go_type_name(values)} is not traits.Lister: missing method Add")
-        string = bool(len(values)) and values[0].__class__ in (str, bytes)
-        return int(float(len(values) ** 2) * (2.1 if string else 2.0)) + _BASE_COST
+        has_strings = bool(len(values)) and values[0].__class__ in (str, bytes)
+        return int(float(len(values) ** 2) * (2.1 if has_strings else 2.0)) + _BASE_COST
 
     return Cost(lambda site: _list_cost(factor, size(site)), actual, dynamic=dynamic)
 
 
-@LIBRARY.member("distinct", (_T,), _T, id="list_distinct", cost=_quadratic_cost(0), size=_squared(0))
+@LIBRARY.member("distinct", (_T,), _T, cost=_quadratic_cost(0), size=_squared(0))
 def distinct(values: Value) -> Value:
     """Remove duplicates, keeping the first: ``[1, 2, 1].distinct() == [1, 2]``."""
     elements = list(values)
@@ -190,6 +168,7 @@ def _sorted_by(values: Value, keys: Value) -> Value:
             "@sortByAssociatedKeys() expected a list of the same size as the associated keys list, "
             f"but got {len(values)} and {len(keys)} elements respectively"
         )
+    reserve(len(keys) * 16 * ELEMENT_BYTES)
     keyed = list(keys)
     if not keyed:
         return values
@@ -202,37 +181,26 @@ def _sorted_by(values: Value, keys: Value) -> Value:
     return [values[index] for index in indexes]
 
 
-def _check_list(name: str, *arguments: Value) -> None:
-    if not isinstance(arguments[0], LISTS):
-        raise EvaluationError(
-            f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})"
-        )
-
-
-def _overload(name: str, arguments: tuple[Type, ...], position: int, element: Type) -> Overload:
+def _overload(arguments: tuple[Type, ...], position: int, element: Type) -> Overload:
     cost = _quadratic_cost(position, element, dynamic=False)
-    return Overload(name, arguments, arguments[0], member=True, cost=cost, size=_squared(position))
+    return Overload(arguments, arguments[0], member=True, cost=cost, size=_squared(position))
 
 
-@LIBRARY.operator(
-    "sort", *(_overload(f"list_{name}_sort", (list_of(type_),), 0, type_) for name, type_ in COMPARABLE_TYPES.items())
-)
+@LIBRARY.operator("sort", *(_overload((list_of(type_),), 0, type_) for type_ in PRIMITIVES.values()))
 def sort(values: Value) -> Value:
     """Sort a list whose elements have one comparable type: ``[2, 1].sort() == [1, 2]``."""
-    _check_list("sort", values)
+    if not isinstance(values, LISTS):
+        raise overload_mismatch("sort", [values])
     return _sorted_by(values, values)
 
 
 @LIBRARY.operator(
-    "@sortByAssociatedKeys",
-    *(
-        _overload(f"list_{name}_sortByAssociatedKeys", (_T, list_of(type_)), 1, type_)
-        for name, type_ in COMPARABLE_TYPES.items()
-    ),
+    "@sortByAssociatedKeys", *(_overload((_T, list_of(type_)), 1, type_) for type_ in PRIMITIVES.values())
 )
 def sort_by_keys(values: Value, keys: Value) -> Value:
     """Sort a list by the keys that the ``sortBy`` macro computed."""
-    _check_list("@sortByAssociatedKeys", values, keys)
+    if not isinstance(values, LISTS):
+        raise overload_mismatch("@sortByAssociatedKeys", [values, keys])
     return _sorted_by(values, keys)
 
 

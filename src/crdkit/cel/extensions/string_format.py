@@ -10,11 +10,10 @@ from crdkit.cel.costs import traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.extensions.format_clauses import TYPE_ERRORS, Clause, FormatError, format_values, interpolate
 from crdkit.cel.types import DYN, STRING, Kind, Type, list_of
-from crdkit.cel.values import Value
 
 LIBRARY: Final = Library("cel.lib.ext.strings: format")
-LIBRARY.named("format").mixed_literals = True
-LIBRARY.named("format").variadic = True
+LIBRARY.declare("format").mixed_literals = True
+LIBRARY.declare("format").variadic = True
 
 _INTEGERS: Final = frozenset({Kind.INT, Kind.UINT})
 _FLOATS: Final = frozenset({Kind.DOUBLE, Kind.STRING})
@@ -33,10 +32,7 @@ _ACCEPTED: Final = {
 """The types that each verb accepts. A double may also be given as ``'NaN'`` or ``'Infinity'``."""
 
 
-@LIBRARY.member("format", (STRING, list_of(DYN)), STRING, id="string_format", cost=traversal(0))
-def format_text(string: str, values: Value) -> str:
-    """``'%s has %d'.format(['a', 2]) == 'a has 2'``."""
-    return format_values(string, values)
+LIBRARY.member("format", (STRING, list_of(DYN)), STRING, cost=traversal(0))(format_values)
 
 
 class _ArgumentTypeError(FormatError):
@@ -47,7 +43,6 @@ class _ArgumentTypeError(FormatError):
         self.node = node
 
 
-@LIBRARY.validator("format")
 def validate_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
     """Validate a call whose format string and argument list are both literals."""
     if not isinstance(call.target, Literal) or call.target.value.__class__ is not str or len(call.arguments) != 1:
@@ -72,6 +67,9 @@ def validate_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Nod
     else:
         if len(elements) > clauses:
             yield call, f"too many arguments supplied to string.format (expected {clauses}, got {len(elements)})"
+
+
+LIBRARY.declare("format").validate = validate_format
 
 
 def _find_invalid(node: Node, verb: str, types: Mapping[int, Type]) -> Node | None:

@@ -11,22 +11,18 @@ from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.extensions.search_cost import SEARCH_COST
 from crdkit.cel.indexing import describe_value
-from crdkit.cel.libraries.elements import elements_or_errors
+from crdkit.cel.limits import reserve
 from crdkit.cel.types import INT, STRING, list_of
-from crdkit.cel.values import StringList, Value, size_of
+from crdkit.cel.values import StringList, Value, elements_or_errors, size_of
 from crdkit.gocompat.fmt import SPACE
 
 LIBRARY: Final = Library("cel.lib.ext.strings")
-BEFORE_1_34: Final = Library("cel.lib.ext.strings, where servers before 1.34 differ")
+LEGACY_LAST_INDEX_OF: Final = Library("cel.lib.ext.strings.legacy")
 """Overrides for Kubernetes versions in which ``lastIndexOf`` fails on an empty string."""
 
 _STRINGS: Final = list_of(STRING)
-_QUOTED: Final = str.maketrans(
-    {
-        "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v", "\\": "\\\\", '"': '\\"',
-        **dict.fromkeys(map(chr, range(0xD800, 0xE000)), "\ufffd"),
-    }
-)  # fmt: skip
+_QUOTED: Final = {ord(char): f"\\{escape}" for char, escape in zip('\a\b\f\n\r\t\v\\"', 'abfnrtv\\"', strict=True)}
+_QUOTED.update(dict.fromkeys(range(0xD800, 0xE000), "\ufffd"))
 _LOWER: Final = {point: point + 32 for point in range(ord("A"), ord("Z") + 1)}
 _UPPER: Final = {point: point - 32 for point in range(ord("a"), ord("z") + 1)}
 
@@ -35,7 +31,7 @@ def _out_of_range(index: int) -> EvaluationError:
     return EvaluationError(f"index out of range: {index}")
 
 
-@LIBRARY.member("charAt", (STRING, INT), STRING, id="string_char_at_int")
+@LIBRARY.member("charAt", (STRING, INT), STRING)
 def char_at(string: str, index: int) -> str:
     """Return the character at an index, or an empty string at the end: ``'hello'.charAt(4) == 'o'``."""
     if not 0 <= index <= len(string):
@@ -43,14 +39,9 @@ def char_at(string: str, index: int) -> str:
     return string[index : index + 1]
 
 
-@LIBRARY.member("indexOf", (STRING, STRING), INT, id="string_index_of_string", cost=SEARCH_COST)
-def index_of(string: str, part: str) -> int:
-    """Where a part is found first, or -1: ``'hello'.indexOf('l') == 2``."""
-    return string.find(part)
-
-
-@LIBRARY.member("indexOf", (STRING, STRING, INT), INT, id="string_index_of_string_int", cost=SEARCH_COST)
-def index_of(string: str, part: str, start: int) -> int:
+@LIBRARY.member("indexOf", (STRING, STRING), INT, cost=SEARCH_COST)
+@LIBRARY.member("indexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
+def index_of(string: str, part: str, start: int = 0) -> int:
     """Return the first index of a substring at or after ``start``, or -1: ``'hello'.indexOf('l') == 2``."""
     if not part:
         return start
@@ -59,49 +50,50 @@ def index_of(string: str, part: str, start: int) -> int:
     return string.find(part, start)
 
 
-@LIBRARY.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCH_COST)
+@LIBRARY.member("lastIndexOf", (STRING, STRING), INT, cost=SEARCH_COST)
 def last_index_of(string: str, part: str) -> int:
     """Return the last index of a substring, or -1: ``'hello'.lastIndexOf('l') == 3``."""
-    return string.rfind(part)
+    index = string[::-1].find(part[::-1])  # unlike find, rfind can take quadratic time
+    return index if index < 0 else len(string) - len(part) - index
 
 
-@BEFORE_1_34.member("lastIndexOf", (STRING, STRING), INT, id="string_last_index_of_string", cost=SEARCH_COST)
+@LEGACY_LAST_INDEX_OF.member("lastIndexOf", (STRING, STRING), INT, cost=SEARCH_COST)
 def legacy_last_index_of(string: str, part: str) -> int:
     """Return the last index of a substring, but fail if the string is empty."""
     if part and not string:
         raise _out_of_range(-1)
-    return string.rfind(part)
+    return last_index_of(string, part)
 
 
-@LIBRARY.member("lastIndexOf", (STRING, STRING, INT), INT, id="string_last_index_of_string_int", cost=SEARCH_COST)
+@LIBRARY.member("lastIndexOf", (STRING, STRING, INT), INT, cost=SEARCH_COST)
 def last_index_of_from(string: str, part: str, start: int) -> int:
     """Return the last index of a substring at or before ``start``; -1 if ``start`` is past the end."""
     if not part:
         return start
     if start < 0:
         raise _out_of_range(start)
-    return -1 if start >= len(string) else string.rfind(part, 0, start + len(part))
+    return -1 if start >= len(string) else last_index_of(string[: start + len(part)], part)
 
 
-@LIBRARY.member("lowerAscii", (STRING,), STRING, id="string_lower_ascii", cost=traversal(0), size=same_size(0))
+@LIBRARY.member("lowerAscii", (STRING,), STRING, cost=traversal(0), size=same_size(0))
 def lower_ascii(string: str) -> str:
     """Convert only ASCII letters to lower case: ``'ÆR'.lowerAscii() == 'Ær'``."""
     return string.translate(_LOWER)
 
 
-@LIBRARY.member("upperAscii", (STRING,), STRING, id="string_upper_ascii", cost=traversal(0), size=same_size(0))
+@LIBRARY.member("upperAscii", (STRING,), STRING, cost=traversal(0), size=same_size(0))
 def upper_ascii(string: str) -> str:
     """Convert only ASCII letters to upper case: ``'ær'.upperAscii() == 'æR'``."""
     return string.translate(_UPPER)
 
 
-@LIBRARY.member("trim", (STRING,), STRING, id="string_trim", cost=traversal(0), size=same_size(0))
+@LIBRARY.member("trim", (STRING,), STRING, cost=traversal(0), size=same_size(0))
 def trim(string: str) -> str:
     """Remove leading and trailing Unicode white space."""
     return string.strip(SPACE)
 
 
-@LIBRARY.member("substring", (STRING, INT), STRING, id="string_substring_int", cost=traversal(0), size=same_size(0))
+@LIBRARY.member("substring", (STRING, INT), STRING, cost=traversal(0), size=same_size(0))
 def substring_from(string: str, start: int) -> str:
     """Return the substring from an index to the end: ``'tacocat'.substring(4) == 'cat'``."""
     if not 0 <= start <= len(string):
@@ -109,9 +101,7 @@ def substring_from(string: str, start: int) -> str:
     return string[start:]
 
 
-@LIBRARY.member(
-    "substring", (STRING, INT, INT), STRING, id="string_substring_int_int", cost=traversal(0), size=same_size(0)
-)
+@LIBRARY.member("substring", (STRING, INT, INT), STRING, cost=traversal(0), size=same_size(0))
 def substring(string: str, start: int, end: int) -> str:
     """Return the substring between two indexes: ``'tacocat'.substring(0, 4) == 'taco'``."""
     if start > end:
@@ -149,29 +139,12 @@ def _occurrences(size: int, part: int) -> int:
 _COPY_COST: Final[Cost] = traversal(0, 0.2)
 
 
-@LIBRARY.member(
-    "replace",
-    (STRING, STRING, STRING),
-    STRING,
-    id="string_replace_string_string",
-    cost=_COPY_COST,
-    size=_replaced_size,
-)
-def replace(string: str, old: str, new: str) -> str:
-    """Each part by another: ``'hello'.replace('l', 'w') == 'hewwo'``."""
-    return string.replace(old, new)
-
-
-@LIBRARY.member(
-    "replace",
-    (STRING, STRING, STRING, INT),
-    STRING,
-    id="string_replace_string_string_int",
-    cost=_COPY_COST,
-    size=_replaced_size,
-)
-def replace(string: str, old: str, new: str, limit: int) -> str:
+@LIBRARY.member("replace", (STRING, STRING, STRING), STRING, cost=_COPY_COST, size=_replaced_size)
+@LIBRARY.member("replace", (STRING, STRING, STRING, INT), STRING, cost=_COPY_COST, size=_replaced_size)
+def replace(string: str, old: str, new: str, limit: int = -1) -> str:
     """Replace up to ``limit`` occurrences, or all if it is negative: ``'hello'.replace('l', 'w') == 'hewwo'``."""
+    count = string.count(old)
+    reserve(len(new) * (count if limit < 0 else min(count, limit)))
     return string.replace(old, new, limit)
 
 
@@ -180,16 +153,9 @@ def _split_size(site: CallSite) -> Interval:
     return Interval(0, limit & MAX_COST if limit.__class__ is int else site[0].size.high)
 
 
-@LIBRARY.member("split", (STRING, STRING), _STRINGS, id="string_split_string", cost=_COPY_COST, size=_split_size)
-def split(string: str, separator: str) -> list[str]:
-    """The parts between separators: ``'a b'.split(' ') == ['a', 'b']``; the characters if there is no separator."""
-    return StringList(string.split(separator) if separator else string)
-
-
-@LIBRARY.member(
-    "split", (STRING, STRING, INT), _STRINGS, id="string_split_string_int", cost=_COPY_COST, size=_split_size
-)
-def split(string: str, separator: str, limit: int) -> list[str]:
+@LIBRARY.member("split", (STRING, STRING), _STRINGS, cost=_COPY_COST, size=_split_size)
+@LIBRARY.member("split", (STRING, STRING, INT), _STRINGS, cost=_COPY_COST, size=_split_size)
+def split(string: str, separator: str, limit: int = -1) -> list[str]:
     """Split into at most ``limit`` parts, or all if it is negative. An empty separator splits into characters."""
     if not limit:
         return StringList()
@@ -210,22 +176,18 @@ def _joined_cost(_arguments: Sequence[Value], result: Value) -> int:
     return math.ceil(size_of(result) * 0.2)
 
 
-_JOIN_COST: Final = Cost(lambda site: _joined_size(site).scaled(0.1), _joined_cost)
+_JOIN_COST: Final = Cost(lambda site: _joined_size(site).scaled(0.1), _joined_cost, uses_result=True)
 
 
-@LIBRARY.member("join", (_STRINGS,), STRING, id="list_join", cost=_JOIN_COST, size=_joined_size)
-def join(items: Value) -> str:
-    """All texts one behind the other: ``['a', 'b'].join() == 'ab'``."""
-    return join(items, "")
-
-
-@LIBRARY.member("join", (_STRINGS, STRING), STRING, id="list_join_string", cost=_JOIN_COST, size=_joined_size)
-def join(items: Value, separator: str) -> str:
+@LIBRARY.member("join", (_STRINGS,), STRING, cost=_JOIN_COST, size=_joined_size)
+@LIBRARY.member("join", (_STRINGS, STRING), STRING, cost=_JOIN_COST, size=_joined_size)
+def join(items: Value, separator: str = "") -> str:
     """Concatenate a list of strings with a separator: ``['a', 'b'].join(', ') == 'a, b'``."""
     strings = list(elements_or_errors(items))
     for string in strings:
         if string.__class__ is not str:
             raise EvaluationError(f"join: invalid input: {describe_value(string)}")
+    reserve(sum(map(len, strings)) + len(separator) * len(strings))
     return separator.join(strings)
 
 
@@ -234,7 +196,7 @@ def _quoted_size(site: CallSite) -> Interval:
     return Interval(min(size.low + 2, MAX_COST), min(2 * size.high + 2, MAX_COST))
 
 
-@LIBRARY.function("strings.quote", (STRING,), STRING, id="strings_quote", cost=traversal(0), size=_quoted_size)
+@LIBRARY.function("strings.quote", (STRING,), STRING, cost=traversal(0), size=_quoted_size)
 def quote(string: str) -> str:
     """Return a string as a double-quoted CEL literal."""
     return f'"{string.translate(_QUOTED)}"'

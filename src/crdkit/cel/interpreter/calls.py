@@ -1,195 +1,102 @@
-"""Calls of functions: which code runs, and what it is charged."""
+"""Function calls: run-time overload dispatch and cost tracking."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import Final
+from collections.abc import Sequence
 
 from crdkit.cel.costs import CONSTANT, Cost
 from crdkit.cel.declarations import Function, Implementation, Overload
-from crdkit.cel.errors import CostLimitExceeded, EvaluationError, Panic
-from crdkit.cel.interpreter.plans import Frame, Run
+from crdkit.cel.errors import EvaluationError, Panic
+from crdkit.cel.interpreter.plans import Evaluator, Frame, value_or_error
+from crdkit.cel.limits import check_time
 from crdkit.cel.types import Kind, Type
-from crdkit.cel.values import LISTS, MAPS, Opaque, Value, find, type_of
-
-_ANY: Final = frozenset({Kind.DYN, Kind.ANY, Kind.PARAMETER})
+from crdkit.cel.values import Opaque, Value, find, overload_mismatch, type_of
 
 
-def fits(type_: Type, value: Value) -> bool:
-    """Whether a value is of a declared type, as far as is looked: at the first element of a list or map."""
-    if type_.kind in _ANY:
-        return True
-    if type_of(value).name != type_.name:
-        return False
-    if type_.kind is Kind.LIST and isinstance(value, LISTS):
-        return not len(value) or fits(type_.parameters[0], _first(iter(value)))
-    if type_.kind is Kind.MAP and isinstance(value, MAPS) and len(value):
-        key = next(iter(value))
-        return fits(type_.parameters[0], key) and fits(type_.parameters[1], find(value, key))
-    return True
+def dispatcher(function: Function, overloads: Sequence[Overload]) -> Implementation:
+    """Return an implementation that selects an overload by the run-time types of its arguments.
 
-
-def _first(values: object) -> Value:
-    return next(values)  # type: ignore[call-overload]
-
-
-def mismatch(name: str, arguments: Sequence[Value]) -> EvaluationError:
-    """The error of a function that no signature fits."""
-    return EvaluationError(f"no such overload: {name}({', '.join(type_of(argument).name for argument in arguments)})")
-
-
-def guarded(function: Function, overloads: Sequence[Overload]) -> Implementation:
-    """The code of the first overload whose kinds the arguments have."""
+    If the checker left several ``overloads``, cel-go tries all that take the same number of arguments.
+    """
     if function.dispatch is not None:
         return function.dispatch
-    name = function.name
-    choices = [(overload.arguments, overload.impl) for overload in overloads if overload.impl is not None]
+    if len(overloads) > 1:
+        overloads = [other for other in function.overloads if len(other.arguments) == len(overloads[0].arguments)]
+    candidates = [(overload.arguments, overload.impl) for overload in overloads if overload.impl is not None]
 
-    def impl(*arguments: Value) -> Value:
-        for types, chosen in choices:
-            if all(map(fits, types, arguments)):
-                return chosen(*arguments)
-        raise mismatch(name, arguments)
+    def dispatch(*arguments: Value) -> Value:
+        check_time()
+        for types, impl in candidates:
+            if all(map(_has_type, types, arguments)):
+                return impl(*arguments)
+        raise overload_mismatch(function.name, arguments)
 
-    return impl
-
-
-def candidates(function: Function, overloads: Sequence[Overload], count: int) -> Sequence[Overload]:
-    """The overloads that are tried at run time: the one meant, or all that take so many arguments."""
-    if len(overloads) == 1:
-        return overloads
-    return [overload for overload in function.overloads if len(overload.arguments) == count]
+    return dispatch
 
 
-def run_time_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
-    """How a call is charged; where several overloads are meant, by the rule of the last."""
-    cost = overloads[-1].cost
-    if len(overloads) > 1 and not cost.dynamic:
-        cost = CONSTANT
-    if function.type_costs:
-        return _by_type(function, cost)
-    return cost
+def _has_type(type_: Type, value: Value) -> bool:
+    """Return whether a value has a declared type. Like cel-go, this checks only the first element of a container."""
+    if type_of(value).name != type_.name:
+        return type_.kind in (Kind.DYN, Kind.ANY, Kind.PARAMETER)
+    if type_.kind not in (Kind.LIST, Kind.MAP) or not len(value):
+        return True
+    first = next(iter(value))
+    return _has_type(type_.parameters[0], first) and (
+        type_.kind is Kind.LIST or _has_type(type_.parameters[1], find(value, first))
+    )
 
 
-def _by_type(function: Function, otherwise: Cost) -> Cost:
-    def actual(arguments: Sequence[Value], result: Value) -> int:
-        if (
-            isinstance(arguments[0], Opaque)
-            and (own := function.type_costs.get(arguments[0].cel_type.name)) is not None
-        ):
-            return own.actual(arguments, result)
-        return otherwise.actual(arguments, result)
+def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
+    """Return the cost rule for a call. If the checker left several overloads, the last one decides."""
+    cost = overloads[-1].cost if len(overloads) == 1 or overloads[-1].cost.dynamic else CONSTANT
 
-    return Cost(otherwise.estimate, actual)
+    def by_type(arguments: Sequence[Value], result: Value) -> int:
+        first = arguments[0]
+        rule = function.type_costs.get(first.cel_type.name, cost) if isinstance(first, Opaque) else cost
+        return rule.actual(arguments, result)
 
-
-def call(impl: Implementation, cost: Cost, arguments: Sequence[Run], *, variadic: bool = False) -> Run:
-    """What evaluates a call: both arguments, also behind one that fails, or several up to one that does; then the code."""
-    if variadic:
-        return _any(impl, cost, arguments)
-    match len(arguments):
-        case 1:
-            return _unary(impl, cost, arguments[0])
-        case 2:
-            return _binary(impl, cost, *arguments)
-        case _:
-            return _any(impl, cost, arguments)
+    return Cost(cost.estimate, by_type) if function.type_costs else cost
 
 
-def _charged(impl: Callable[[], Value], cost: Cost, arguments: Sequence[Value], frame: Frame) -> Value:
+def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, variadic: bool) -> Evaluator:
+    """Return the evaluator for a call.
+
+    As in cel-go, a binary call evaluates both arguments even if the first fails. Any other or ``variadic`` call stops
+    at the first error, and is charged only if all its arguments were evaluated.
+    """
+    is_binary = len(arguments) == 2 and not variadic
+
+    def evaluate(frame: Frame) -> Value:
+        values: list[Value] = []
+        for argument in arguments:
+            try:
+                values.append(argument(frame))
+            except EvaluationError as error:
+                values.append(error)
+                if is_binary and len(values) == 1:
+                    values.append(value_or_error(arguments[1], frame))
+                if len(values) == len(arguments):
+                    frame.charge(cost.actual(values, error))
+                raise
+        if cost.uses_result:
+            return _call_then_charge(impl, cost, values, frame)
+        # Charge first, so that a call that exceeds the limit never runs.
+        charged = cost.fixed or cost.actual(values, None)
+        frame.charge(charged)
+        try:
+            return impl(*values)
+        except Panic:
+            frame.cost -= charged
+            raise
+
+    return evaluate
+
+
+def _call_then_charge(impl: Implementation, cost: Cost, arguments: Sequence[Value], frame: Frame) -> Value:
     try:
-        result = impl()
+        result = impl(*arguments)
     except EvaluationError as error:
         frame.charge(cost.actual(arguments, error))
         raise
     frame.charge(cost.actual(arguments, result))
     return result
-
-
-def _unary(impl: Implementation, cost: Cost, argument: Run) -> Run:
-    fixed, actual = cost.fixed, cost.actual
-
-    def run(frame: Frame) -> Value:
-        try:
-            value = argument(frame)
-        except EvaluationError as error:
-            frame.charge(actual((error,), error))
-            raise
-        if fixed is None:
-            return _charged(lambda: impl(value), cost, (value,), frame)
-        frame.cost = total = frame.cost + fixed
-        if total > frame.limit:
-            raise CostLimitExceeded
-        try:
-            return impl(value)
-        except Panic:
-            frame.cost -= fixed
-            raise
-
-    return run
-
-
-def _binary(impl: Implementation, cost: Cost, first: Run, second: Run) -> Run:
-    fixed, actual = cost.fixed, cost.actual
-
-    def run(frame: Frame) -> Value:
-        try:
-            one = first(frame)
-        except EvaluationError as error:
-            other = _attempt(second, frame)
-            frame.charge(actual((error, other), error))
-            raise
-        try:
-            other = second(frame)
-        except EvaluationError as error:
-            frame.charge(actual((one, error), error))
-            raise
-        if fixed is None:
-            return _charged(lambda: impl(one, other), cost, (one, other), frame)
-        frame.cost = total = frame.cost + fixed
-        if total > frame.limit:
-            raise CostLimitExceeded
-        try:
-            return impl(one, other)
-        except Panic:
-            frame.cost -= fixed
-            raise
-
-    return run
-
-
-def _attempt(run: Run, frame: Frame) -> Value:
-    try:
-        return run(frame)
-    except EvaluationError as error:
-        return error
-
-
-def _any(impl: Implementation, cost: Cost, arguments: Sequence[Run]) -> Run:
-    """A call of more arguments stops at the first that fails, and is charged only if that is the last."""
-    last = len(arguments) - 1
-
-    def run(frame: Frame) -> Value:
-        values: list[Value] = []
-        for index, argument in enumerate(arguments):
-            try:
-                values.append(argument(frame))
-            except EvaluationError as error:
-                if index == last:
-                    frame.charge(cost.actual([*values, error], error))
-                raise
-        return _charged(lambda: impl(*values), cost, values, frame)
-
-    return run
-
-
-def prepared_call(impl: Implementation, cost: Cost, arguments: Sequence[Run], constant: tuple[int, Value]) -> Run:
-    """A call one argument of which is worked into the code; it stops as `_any` does."""
-    position, value = constant
-
-    def without(*values: Value) -> Value:
-        return impl(*values[:position], *values[position + 1 :])
-
-    runs = list(arguments)
-    runs[position] = lambda _: value
-    return _any(without, cost, runs)

@@ -1,129 +1,71 @@
-"""Folds: what the macros over lists and maps become."""
+"""Evaluation of comprehensions."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
-from typing import Final
+from collections.abc import Iterable
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.growing import MutableList, MutableMap
 from crdkit.cel.indexing import go_type_name
-from crdkit.cel.interpreter.plans import UNSET, Frame, Run, Slot
-from crdkit.cel.values import LISTS, MAPS, ListValue, Value, find
+from crdkit.cel.interpreter.plans import UNSET, Evaluator, Frame, value_or_error
+from crdkit.cel.limits import check_time
+from crdkit.cel.values import LISTS, MAPS, MutableList, MutableMap, Value, elements_or_errors, find_or_error, make_map
 from crdkit.meta.records import record
-
-_GROWING: Final = (MutableList, MutableMap)
 
 
 @record
-class FoldParts:
-    """The parts of a fold, and the slots of its variables."""
+class Loop:
+    """A planned comprehension: the evaluators of its parts and the slots of its variables."""
 
-    range: Run
-    condition: Run
-    step: Run
-    result: Run
-    accumulator: Slot
-    first: Slot
-    second: Slot | None
+    range: Evaluator
+    condition: Evaluator
+    step: Evaluator
+    result: Evaluator
+    accumulator: int
+    variable: int
+    second_variable: int | None
 
-
-def each_value(over: Value) -> Iterable[Value]:
-    """What a fold over one variable goes through."""
-    if over.__class__ is list:
-        return over
-    if isinstance(over, ListValue):
-        return over.each()
-    if isinstance(over, (*LISTS, *MAPS)):
-        return over
-    raise EvaluationError(f"got '{go_type_name(over)}', expected iterable type")
-
-
-def each_pair(over: Value) -> Iterator[tuple[Value, Value]]:
-    """What a fold over two variables goes through: place and element, or key and value."""
-    if isinstance(over, MAPS):
-        return ((key, _found(over, key)) for key in over)
-    if isinstance(over, LISTS):
-        return enumerate(each_value(over))
-    raise EvaluationError(f"unsupported comprehension range type: {go_type_name(over)}")
+    def evaluate(self, frame: Frame) -> Value:
+        """Run the loop. An error in a step is stored in the accumulator, where a later step may discard it."""
+        iter_range, slots, second = self.range(frame), frame.slots, self.second_variable
+        slots[self.accumulator] = UNSET
+        for item in _elements(iter_range) if second is None else _pairs(iter_range):
+            if second is None:
+                slots[self.variable] = item
+            else:
+                slots[self.variable], slots[second] = item
+            if self.condition(frame) is False:
+                break
+            slots[self.accumulator] = value_or_error(self.step, frame)
+            check_time()
+        value = self.result(frame)
+        if value.__class__ is MutableList:
+            return list(value)
+        return make_map(value.entries()) if value.__class__ is MutableMap else value
 
 
-def _found(container: Value, key: Value) -> Value:
-    try:
-        return find(container, key)
-    except EvaluationError as error:
-        return error
+def accumulator_initializer(init: Evaluator) -> Evaluator:
+    """Return an evaluator for an accumulator's initial value that lets an empty list or map grow in place."""
 
-
-def growing(init: Run) -> Run:
-    """The first value of an accumulator; an empty one may grow in place."""
-
-    def run(frame: Frame) -> Value:
+    def evaluate(frame: Frame) -> Value:
         value = init(frame)
         if value.__class__ is list and not value:
             return MutableList()
-        if value.__class__ is dict and not value:
-            return MutableMap()
-        return value
+        return MutableMap(()) if value.__class__ is dict and not value else value
 
-    return run
+    return evaluate
 
 
-def _settled(value: Value) -> Value:
-    """A result that nothing adds to any more."""
-    if value.__class__ is MutableList:
-        return list(value)
-    return dict(value) if value.__class__ is MutableMap else value
+def _elements(iter_range: Value) -> Iterable[Value]:
+    """Return the elements of a list or the keys of a map."""
+    if not isinstance(iter_range, (*LISTS, *MAPS)):
+        raise EvaluationError(f"got '{go_type_name(iter_range)}', expected iterable type")
+    return elements_or_errors(iter_range)
 
 
-def fold(parts: FoldParts) -> Run:
-    """What evaluates a fold."""
-    loop = _one_variable(parts) if parts.second is None else _two_variables(parts, parts.second)
-    range_, result, accumulator = parts.range, parts.result, parts.accumulator
-
-    def run(frame: Frame) -> Value:
-        over = range_(frame)
-        frame.slots[accumulator] = UNSET
-        loop(over, frame)
-        value = result(frame)
-        return _settled(value) if value.__class__ in _GROWING else value
-
-    return run
-
-
-def _goes_on(condition: Run, frame: Frame) -> bool:
-    try:
-        return condition(frame) is not False
-    except EvaluationError:
-        return True
-
-
-def _advance(parts: FoldParts, frame: Frame) -> None:
-    try:
-        frame.slots[parts.accumulator] = parts.step(frame)
-    except EvaluationError as error:
-        frame.slots[parts.accumulator] = error
-
-
-def _one_variable(parts: FoldParts) -> Callable[[Value, Frame], None]:
-    def loop(over: Value, frame: Frame) -> None:
-        slots = frame.slots
-        for value in each_value(over):
-            slots[parts.first] = value
-            if not _goes_on(parts.condition, frame):
-                return
-            _advance(parts, frame)
-
-    return loop
-
-
-def _two_variables(parts: FoldParts, second: Slot) -> Callable[[Value, Frame], None]:
-    def loop(over: Value, frame: Frame) -> None:
-        slots = frame.slots
-        for key, value in each_pair(over):
-            slots[parts.first], slots[second] = key, value
-            if not _goes_on(parts.condition, frame):
-                return
-            _advance(parts, frame)
-
-    return loop
+def _pairs(iter_range: Value) -> Iterable[Value]:
+    """Return the index-element pairs of a list or the key-value pairs of a map."""
+    if isinstance(iter_range, MAPS):
+        return ((key, find_or_error(iter_range, key)) for key in iter_range)
+    if isinstance(iter_range, LISTS):
+        return enumerate(elements_or_errors(iter_range))
+    raise EvaluationError(f"unsupported comprehension range type: {go_type_name(iter_range)}")

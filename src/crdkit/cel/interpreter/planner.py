@@ -1,4 +1,4 @@
-"""The planner: goes through checked nodes once, and makes the closure that evaluates them."""
+"""The planner: turns a checked syntax tree into nested closures."""
 
 from __future__ import annotations
 
@@ -6,62 +6,75 @@ from collections.abc import Mapping, Sequence
 
 from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.checker import Checked
-from crdkit.cel.declarations import Function, Implementation, Overload
-from crdkit.cel.errors import CostLimitExceeded, EvaluationError, ProgramError
-from crdkit.cel.interpreter import calls
-from crdkit.cel.interpreter.attributes import extended, finish, lazy_variable, variable
-from crdkit.cel.interpreter.comprehensions import FoldParts, fold, growing
-from crdkit.cel.interpreter.membership import Membership
-from crdkit.cel.interpreter.plans import Chain, Computed, Constant, Frame, Part, Run, Scope, Step
+from crdkit.cel.costs import LIST_COST, MAP_COST, OBJECT_COST
+from crdkit.cel.declarations import Function
+from crdkit.cel.errors import CelError, EvaluationError, ProgramError
+from crdkit.cel.indexing import describe_value
+from crdkit.cel.interpreter.attributes import evaluator, qualify, variable
+from crdkit.cel.interpreter.calls import call, dispatcher, runtime_cost
+from crdkit.cel.interpreter.comprehensions import Loop, accumulator_initializer
+from crdkit.cel.interpreter.plans import UNSET, Attribute, Constant, Evaluator, Frame, Plan, Qualifier, with_cost
+from crdkit.cel.interpreter.special_forms import SPECIAL_FORMS, set_membership
+from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.types import Kind, Type
-from crdkit.cel.values import MISSING, NONE, Optional, Value, make_map
+from crdkit.cel.values import MISSING, NONE, GenericMap, Optional, Value, make_map
 from crdkit.cel.well_known_types import MESSAGES
 from crdkit.meta.records import record
 
-_LIST_COST, _MAP_COST, _OBJECT_COST = 10, 30, 40
-
 
 @record
-class Plan:
-    """What evaluates an expression: the number of slots it needs, and which of them variables are given in."""
+class Interpretable:
+    """A planned expression: its evaluator, its number of slots, and the slots of its global variables."""
 
-    run: Run
-    slots: int
+    root: Evaluator
+    slot_count: int
     variables: Mapping[str, int]
 
+    def evaluate(self, activation: Mapping[str, Value], limit: int) -> tuple[Value, int]:
+        """Return the value and the cost. Raises `CelError` with the cost so far."""
+        frame = Frame([UNSET] * self.slot_count, limit)
+        for name, slot in self.variables.items():
+            frame.slots[slot] = activation.get(name, UNSET)
+        try:
+            return self.root(frame), frame.cost
+        except CelError as error:
+            error.cost = frame.cost
+            raise
+        except RecursionError as error:
+            failure = EvaluationError("internal error: stack overflow")
+            failure.cost = frame.cost
+            raise failure from error
 
-def plan(checked: Checked, functions: Mapping[str, Function]) -> Plan:
-    """Raises `ProgramError` if a constant part fails."""
+
+def plan(checked: Checked, functions: Mapping[str, Function]) -> Interpretable:
+    """Plan a checked expression. Raises `ProgramError` if a constant subexpression fails."""
     planner = _Planner(checked, functions)
-    run = planner.run(checked.root)
-    return Plan(run, planner.scope.count, planner.variables)
-
-
-def _named_type(name: str, type_: Type) -> Type:
-    """The type that a name means. Raises `ProgramError` for one that the checker knows, but nobody else."""
-    if type_.name != name or type_.kind is Kind.OBJECT:
-        raise ProgramError(f"reference to undefined type: {name}")
-    return Type(type_.kind, type_.name)
+    try:
+        root = planner.evaluator(checked.root)
+    except EvaluationError as error:
+        raise ProgramError(str(error)) from error
+    return Interpretable(root, planner.slot_count, planner.globals)
 
 
 class _Planner:
     def __init__(self, checked: Checked, functions: Mapping[str, Function]) -> None:
         self._checked = checked
         self._functions = functions
-        self.scope = Scope()
-        self.variables: dict[str, int] = {}
+        self._locals: dict[str, Attribute] = {}
+        self.globals: dict[str, int] = {}
+        self.slot_count = 0
 
-    def run(self, node: Node) -> Run:
-        return finish(self.part(node))
+    def evaluator(self, node: Node) -> Evaluator:
+        return evaluator(self._plan(node))
 
-    def part(self, node: Node) -> Part:
+    def _plan(self, node: Node) -> Plan:
         match node:
             case Literal():
                 return Constant(node.value)
             case Ident():
-                return self._ident(node)
+                return self._locals.get(node.name) or self._global(node)
             case Select():
-                return extended(self.part(node.operand), Step(node.field, None, optional=False, test=node.test_only))
+                return qualify(self._plan(node.operand), Qualifier(node.field, test_only=node.test_only))
             case Call():
                 return self._call(node)
             case ListLiteral():
@@ -69,173 +82,115 @@ class _Planner:
             case MapLiteral():
                 return self._map(node)
             case Comprehension():
-                return self._fold(node)
+                return self._comprehension(node)
             case ObjectLiteral():
                 return self._object(node)
             case _:
                 raise ProgramError("unsupported expr")
 
-    def _ident(self, node: Ident) -> Part:
-        name = node.name
-        slot = self.scope.slot(name)
-        if slot is not None:
-            lazy = self.scope.lazy.get(slot)
-            return Chain(variable(slot, name) if lazy is None else lazy_variable(slot, lazy))
-        type_ = self._checked.type(node)
-        name = name.removeprefix(".")
-        if type_.kind is Kind.TYPE:
-            return Constant(_named_type(name, type_.parameters[0]))
-        given = self.variables.get(name)
-        if given is None:
-            given = self.variables[name] = self.scope.count
-            self.scope.count += 1
-        return Chain(variable(given, name))
+    def _global(self, node: Ident) -> Plan:
+        if (type_ := self._checked.type(node)).kind is Kind.TYPE:
+            named = type_.parameters[0]
+            if named.name != node.name or named.kind is Kind.OBJECT:  # only the checker knows the provider's types
+                raise ProgramError(f"reference to undefined type: {node.name}")
+            return Constant(Type(named.kind, named.name))
+        if node.name not in self.globals:
+            self.globals[node.name] = self.slot_count
+            self.slot_count += 1
+        return variable(self.globals[node.name], node.name)
 
-    def _call(self, node: Call) -> Part:
-        function = self._functions[node.function]
-        if function.form is not None:
-            return function.form(self, node)
-        parts = [self.part(operand) for operand in node.operands()]
-        overloads = self._checked.overloads[node.id]
-        if function.foldable and len(parts) == 1 and isinstance(parts[0], Constant):
-            return self._folded(function, overloads, parts[0])
-        if overloads[0].id == "in_list" and len(overloads) == 1 and isinstance(parts[1], Constant):
-            membership = Membership.of(parts[1].value)
-            if membership is not None:
-                return membership.plan(finish(parts[0]))
-        return self._plain_call(function, overloads, parts)
+    def _call(self, node: Call) -> Plan:
+        operands = [self._plan(operand) for operand in node.operands()]
+        if special_form := SPECIAL_FORMS.get(node.function):
+            return special_form(*operands)
+        function, overloads = self._functions[node.function], self._checked.overloads[node.id]
+        if len(overloads) == 1 and overloads[0].id == "in_list" and (membership := set_membership(*operands)):
+            return membership
+        impl, variadic = dispatcher(function, overloads), function.variadic
+        match operands:
+            case [Constant(value)] if function.foldable:
+                return Constant(impl(value))
+            case [_, Constant(str(pattern)), *_] if function.precompile:
+                impl, variadic = function.precompile(pattern), True
+        return call(impl, runtime_cost(function, overloads), list(map(evaluator, operands)), variadic=variadic)
 
-    def _folded(self, function: Function, overloads: Sequence[Overload], argument: Constant) -> Part:
-        try:
-            return Constant(self._code(function, overloads, 1)(argument.value))
-        except EvaluationError as error:
-            raise ProgramError(str(error)) from error
+    def _list(self, node: ListLiteral) -> Plan:
+        plans = [self._plan(element) for element in node.elements]
+        elements = [(evaluator(element), index in node.optional) for index, element in enumerate(plans)]
 
-    def _code(self, function: Function, overloads: Sequence[Overload], count: int) -> Implementation:
-        return calls.guarded(function, calls.candidates(function, overloads, count))
+        def evaluate(frame: Frame) -> Value:
+            reserve(len(elements) * ELEMENT_BYTES)
+            return [
+                value
+                for element, optional in elements
+                if (value := _unwrap(element(frame)) if optional else element(frame)) is not MISSING
+            ]
 
-    def _plain_call(self, function: Function, overloads: Sequence[Overload], parts: Sequence[Part]) -> Part:
-        runs = [finish(part) for part in parts]
-        cost = calls.run_time_cost(function, overloads)
-        if function.precompiler is not None:
-            position, prepare = function.precompiler
-            literal = parts[position] if position < len(parts) else None
-            if isinstance(literal, Constant) and literal.value.__class__ is str:
-                try:
-                    impl = prepare(literal.value)
-                except EvaluationError as error:
-                    raise ProgramError(str(error)) from error
-                return Computed(calls.prepared_call(impl, cost, runs, (position, literal.value)))
-        return Computed(calls.call(self._code(function, overloads, len(parts)), cost, runs, variadic=function.variadic))
+        return _fold_literal(evaluate, plans, LIST_COST)
 
-    def _list(self, node: ListLiteral) -> Part:
-        parts = [self.part(element) for element in node.elements]
-        run = _list_run([finish(part) for part in parts], node.optional)
-        return _built(run, parts, _LIST_COST)
+    def _map(self, node: MapLiteral) -> Plan:
+        keys = [self._plan(entry.key) for entry in node.entries]
+        values = [self._plan(entry.value) for entry in node.entries]
+        entries = list(zip(node.entries, map(evaluator, keys), map(evaluator, values), strict=True))
 
-    def _map(self, node: MapLiteral) -> Part:
-        keys = [self.part(entry.key) for entry in node.entries]
-        values = [self.part(entry.value) for entry in node.entries]
-        optional = [entry.optional for entry in node.entries]
-        run = _map_run([finish(part) for part in keys], [finish(part) for part in values], optional)
-        return _built(run, [*keys, *values], _MAP_COST)
+        def evaluate(frame: Frame) -> Value:
+            reserve(len(entries) * 16 * ELEMENT_BYTES)
+            pairs = []
+            for entry, evaluate_key, evaluate_value in entries:
+                key, value = evaluate_key(frame), evaluate_value(frame)
+                pairs.append((key, _unwrap(value, key) if entry.optional else value))
+            # An empty optional also removes an earlier entry with the same key.
+            return make_map([pair for pair in GenericMap(pairs).entries() if pair[1] is not MISSING])
 
-    def _object(self, node: ObjectLiteral) -> Part:
-        runs = [(field.field, self.run(field.value), field.optional) for field in node.fields]
-        message, type_name, make = MESSAGES.get(node.type_name), node.type_name, self._checked.make
+        return _fold_literal(evaluate, [*keys, *values], MAP_COST)
 
-        def run(frame: Frame) -> Value:
+    def _object(self, node: ObjectLiteral) -> Plan:
+        initializers = [(field.field, self.evaluator(field.value), field.optional) for field in node.fields]
+        message, make = MESSAGES.get(node.type_name), self._checked.make
+
+        def evaluate(frame: Frame) -> Value:
             fields: dict[str, Value] = {}
-            for name, initializer, optional in runs:
-                value = _present(name, initializer(frame)) if optional else initializer(frame)
-                if value is not MISSING:
+            for name, initializer, optional in initializers:
+                if (value := _unwrap(initializer(frame), name) if optional else initializer(frame)) is not MISSING:
                     fields[name] = value
             if message is not None:
                 return message.make(fields)
             if make is None:
-                raise EvaluationError(f"unknown type '{type_name}'")
-            return make(type_name, fields)
+                raise EvaluationError(f"unknown type '{node.type_name}'")
+            return make(node.type_name, fields)
 
-        return Computed(_charging(run, _OBJECT_COST))
+        return with_cost(evaluate, OBJECT_COST)
 
-    def _fold(self, node: Comprehension) -> Part:
-        init = self.run(node.init)
-        over = self.run(node.range)
-        scope = self.scope
-        accumulator = scope.bind(node.accumulator)
-        scope.lazy[accumulator] = growing(init)
-        first = scope.bind(node.variable)
-        second = scope.bind(node.second) if node.second else None
-        condition, step = self.run(node.condition), self.run(node.step)
-        scope.release(node.variable, *([node.second] if node.second else []))
-        result = self.run(node.result)
-        scope.release(node.accumulator)
-        return Computed(fold(FoldParts(over, condition, step, result, accumulator, first, second)))
+    def _comprehension(self, node: Comprehension) -> Plan:
+        init, iter_range = self.evaluator(node.init), self.evaluator(node.range)
+        outer_scope = self._locals
+        accumulator = self._bind(node.accumulator, accumulator_initializer(init))
+        result = self.evaluator(node.result)
+        first, second = self._bind(node.variable), self._bind(node.second_variable) if node.second_variable else None
+        condition, step = self.evaluator(node.condition), self.evaluator(node.step)
+        self._locals = outer_scope
+        return Loop(iter_range, condition, step, result, accumulator, first, second).evaluate
+
+    def _bind(self, name: str, initialize: Evaluator | None = None) -> int:
+        """Open a scope with a new local variable and return its slot."""
+        self._locals = self._locals | {name: variable(self.slot_count, name, initialize)}
+        self.slot_count += 1
+        return self.slot_count - 1
 
 
-def _built(run: Run, parts: Sequence[Part], cost: int) -> Part:
-    """A literal: a constant if all in it is constant."""
-    if not all(isinstance(part, Constant) for part in parts):
-        return Computed(_charging(run, cost))
+def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> Plan:
+    """Return a list or map literal as a constant if all its children are constant."""
+    if not all(isinstance(child, Constant) for child in children):
+        return with_cost(evaluate, cost)
     try:
-        return Constant(run(Frame([], 0)))
+        return Constant(evaluate(Frame([], 0)))
     except EvaluationError:
-        return Computed(run)
+        return evaluate  # the error is raised at run time
 
 
-def _charging(run: Run, cost: int) -> Run:
-    def charging(frame: Frame) -> Value:
-        try:
-            value = run(frame)
-        except EvaluationError:
-            frame.charge(cost)
-            raise
-        frame.cost = total = frame.cost + cost
-        if total > frame.limit:
-            raise CostLimitExceeded
-        return value
-
-    return charging
-
-
-def _list_run(elements: Sequence[Run], optional: frozenset[int]) -> Run:
-    def plain(frame: Frame) -> Value:
-        return [element(frame) for element in elements]
-
-    def run(frame: Frame) -> Value:
-        values: list[Value] = []
-        for index, element in enumerate(elements):
-            value = element(frame)
-            if index in optional:
-                if value.__class__ is not Optional:
-                    raise EvaluationError(f"cannot initialize optional list element from non-optional value {value}")
-                if value is NONE:
-                    continue
-                value = value.value
-            values.append(value)
-        return values
-
-    return run if optional else plain
-
-
-def _present(key: Value, value: Value) -> Value:
-    """What an optional entry is to hold, or `MISSING`."""
+def _unwrap(value: Value, key: Value = MISSING) -> Value:
+    """Return the content of a list element, or of the entry for ``key``, that is marked ``?``; `MISSING` if empty."""
     if value.__class__ is not Optional:
-        raise EvaluationError(f"cannot initialize optional entry '{key}' from non-optional value {value}")
+        subject = "list element" if key is MISSING else f"entry '{describe_value(key)}'"
+        raise EvaluationError(f"cannot initialize optional {subject} from non-optional value {describe_value(value)}")
     return MISSING if value is NONE else value.value
-
-
-def _map_run(keys: Sequence[Run], values: Sequence[Run], optional: Sequence[bool]) -> Run:
-    def run(frame: Frame) -> Value:
-        entries: list[tuple[Value, Value]] = []
-        for key_run, value_run, maybe in zip(keys, values, optional, strict=True):
-            key, value = key_run(frame), value_run(frame)
-            if maybe:
-                value = _present(key, value)
-                if value is MISSING:
-                    entries = [entry for entry in entries if entry[0] != key]
-                    continue
-            entries.append((key, value))
-        return make_map(entries)
-
-    return run

@@ -1,131 +1,96 @@
-"""What the planner makes of nodes, and what they run in."""
+"""The intermediate results of planning, and the state of one evaluation."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import field
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias
+from typing import Final, TypeAlias
 
-from crdkit.cel.errors import CostLimitExceeded
+from crdkit.cel.errors import CostLimitExceeded, EvaluationError
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
 
-if TYPE_CHECKING:
-    from crdkit.cel.ast import Call, Node
-
 
 class Frame:
-    """One evaluation: the variables by number, what it has cost, and what it may cost."""
+    """The state of one evaluation: the variables by slot number, the cost so far and the cost limit.
+
+    A slot holds a value, an `EvaluationError`, or `UNSET`.
+    """
 
     __slots__ = ("cost", "limit", "slots")
 
-    def __init__(self, slots: list[Any], limit: int) -> None:
+    def __init__(self, slots: list[Value], limit: int) -> None:
         self.slots = slots
         self.limit = limit
         self.cost = 0
 
     def charge(self, cost: int) -> None:
-        """Raises `CostLimitExceeded`."""
-        self.cost = total = self.cost + cost
-        if total > self.limit:
+        """Add to the cost. Raises `CostLimitExceeded`."""
+        self.cost += cost
+        if self.cost > self.limit:
             raise CostLimitExceeded
 
 
-class Unset:
-    """The class of `UNSET`."""
-
-    __slots__ = ()
-
-
-UNSET: Final = Unset()
-"""What a slot holds that has no value (yet)."""
-
-Run = Callable[[Frame], Value]
-"""Evaluates a part of an expression. Raises `EvaluationError` and `CostLimitExceeded`."""
-Slot: TypeAlias = int
+UNSET: Final = object()
+Evaluator = Callable[[Frame], Value]
+"""Evaluates a subexpression and charges for it. Raises `CelError`."""
 
 
 @record
 class Constant:
-    """A part whose value is known; it costs nothing."""
+    """A subexpression whose value is known when planning. It costs nothing."""
 
     value: Value
 
 
 @record
-class Step:
-    """One selection of a chain: by a constant key, or by what ``run`` gives (without its own charge as a variable)."""
+class Qualifier:
+    """One field selection or index of an attribute. The key is a constant unless ``compute_key`` is set."""
 
     key: Value
-    run: Run | None
-    optional: bool
+    compute_key: Evaluator | None = None
+    optional: bool = False
     test_only: bool = False
 
 
 @record
-class Chain:
-    """A variable or value and selections from it. ``root`` gives it; the chain's own charge comes at its end."""
+class Attribute:
+    """A variable or computed value with the qualifiers applied to it, such as ``self.items[0].name``."""
 
-    root: Run
-    steps: tuple[Step, ...] = ()
-    test_only: bool = False
-
-
-@record
-class Choice:
-    """``condition ? yes : no``; selections from it go on in both arms."""
-
-    condition: Run
-    if_true: Chain | Choice
-    if_false: Chain | Choice
+    root: Evaluator
+    qualifiers: tuple[Qualifier, ...] = ()
 
 
 @record
-class Computed:
-    """Any other part."""
+class Conditional:
+    """``condition ? if_true : if_false``, with the qualifiers that apply to whichever branch is taken."""
 
-    run: Run
-
-
-Part: TypeAlias = Constant | Chain | Choice | Computed
-
-
-@record(frozen=False)
-class Scope:
-    """Which slot a name means."""
-
-    names: dict[str, list[Slot]] = field(default_factory=dict)
-    lazy: dict[Slot, Run] = field(default_factory=dict)
-    """What slots are filled by when they are first looked at."""
-    count: int = 0
-
-    def bind(self, name: str) -> Slot:
-        """A fresh slot for a name, hiding another of that name."""
-        slot = self.count
-        self.count += 1
-        self.names.setdefault(name, []).append(slot)
-        return slot
-
-    def release(self, *names: str) -> None:
-        """End the latest meaning of names."""
-        for name in names:
-            self.names[name].pop()
-
-    def slot(self, name: str) -> Slot | None:
-        """The slot that a name means here."""
-        slots = self.names.get(name)
-        return slots[-1] if slots else None
+    condition: Evaluator
+    if_true: Plan
+    if_false: Plan
+    qualifiers: tuple[Qualifier, ...] = ()
 
 
-class Plans(Protocol):
-    """The planner, as forms use it."""
-
-    def run(self, node: Node) -> Run:
-        """What evaluates a node, with all its charges."""
-
-    def part(self, node: Node) -> Part:
-        """What is known of a node."""
+Plan: TypeAlias = Constant | Attribute | Conditional | Evaluator
 
 
-Form = Callable[[Plans, "Call"], Part]
-"""Plans a call whose arguments are not simply all evaluated first."""
+def value_or_error(evaluate: Evaluator, frame: Frame) -> Value:
+    """Evaluate a subexpression, returning an `EvaluationError` instead of raising it."""
+    try:
+        return evaluate(frame)
+    except EvaluationError as error:
+        return error.with_traceback(None)  # a traceback would grow each time the error is raised again
+
+
+def with_cost(evaluate: Evaluator, cost: int) -> Evaluator:
+    """Return an evaluator that charges ``cost`` after evaluating, even if that produces an error."""
+
+    def charged(frame: Frame) -> Value:
+        try:
+            value = evaluate(frame)
+        except EvaluationError:
+            frame.charge(cost)
+            raise
+        frame.charge(cost)
+        return value
+
+    return charged

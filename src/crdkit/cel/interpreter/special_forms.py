@@ -1,117 +1,103 @@
-"""Calls whose arguments are not simply all evaluated first."""
+"""Calls that do not simply evaluate all their arguments: short-circuit operators, indexing and constant sets."""
 
 from __future__ import annotations
 
-from crdkit.cel.ast import Call
-from crdkit.cel.errors import EvaluationError, ProgramError, no_such_overload
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.indexing import check_key
-from crdkit.cel.interpreter.attributes import arm, extended, resolve
-from crdkit.cel.interpreter.plans import Chain, Choice, Computed, Constant, Frame, Part, Plans, Step
-from crdkit.cel.values import NONE, Optional, Value
+from crdkit.cel.interpreter.attributes import evaluator, qualify, resolver
+from crdkit.cel.interpreter.plans import Conditional, Constant, Frame, Plan, Qualifier, value_or_error
+from crdkit.cel.values import NONE, Optional, Uint, Value
+
+_HASHABLE: Final = frozenset({bool, int, Uint, float, str})
 
 
-def conjunction(plans: Plans, call: Call) -> Part:
-    """``&&``: false if any operand is, whatever fails besides."""
-    return _logical(plans, call, short_circuit_on=False)
+def _logical(*operands: Plan, short_circuit_on: bool) -> Plan:
+    """Plan ``&&`` or ``||``. An operand that decides the result overrides an error in the other."""
+    evaluators = [evaluator(operand) for operand in operands]
 
-
-def disjunction(plans: Plans, call: Call) -> Part:
-    """``||``: true if any operand is, whatever fails besides."""
-    return _logical(plans, call, short_circuit_on=True)
-
-
-def _logical(plans: Plans, call: Call, *, short_circuit_on: bool) -> Part:
-    first, second = (plans.run(argument) for argument in call.arguments)
-
-    def run(frame: Frame) -> Value:
+    def evaluate(frame: Frame) -> Value:
         failure: EvaluationError | None = None
-        try:
-            value = first(frame)
-        except EvaluationError as error:
-            failure = error
-        else:
+        for operand in evaluators:
+            try:
+                value = operand(frame)
+            except EvaluationError as error:
+                failure = failure or error.with_traceback(None)
+                continue
             if value is short_circuit_on:
-                return short_circuit_on
-            if value.__class__ is not bool:
-                failure = no_such_overload()
-        try:
-            value = second(frame)
-        except EvaluationError as error:
-            failure = failure or error
-        else:
-            if value is short_circuit_on:
-                return short_circuit_on
+                return value
             if value.__class__ is not bool:
                 failure = failure or no_such_overload()
         if failure is not None:
             raise failure
         return not short_circuit_on
 
-    return Computed(run)
+    return evaluate
 
 
-def conditional(plans: Plans, call: Call) -> Part:
-    """``?:``: only the chosen arm is evaluated."""
-    condition, if_true, if_false = call.arguments
-    return Choice(plans.run(condition), arm(plans.part(if_true)), arm(plans.part(if_false)))
+def _not_strictly_false(operand: Plan) -> Plan:
+    """Plan the loop condition of ``all`` and ``exists``, which is also true for an error."""
+    argument = evaluator(operand)
 
-
-def not_strictly_false(plans: Plans, call: Call) -> Part:
-    """True for all but false; what fails is not false."""
-    argument = plans.run(call.arguments[0])
-
-    def run(frame: Frame) -> Value:
-        try:
-            value = argument(frame)
-        except EvaluationError:
-            value = True
+    def evaluate(frame: Frame) -> Value:
+        value = value_or_error(argument, frame)
         frame.charge(1)
-        return value if value.__class__ is bool else True
+        return value is not False
 
-    return Computed(run)
-
-
-def index(plans: Plans, call: Call) -> Part:
-    """``a[b]``: one more selection from ``a``."""
-    return _selection(plans, call, optional=False)
+    return evaluate
 
 
-def optional_index(plans: Plans, call: Call) -> Part:
-    """``a[?b]`` and ``a.?b``."""
-    return _selection(plans, call, optional=True)
-
-
-def _selection(plans: Plans, call: Call, *, optional: bool) -> Part:
-    operand, key = (plans.part(argument) for argument in call.arguments)
+def _index(operand: Plan, key: Plan, *, optional: bool) -> Plan:
+    """Plan ``a[b]``, ``a[?b]`` or ``a.?b``."""
     if isinstance(key, Constant):
-        try:
-            check_key(key.value)
-        except EvaluationError as error:
-            raise ProgramError(str(error)) from error
-        return extended(operand, Step(key.value, None, optional))
-    run = resolve(key) if isinstance(key, Chain | Choice) else plans.run(call.arguments[1])
-    return extended(operand, Step(None, run, optional))
+        return qualify(operand, Qualifier(check_key(key.value), optional=optional))
+    return qualify(operand, Qualifier(None, resolver(key), optional))
 
 
-def or_optional(plans: Plans, call: Call) -> Part:
-    """``a.or(b)``: ``b`` is evaluated only if ``a`` has no value."""
-    return _alternative(plans, call, unwraps=False)
+def _optional_or(target: Plan, alternative: Plan, *, unwrap: bool) -> Plan:
+    """Plan ``a.or(b)`` or ``a.orValue(b)``, which evaluate ``b`` only if ``a`` is empty."""
+    first, second = evaluator(target), evaluator(alternative)
 
-
-def or_value(plans: Plans, call: Call) -> Part:
-    """``a.orValue(b)``, likewise."""
-    return _alternative(plans, call, unwraps=True)
-
-
-def _alternative(plans: Plans, call: Call, *, unwraps: bool) -> Part:
-    first, second = (plans.run(operand) for operand in call.operands())
-
-    def run(frame: Frame) -> Value:
+    def evaluate(frame: Frame) -> Value:
         value = first(frame)
         if value.__class__ is not Optional:
             raise no_such_overload()
         if value is NONE:
             return second(frame)
-        return value.held() if unwraps else value
+        return value.held() if unwrap else value
 
-    return Computed(run)
+    return evaluate
+
+
+SPECIAL_FORMS: Final[dict[str, Callable[..., Plan]]] = {
+    "_&&_": partial(_logical, short_circuit_on=False),
+    "_||_": partial(_logical, short_circuit_on=True),
+    "_?_:_": lambda condition, if_true, if_false: Conditional(evaluator(condition), if_true, if_false),
+    "@not_strictly_false": _not_strictly_false,
+    "_[_]": partial(_index, optional=False),
+    "_[?_]": partial(_index, optional=True),
+    "_?._": partial(_index, optional=True),
+    "or": partial(_optional_or, unwrap=False),
+    "orValue": partial(_optional_or, unwrap=True),
+}
+"""The functions that plan these calls from the plans of their operands, by function name."""
+
+
+def set_membership(element: Plan, container: Plan) -> Plan | None:
+    """Plan ``x in [constants]`` as a free set lookup, as cel-go does; return None for any other list."""
+    if not isinstance(container, Constant) or any(value.__class__ not in _HASHABLE for value in container.value):
+        return None
+    members = {(value.__class__, value) for value in container.value}
+    for kind, value in list(members):
+        if kind in (int, Uint, float):
+            members |= {(int, value), (Uint, value), (float, float(value))}
+    argument = evaluator(element)
+
+    def evaluate(frame: Frame) -> Value:
+        value = argument(frame)
+        return value.__class__ in _HASHABLE and (value.__class__, value) in members
+
+    return evaluate if members else Constant(False)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 from typing import ClassVar, Final
 
 from typing_extensions import override
@@ -83,14 +84,7 @@ class Address(Opaque):
         return self.number >> (self.bits - length) == prefix
 
     def __str__(self) -> str:
-        if self.family == 4:
-            return ".".join(str(self.number >> shift & 0xFF) for shift in (24, 16, 8, 0))
-        groups = [self.number >> shift & 0xFFFF for shift in range(112, -1, -16)]
-        start, length = _longest_zeros(groups)
-        if length < 2:
-            return ":".join(f"{group:x}" for group in groups)
-        head = ":".join(f"{group:x}" for group in groups[:start])
-        return f"{head}::" + ":".join(f"{group:x}" for group in groups[start + length :])
+        return str(ipaddress.IPv4Address(self.number) if self.family == 4 else ipaddress.IPv6Address(self.number))
 
 
 class Network(Opaque):
@@ -129,18 +123,6 @@ class Network(Opaque):
 
     def __str__(self) -> str:
         return f"{self.address}/{self.length}"
-
-
-def _longest_zeros(groups: list[int]) -> tuple[int, int]:
-    """Where the first of the longest runs of zeros begins, and its length."""
-    best = (0, 0)
-    start = 0
-    for index, group in enumerate(groups):
-        if group:
-            start = index + 1
-        elif index + 1 - start > best[1]:
-            best = (start, index + 1 - start)
-    return best
 
 
 def parse_address(string: str) -> Address:

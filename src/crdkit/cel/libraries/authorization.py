@@ -11,7 +11,7 @@ from typing import ClassVar, Final, NamedTuple, Protocol
 from typing_extensions import override
 
 from crdkit.cel.costs import CONSTANT, Cost, fixed
-from crdkit.cel.declarations import Implementation, Library, Overload
+from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import BOOL, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
@@ -19,7 +19,6 @@ from crdkit.meta import names
 from crdkit.meta.records import record
 
 LIBRARY: Final = Library("kubernetes.authorization")
-SELECTORS: Final = Library("kubernetes.authorization.selectors")
 
 AUTHORIZER: Final = object_type("kubernetes.authorization.Authorizer")
 PATH_CHECK: Final = object_type("kubernetes.authorization.PathCheck")
@@ -130,49 +129,21 @@ def _resource(check: GroupCheck, resource: str) -> Value:
     return ResourceCheck(check.user, check.group, resource)
 
 
-def _member(library: Library, name: str, id: str, impl: Implementation, *types: Type, cost: Cost = CONSTANT) -> None:
+def _member(name: str, impl: Implementation, *types: Type, cost: Cost = CONSTANT) -> None:
     """Declare a member function; ``types`` are the argument types followed by the result type."""
-    library.named(name).overloads.append(Overload(id, types[:-1], types[-1], member=True, cost=cost, impl=impl))
+    LIBRARY.member(name, types[:-1], types[-1], cost=cost)(impl)
 
 
-_member(LIBRARY, "path", "authorizer_path", _path, AUTHORIZER, STRING, PATH_CHECK)
-_member(
-    LIBRARY,
-    "group",
-    "authorizer_group",
-    lambda value, group: GroupCheck(value.user, group),
-    AUTHORIZER,
-    STRING,
-    GROUP_CHECK,
-)
-_member(
-    LIBRARY, "serviceAccount", "authorizer_serviceaccount", _service_account, AUTHORIZER, STRING, STRING, AUTHORIZER
-)
-_member(LIBRARY, "resource", "groupcheck_resource", _resource, GROUP_CHECK, STRING, RESOURCE_CHECK)
+_member("path", _path, AUTHORIZER, STRING, PATH_CHECK)
+_member("group", lambda value, group: GroupCheck(value.user, group), AUTHORIZER, STRING, GROUP_CHECK)
+_member("serviceAccount", _service_account, AUTHORIZER, STRING, STRING, AUTHORIZER)
+_member("resource", _resource, GROUP_CHECK, STRING, RESOURCE_CHECK)
 _SETTER: Final = (RESOURCE_CHECK, STRING, RESOURCE_CHECK)
-_member(
-    LIBRARY,
-    "subresource",
-    "resourcecheck_subresource",
-    lambda check, value: replace(check, subresource=value),
-    *_SETTER,
-)
-_member(LIBRARY, "namespace", "resourcecheck_namespace", lambda check, value: replace(check, namespace=value), *_SETTER)
-_member(LIBRARY, "name", "resourcecheck_name", lambda check, value: replace(check, name=value), *_SETTER)
-_member(
-    SELECTORS,
-    "fieldSelector",
-    "authorizer_fieldselector",
-    lambda check, value: replace(check, field_selector=value),
-    *_SETTER,
-)
-_member(
-    SELECTORS,
-    "labelSelector",
-    "authorizer_labelselector",
-    lambda check, value: replace(check, label_selector=value),
-    *_SETTER,
-)
+_member("subresource", lambda check, value: replace(check, subresource=value), *_SETTER)
+_member("namespace", lambda check, value: replace(check, namespace=value), *_SETTER)
+_member("name", lambda check, value: replace(check, name=value), *_SETTER)
+_member("fieldSelector", lambda check, value: replace(check, field_selector=value), *_SETTER)
+_member("labelSelector", lambda check, value: replace(check, label_selector=value), *_SETTER)
 
 
 def _check_path(check: PathCheck, verb: str) -> Value:
@@ -183,9 +154,9 @@ def _check_resource(check: ResourceCheck, verb: str) -> Value:
     return Decision(check.user.check_resource(verb, check))
 
 
-_member(LIBRARY, "check", "pathcheck_check", _check_path, PATH_CHECK, STRING, DECISION, cost=_CHECK_COST)
-_member(LIBRARY, "check", "resourcecheck_check", _check_resource, RESOURCE_CHECK, STRING, DECISION, cost=_CHECK_COST)
-_member(LIBRARY, "errored", "decision_errored", lambda decision: bool(decision.result.error), DECISION, BOOL)
-_member(LIBRARY, "error", "decision_error", lambda decision: decision.result.error, DECISION, STRING)
-_member(LIBRARY, "allowed", "decision_allowed", lambda decision: decision.result.allowed, DECISION, BOOL)
-_member(LIBRARY, "reason", "decision_reason", lambda decision: decision.result.reason, DECISION, STRING)
+_member("check", _check_path, PATH_CHECK, STRING, DECISION, cost=_CHECK_COST)
+_member("check", _check_resource, RESOURCE_CHECK, STRING, DECISION, cost=_CHECK_COST)
+_member("errored", lambda decision: bool(decision.result.error), DECISION, BOOL)
+_member("error", lambda decision: decision.result.error, DECISION, STRING)
+_member("allowed", lambda decision: decision.result.allowed, DECISION, BOOL)
+_member("reason", lambda decision: decision.result.reason, DECISION, STRING)

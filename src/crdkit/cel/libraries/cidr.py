@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, string_cost, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.libraries.addresses import CIDR, IP, Address, Network, parse_address, parse_network
+from crdkit.cel.libraries.addresses import CIDR, IP, Network, parse_address, parse_network
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.cel.values import Value, size_of
 from crdkit.gocompat.netip import AddressError
@@ -29,21 +29,20 @@ def _masked_comparison(size: int) -> int:
     return _comparison(size) + string_cost(size) + 1
 
 
-def _contains_cost(rule: object, *, parsed: bool) -> Cost:
+def _contains_cost(rule: Callable[[int], int], *, parsed: bool) -> Cost:
     """Return the cost of comparing with a network, plus that of parsing the argument if it is ``parsed``."""
-    compared = _masked_comparison if rule is _masked_comparison else _comparison
-    bytes_cost = Interval(compared(_ADDRESS_BYTES.low), compared(_ADDRESS_BYTES.high))
+    bytes_cost = Interval(rule(_ADDRESS_BYTES.low), rule(_ADDRESS_BYTES.high))
 
     def estimate(site: CallSite) -> Interval:
         return bytes_cost.plus(site[1].size.scaled(0.1)) if parsed else bytes_cost
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:
-        return compared(size_of(arguments[0])) + (string_cost(size_of(arguments[1])) if parsed else 0)
+        return rule(size_of(arguments[0])) + (string_cost(size_of(arguments[1])) if parsed else 0)
 
     return Cost(estimate, actual)
 
 
-@LIBRARY.function("cidr", (STRING,), CIDR, id="string_to_cidr", cost=traversal(0))
+@LIBRARY.function("cidr", (STRING,), CIDR, cost=traversal(0))
 def cidr(string: str) -> Network:
     """Parse a CIDR, keeping its host bits."""
     try:
@@ -52,7 +51,7 @@ def cidr(string: str) -> Network:
         raise EvaluationError(f"network address parse error during conversion from string: {error}") from error
 
 
-@LIBRARY.function("isCIDR", (STRING,), BOOL, id="is_cidr", cost=traversal(0))
+@LIBRARY.function("isCIDR", (STRING,), BOOL, cost=traversal(0))
 def is_cidr(string: str) -> bool:
     """Return whether a string is a valid CIDR."""
     try:
@@ -62,15 +61,7 @@ def is_cidr(string: str) -> bool:
     return True
 
 
-@LIBRARY.function("string", (CIDR,), STRING, id="cidr_to_string")
-def to_string(network: Network) -> str:
-    """The canonical text."""
-    return str(network)
-
-
-@LIBRARY.member(
-    "containsIP", (CIDR, STRING), BOOL, id="cidr_contains_ip_string", cost=_contains_cost(_comparison, parsed=True)
-)
+@LIBRARY.member("containsIP", (CIDR, STRING), BOOL, cost=_contains_cost(_comparison, parsed=True))
 def contains_ip_string(network: Network, string: str) -> bool:
     """Return whether a network contains an address. kube-apiserver hides the parse error for a bad one."""
     try:
@@ -79,38 +70,21 @@ def contains_ip_string(network: Network, string: str) -> bool:
         raise no_such_overload() from error
 
 
-LIBRARY.member(
-    "containsIP", (CIDR, IP), BOOL, id="cidr_contains_ip_ip", cost=_contains_cost(_comparison, parsed=False)
-)(Network.contains)
+LIBRARY.member("containsIP", (CIDR, IP), BOOL, cost=_contains_cost(_comparison, parsed=False))(Network.contains)
 
 
-@LIBRARY.member(
-    "containsCIDR",
-    (CIDR, STRING),
-    BOOL,
-    id="cidr_contains_cidr_string",
-    cost=_contains_cost(_masked_comparison, parsed=True),
-)
+@LIBRARY.member("containsCIDR", (CIDR, STRING), BOOL, cost=_contains_cost(_masked_comparison, parsed=True))
 def contains_cidr_string(network: Network, string: str) -> bool:
     """Return whether a network contains all of another network."""
     return network.contains_network(cidr(string))
 
 
-LIBRARY.member(
-    "containsCIDR", (CIDR, CIDR), BOOL, id="cidr_contains_cidr", cost=_contains_cost(_masked_comparison, parsed=False)
-)(Network.contains_network)
+LIBRARY.member("containsCIDR", (CIDR, CIDR), BOOL, cost=_contains_cost(_masked_comparison, parsed=False))(
+    Network.contains_network
+)
 
 
-@LIBRARY.member("ip", (CIDR,), IP, id="cidr_ip")
-def address_of(network: Network) -> Address:
-    """The address, host bits and all."""
-    return network.address
-
-
-@LIBRARY.member("prefixLength", (CIDR,), INT, id="cidr_prefix_length")
-def prefix_length(network: Network) -> int:
-    """``cidr('10.0.0.0/8').prefixLength() == 8``."""
-    return network.length
-
-
-LIBRARY.member("masked", (CIDR,), CIDR, id="cidr_masked")(Network.masked)
+LIBRARY.member("masked", (CIDR,), CIDR)(Network.masked)
+LIBRARY.member("ip", (CIDR,), IP)(lambda network: network.address)
+LIBRARY.member("prefixLength", (CIDR,), INT)(lambda network: network.length)
+LIBRARY.function("string", (CIDR,), STRING)(str)

@@ -7,19 +7,13 @@ from functools import reduce
 from itertools import pairwise
 from typing import Final
 
+from crdkit.cel.comparison import COMPARABLE, compare_or_tie, equal_or_false
 from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.extensions.search_cost import SEARCH_COST
-from crdkit.cel.libraries.elements import (
-    COMPARABLE,
-    COMPARABLE_TYPES,
-    compare_or_tie,
-    elements_or_errors,
-    equal_or_false,
-)
 from crdkit.cel.stdlib.arithmetic import add
-from crdkit.cel.types import BOOL, INT, list_of, parameter
-from crdkit.cel.values import Duration, Uint, Value
+from crdkit.cel.types import BOOL, INT, PRIMITIVES, list_of, parameter
+from crdkit.cel.values import Duration, Uint, Value, elements_or_errors
 
 LIBRARY: Final = Library("kubernetes.lists")
 
@@ -61,27 +55,25 @@ def _extremum(name: str, better: Callable[[int], bool]) -> Implementation:
 def _declare() -> None:
     """Declare one overload for each element type. At run time, the first element selects the overload."""
     minimum, maximum = _extremum("min", lambda compared: compared < 0), _extremum("max", lambda compared: compared > 0)
-    for name, type_ in COMPARABLE_TYPES.items():
+    for name, type_ in PRIMITIVES.items():
         values = (list_of(type_),)
-        LIBRARY.member("isSorted", values, BOOL, id=f"list_{name}_is_sorted_bool", cost=SEARCH_COST)(_is_sorted)
-        LIBRARY.member("min", values, type_, id=f"list_{name}_min_{name}", cost=SEARCH_COST)(minimum)
-        LIBRARY.member("max", values, type_, id=f"list_{name}_max_{name}", cost=SEARCH_COST)(maximum)
+        LIBRARY.member("isSorted", values, BOOL, cost=SEARCH_COST)(_is_sorted)
+        LIBRARY.member("min", values, type_, cost=SEARCH_COST)(minimum)
+        LIBRARY.member("max", values, type_, cost=SEARCH_COST)(maximum)
         if name in _ZEROS:
-            LIBRARY.member("sum", values, type_, id=f"list_{name}_sum_{name}", cost=SEARCH_COST)(
-                _sum_from(_ZEROS[name])
-            )
+            LIBRARY.member("sum", values, type_, cost=SEARCH_COST)(_sum_from(_ZEROS[name]))
 
 
 _declare()
 
 
-@LIBRARY.member("indexOf", (list_of(_A), _A), INT, id="list_a_index_of_int", cost=SEARCH_COST)
+@LIBRARY.member("indexOf", (list_of(_A), _A), INT, cost=SEARCH_COST)
 def index_of(values: Value, target: Value) -> int:
     """Return the index of the first equal element, or -1: ``[1, 2, 2].indexOf(2) == 1``."""
     return next((index for index, value in enumerate(elements_or_errors(values)) if equal_or_false(value, target)), -1)
 
 
-@LIBRARY.member("lastIndexOf", (list_of(_A), _A), INT, id="list_a_last_index_of_int", cost=SEARCH_COST)
+@LIBRARY.member("lastIndexOf", (list_of(_A), _A), INT, cost=SEARCH_COST)
 def last_index_of(values: Value, target: Value) -> int:
     """Return the index of the last equal element, or -1: ``[1, 2, 2].lastIndexOf(2) == 2``."""
     elements = list(elements_or_errors(values))

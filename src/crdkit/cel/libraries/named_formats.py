@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import cache, partial
 from typing import ClassVar, Final
 
 from typing_extensions import override
@@ -15,11 +16,7 @@ from crdkit.cel.values import NONE, Opaque, Optional, Value, size_of
 from crdkit.gocompat import net_url, strfmt
 from crdkit.meta import names
 from crdkit.meta.features import Feature
-from crdkit.meta.version import V1_33, V1_36, KubeVersion
-
-LIBRARY: Final = Library("kubernetes.format")
-BEFORE_1_34: Final = Library("kubernetes.format, where servers before 1.34 differ")
-"""To be laid over `LIBRARY`: the wordings about labels."""
+from crdkit.meta.version import KubeVersion
 
 FORMAT: Final = object_type("kubernetes.NamedFormat")
 Check = Callable[[str], list[str]]
@@ -48,7 +45,6 @@ class NamedFormat(Opaque):
 
 _MAX_NAME_SIZE: Final = 64
 _MAX_PATTERN_SIZE: Final = 128
-LIBRARY.equality(FORMAT, Cost(lambda _: Interval(1, _MAX_NAME_SIZE).scaled(0.1), fixed(1).actual))
 
 
 def _prefix(check: Check) -> Check:
@@ -89,40 +85,30 @@ def _formats(kube: KubeVersion) -> dict[str, NamedFormat]:
     }
 
 
-def _declare(library: Library, formats: dict[str, NamedFormat]) -> None:
-    @library.function("format.named", (STRING,), optional_of(FORMAT), id="format-named")
-    def named(name: str) -> Optional:
-        found = formats.get(name)
-        return NONE if found is None else Optional(found)
-
-    for name, value in formats.items():
-        _declare_constant(library, f"format.{name}", value)
-
-
-def _declare_constant(library: Library, name: str, value: NamedFormat) -> None:
-    @library.function(name, (), FORMAT, id=name)
-    def constant() -> NamedFormat:
-        return value
-
-
-_declare(LIBRARY, _formats(V1_36))
-_declare(BEFORE_1_34, _formats(V1_33))
-
-
 def _validate_cost(arguments: Sequence[Value], _result: Value) -> int:
     if not isinstance(arguments[0], NamedFormat):
         return 1
     return string_cost(size_of(arguments[1]) + 1) * regex_cost(arguments[0].pattern_size)
 
 
-@LIBRARY.member(
-    "validate",
-    (FORMAT, STRING),
-    optional_of(list_of(STRING)),
-    id="format-validate",
-    cost=Cost(lambda site: site[1].size.scaled(0.1).scaled(_MAX_PATTERN_SIZE * 0.25), _validate_cost),
-)
-def validate(named: NamedFormat, string: str) -> Optional:
-    """Return an optional list of error messages, which is empty if the string is valid."""
-    found = named.check(string)
-    return Optional(found) if found else NONE
+def _validate(named: NamedFormat, string: str) -> Optional:
+    """Return an optional list of error messages, which has no value if the string is valid."""
+    messages = named.check(string)
+    return Optional(messages) if messages else NONE
+
+
+@cache
+def library(kube: KubeVersion) -> Library:
+    """Return the format library with the error messages of a Kubernetes version."""
+    formats, result = _formats(kube), Library("kubernetes.format")
+    result.equality(FORMAT, Cost(lambda _: Interval(1, _MAX_NAME_SIZE).scaled(0.1), fixed(1).actual))
+    cost = Cost(lambda site: site[1].size.scaled(0.1).scaled(_MAX_PATTERN_SIZE * 0.25), _validate_cost)
+    result.member("validate", (FORMAT, STRING), optional_of(list_of(STRING)), cost=cost)(_validate)
+    for name in formats:
+        result.function(f"format.{name}", (), FORMAT)(partial(formats.get, name))
+
+    @result.function("format.named", (STRING,), optional_of(FORMAT))
+    def named(name: str) -> Optional:
+        return Optional(formats[name]) if name in formats else NONE
+
+    return result

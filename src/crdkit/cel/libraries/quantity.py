@@ -40,7 +40,7 @@ class QuantityValue(Opaque):
         return str(self.quantity)
 
 
-@LIBRARY.function("quantity", (STRING,), QUANTITY, id="string_to_quantity", cost=traversal(0))
+@LIBRARY.function("quantity", (STRING,), QUANTITY, cost=traversal(0))
 def to_quantity(string: str) -> QuantityValue:
     """Parse a string as a quantity."""
     try:
@@ -49,7 +49,7 @@ def to_quantity(string: str) -> QuantityValue:
         raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.function("isQuantity", (STRING,), BOOL, id="is_quantity_string", cost=traversal(0))
+@LIBRARY.function("isQuantity", (STRING,), BOOL, cost=traversal(0))
 def is_quantity(string: str) -> bool:
     """Return whether a string is a valid quantity."""
     try:
@@ -59,14 +59,14 @@ def is_quantity(string: str) -> bool:
     return True
 
 
-@LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT, id="quantity_compare_to")
+@LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT)
 def compare(left: QuantityValue, right: QuantityValue) -> int:
     """Return -1, 0 or 1. As in kube-apiserver, comparing with an arbitrary-precision value converts ``left`` too."""
     left.quantity.is_int64 &= right.quantity.is_int64
     return left.quantity.compare(right.quantity)
 
 
-@LIBRARY.member("asInteger", (QUANTITY,), INT, id="quantity_get_int")
+@LIBRARY.member("asInteger", (QUANTITY,), INT)
 def as_integer(value: QuantityValue) -> int:
     """Convert a quantity to an int: ``quantity('1Ki').asInteger() == 1024``."""
     number = value.quantity.as_int64()
@@ -76,8 +76,8 @@ def as_integer(value: QuantityValue) -> int:
 
 
 def _declare_arithmetic(name: str, operation: Callable[[Quantity, Quantity], Quantity]) -> None:
-    @LIBRARY.member(name, (QUANTITY, INT), QUANTITY, id=f"quantity_{name}_int")
-    @LIBRARY.member(name, (QUANTITY, QUANTITY), QUANTITY, id=f"quantity_{name}")
+    @LIBRARY.member(name, (QUANTITY, INT), QUANTITY)
+    @LIBRARY.member(name, (QUANTITY, QUANTITY), QUANTITY)
     def calculate(left: QuantityValue, right: QuantityValue | int) -> QuantityValue:
         operand = Quantity(right, 0, DECIMAL_EXPONENT) if isinstance(right, int) else right.quantity
         try:
@@ -88,14 +88,8 @@ def _declare_arithmetic(name: str, operation: Callable[[Quantity, Quantity], Qua
 
 _declare_arithmetic("add", Quantity.add)
 _declare_arithmetic("sub", Quantity.subtract)
-LIBRARY.function("sign", (QUANTITY,), INT, id="quantity_sign")(lambda value: value.quantity.sign())
-LIBRARY.member("asApproximateFloat", (QUANTITY,), DOUBLE, id="quantity_float")(lambda value: value.quantity.as_float())
-LIBRARY.member("isInteger", (QUANTITY,), BOOL, id="quantity_is_integer")(
-    lambda value: value.quantity.as_int64() is not None
-)
-LIBRARY.member("isGreaterThan", (QUANTITY, QUANTITY), BOOL, id="quantity_greater")(
-    lambda left, right: compare(left, right) > 0
-)
-LIBRARY.member("isLessThan", (QUANTITY, QUANTITY), BOOL, id="quantity_less")(
-    lambda left, right: compare(left, right) < 0
-)
+LIBRARY.function("sign", (QUANTITY,), INT)(lambda value: value.quantity.sign())
+LIBRARY.member("asApproximateFloat", (QUANTITY,), DOUBLE)(lambda value: value.quantity.as_float())
+LIBRARY.member("isInteger", (QUANTITY,), BOOL)(lambda value: value.quantity.as_int64() is not None)
+LIBRARY.member("isGreaterThan", (QUANTITY, QUANTITY), BOOL)(lambda left, right: compare(left, right) > 0)
+LIBRARY.member("isLessThan", (QUANTITY, QUANTITY), BOOL)(lambda left, right: compare(left, right) < 0)

@@ -27,34 +27,24 @@ def _compile(pattern: str) -> Pattern:
         raise EvaluationError(f"Illegal regex: {error}") from error
 
 
-@LIBRARY.member("find", (STRING, STRING), STRING, id="string_find_string", cost=_COST, size=_result_size)
+@LIBRARY.member("find", (STRING, STRING), STRING, cost=_COST, size=_result_size)
 def find(string: str, pattern: str) -> str:
     """Return the first match, or an empty string: ``'abc 123'.find('[0-9]+') == '123'``."""
     return _compile(pattern).find(string)
 
 
-@LIBRARY.member(
-    "findAll", (STRING, STRING), list_of(STRING), id="string_find_all_string", cost=_COST, size=_result_size
-)
-def find_all(string: str, pattern: str) -> list[str]:
-    """All matches that do not overlap: ``'1 and 2'.findAll('[0-9]') == ['1', '2']``."""
-    return StringList(_compile(pattern).find_all(string))
-
-
-@LIBRARY.member(
-    "findAll", (STRING, STRING, INT), list_of(STRING), id="string_find_all_string_int", cost=_COST, size=_result_size
-)
-def find_all(string: str, pattern: str, limit: int) -> list[str]:
+@LIBRARY.member("findAll", (STRING, STRING), list_of(STRING), cost=_COST, size=_result_size)
+@LIBRARY.member("findAll", (STRING, STRING, INT), list_of(STRING), cost=_COST, size=_result_size)
+def find_all(string: str, pattern: str, limit: int = -1) -> list[str]:
     """Return up to ``limit`` non-overlapping matches, or all of them if it is negative."""
     return StringList(_compile(pattern).find_all(string, limit))
 
 
-@LIBRARY.precompiler("find", 1)
 def precompile_find(pattern: str) -> Implementation:
     """Return the implementation of ``find`` for a constant pattern."""
     search = compile_pattern(pattern).find
 
-    def impl(string: Value) -> str:
+    def impl(string: Value, _pattern: str) -> str:
         if string.__class__ is not str:
             raise no_such_overload()
         return search(string)
@@ -62,14 +52,19 @@ def precompile_find(pattern: str) -> Implementation:
     return impl
 
 
-@LIBRARY.precompiler("findAll", 1)
+LIBRARY.declare("find").precompile = precompile_find
+
+
 def precompile_find_all(pattern: str) -> Implementation:
     """Return the implementation of ``findAll`` for a constant pattern."""
     search = compile_pattern(pattern).find_all
 
-    def impl(string: Value, limit: Value = -1) -> list[str]:
+    def impl(string: Value, _pattern: str, limit: Value = -1) -> list[str]:
         if string.__class__ is not str or limit.__class__ is not int:
             raise no_such_overload()
         return StringList(search(string, limit))
 
     return impl
+
+
+LIBRARY.declare("findAll").precompile = precompile_find_all

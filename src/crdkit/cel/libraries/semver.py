@@ -14,14 +14,9 @@ LIBRARY: Final = Library("kubernetes.Semver")
 LIBRARY.equality(SEMVER, fixed(1))
 
 
-@LIBRARY.function("semver", (STRING,), SEMVER, id="string_to_semver", cost=traversal(0))
-def semver(string: str) -> Semver:
-    """Read a version."""
-    return semver(string, normalize=False)
-
-
-@LIBRARY.function("semver", (STRING, BOOL), SEMVER, id="string_bool_to_semver", cost=traversal(0))
-def semver(string: str, normalize: bool) -> Semver:
+@LIBRARY.function("semver", (STRING,), SEMVER, cost=traversal(0))
+@LIBRARY.function("semver", (STRING, BOOL), SEMVER, cost=traversal(0))
+def semver(string: str, normalize: bool = False) -> Semver:
     """Parse a version, optionally normalizing it first: ``semver('v1.02', true) == semver('1.2.0')``."""
     try:
         return parse_normalized(string) if normalize else parse(string)
@@ -29,14 +24,9 @@ def semver(string: str, normalize: bool) -> Semver:
         raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.function("isSemver", (STRING,), BOOL, id="is_semver_string", cost=traversal(0))
-def is_semver(string: str) -> bool:
-    """Whether `semver` reads it."""
-    return is_semver(string, normalize=False)
-
-
-@LIBRARY.function("isSemver", (STRING, BOOL), BOOL, id="is_semver_string_bool", cost=traversal(0))
-def is_semver(string: str, normalize: bool) -> bool:
+@LIBRARY.function("isSemver", (STRING,), BOOL, cost=traversal(0))
+@LIBRARY.function("isSemver", (STRING, BOOL), BOOL, cost=traversal(0))
+def is_semver(string: str, normalize: bool = False) -> bool:
     """Return whether a string is a valid version, optionally after normalizing it."""
     try:
         semver(string, normalize)
@@ -50,34 +40,19 @@ def _signed(number: int) -> int:
     return number - 2**64 if number >= 2**63 else number
 
 
-@LIBRARY.member("major", (SEMVER,), INT, id="semver_major")
-def major(version: Semver) -> int:
-    """The first number."""
-    return _signed(version.numbers[0])
+LIBRARY.member("compareTo", (SEMVER, SEMVER), INT)(Semver.compare)
+LIBRARY.member("major", (SEMVER,), INT)(lambda version: _signed(version.numbers[0]))
+LIBRARY.member("minor", (SEMVER,), INT)(lambda version: _signed(version.numbers[1]))
+LIBRARY.member("patch", (SEMVER,), INT)(lambda version: _signed(version.numbers[2]))
 
 
-@LIBRARY.member("minor", (SEMVER,), INT, id="semver_minor")
-def minor(version: Semver) -> int:
-    """The second."""
-    return _signed(version.numbers[1])
-
-
-@LIBRARY.member("patch", (SEMVER,), INT, id="semver_patch")
-def patch(version: Semver) -> int:
-    """The third."""
-    return _signed(version.numbers[2])
-
-
-LIBRARY.member("compareTo", (SEMVER, SEMVER), INT, id="semver_compare_to")(Semver.compare)
-
-
-@LIBRARY.member("isGreaterThan", (SEMVER, SEMVER), BOOL, id="semver_is_greater_than")
+@LIBRARY.member("isGreaterThan", (SEMVER, SEMVER), BOOL)
 def is_greater(left: Semver, right: Semver) -> bool:
     """Return whether the left version has higher precedence than the right."""
     return left.compare(right) > 0
 
 
-@LIBRARY.member("isLessThan", (SEMVER, SEMVER), BOOL, id="semver_is_less_than")
+@LIBRARY.member("isLessThan", (SEMVER, SEMVER), BOOL)
 def is_less(left: Semver, right: Semver) -> bool:
     """Return whether the left version has lower precedence than the right."""
     return left.compare(right) < 0

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, object_type
-from crdkit.cel.values import Opaque, Value
+from crdkit.cel.values import MAX_UINT, Opaque, Value
 from crdkit.gocompat.fmt import quote
 
 SEMVER: Final = object_type("kubernetes.Semver")
@@ -17,7 +17,6 @@ SEMVER: Final = object_type("kubernetes.Semver")
 Identifier: TypeAlias = tuple[bool, int, str]
 """The sort key of a pre-release identifier: whether it is alphanumeric, its number and its string."""
 
-_MAX_UINT: Final = 2**64 - 1
 _UINT_DIGITS: Final = 20
 _is_number: Final = re.compile("[0-9]*").fullmatch
 _is_identifier: Final = re.compile("[0-9A-Za-z-]*").fullmatch
@@ -85,7 +84,7 @@ def _parse_uint(digits: str) -> int:
     """Parse decimal digits with the error messages of Go's strconv.ParseUint."""
     if not digits:
         raise SemverError('strconv.ParseUint: parsing "": invalid syntax')
-    if len(digits) > _UINT_DIGITS or int(digits) > _MAX_UINT:
+    if len(digits) > _UINT_DIGITS or int(digits) > MAX_UINT:
         raise SemverError(f"strconv.ParseUint: parsing {quote(digits)}: value out of range")
     return int(digits)
 

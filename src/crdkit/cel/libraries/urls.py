@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import ClassVar, Final
 
 from typing_extensions import override
@@ -9,13 +10,14 @@ from typing_extensions import override
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, same_size, string_cost, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.types import BOOL, STRING, Type, list_of, map_of, object_type
 from crdkit.cel.values import Opaque, Value
 from crdkit.gocompat import net_url
+from crdkit.meta.features import Feature
+from crdkit.meta.version import KubeVersion
 
 LIBRARY: Final = Library("kubernetes.urls")
-BEFORE_1_36: Final = Library("kubernetes.urls, where servers before 1.36 differ")
-"""To be laid over `LIBRARY`."""
 
 URL: Final = object_type("kubernetes.URL")
 
@@ -48,69 +50,64 @@ def _estimate_equality(site: CallSite) -> Interval:
 LIBRARY.equality(URL, Cost(_estimate_equality, fixed(1).actual))
 
 
-def _parse(string: str, *, strict_port: bool) -> UrlValue:
-    try:
-        net_url.parse_request_uri(string, strict_port=strict_port)
-        return UrlValue(net_url.parse(string, strict_port=strict_port))
-    except net_url.UrlError as error:
-        raise EvaluationError(f"URL parse error during conversion from string: {error}") from error
+@cache
+def parsers(kube: KubeVersion) -> Library:
+    """Return ``url`` and ``isURL`` for a Kubernetes version. They accept an absolute URL or an absolute path."""
+    library, strict_port = Library("kubernetes.urls.parsers"), kube.has(Feature.STRICT_URL_PORTS)
 
-
-def _is_url(string: str, *, strict_port: bool) -> bool:
-    try:
-        net_url.parse_request_uri(string, strict_port=strict_port)
-    except net_url.UrlError:
-        return False
-    return True
-
-
-def _declare_parsing(library: Library, *, strict_port: bool) -> None:
-    """``url`` and ``isURL`` take an absolute URL or an absolute path. Servers before 1.36 let colons into the host's name."""
-
-    @library.function("url", (STRING,), URL, id="string_to_url", cost=traversal(0), size=same_size(0))
+    @library.function("url", (STRING,), URL, cost=traversal(0), size=same_size(0))
     def url(string: str) -> UrlValue:
-        return _parse(string, strict_port=strict_port)
+        try:
+            net_url.parse_request_uri(string, strict_port=strict_port)
+            return UrlValue(net_url.parse(string, strict_port=strict_port))
+        except net_url.UrlError as error:
+            raise EvaluationError(f"URL parse error during conversion from string: {error}") from error
 
-    @library.function("isURL", (STRING,), BOOL, id="is_url_string")
+    @library.function("isURL", (STRING,), BOOL)
     def is_url(string: str) -> bool:
-        return _is_url(string, strict_port=strict_port)
+        try:
+            net_url.parse_request_uri(string, strict_port=strict_port)
+        except net_url.UrlError:
+            return False
+        return True
+
+    return library
 
 
-_declare_parsing(LIBRARY, strict_port=True)
-_declare_parsing(BEFORE_1_36, strict_port=False)
-
-
-@LIBRARY.member("getScheme", (URL,), STRING, id="url_get_scheme")
+@LIBRARY.member("getScheme", (URL,), STRING)
 def scheme(value: UrlValue) -> str:
     """Return the scheme in lower case; it is empty for a path."""
     return value.url.scheme
 
 
-@LIBRARY.member("getHost", (URL,), STRING, id="url_get_host")
+@LIBRARY.member("getHost", (URL,), STRING)
 def host(value: UrlValue) -> str:
     """Return the host with its port and brackets, such as ``[::1]:80``."""
     return value.url.host
 
 
-@LIBRARY.member("getHostname", (URL,), STRING, id="url_get_hostname")
+@LIBRARY.member("getHostname", (URL,), STRING)
 def hostname(value: UrlValue) -> str:
     """Return the host without its port and brackets, such as ``::1``."""
     return value.url.hostname
 
 
-@LIBRARY.member("getPort", (URL,), STRING, id="url_get_port")
+@LIBRARY.member("getPort", (URL,), STRING)
 def port(value: UrlValue) -> str:
     """Return the port, or an empty string."""
     return value.url.port
 
 
-@LIBRARY.member("getEscapedPath", (URL,), STRING, id="url_get_escaped_path")
+@LIBRARY.member("getEscapedPath", (URL,), STRING)
 def escaped_path(value: UrlValue) -> str:
     """Return the percent-encoded path: ``url('https://a/b c').getEscapedPath() == '/b%20c'``."""
-    return value.url.escaped_path
+    path = value.url.escaped_path
+    reserve(len(path))
+    return path
 
 
-@LIBRARY.member("getQuery", (URL,), map_of(STRING, list_of(STRING)), id="url_get_query")
+@LIBRARY.member("getQuery", (URL,), map_of(STRING, list_of(STRING)))
 def query(value: UrlValue) -> dict[str, list[str]]:
     """Return the query parameters: ``url('/a?b=c&b=d').getQuery() == {'b': ['c', 'd']}``."""
+    reserve(len(str(value.url)) * ELEMENT_BYTES)
     return value.url.query_values()

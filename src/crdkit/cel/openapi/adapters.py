@@ -15,16 +15,15 @@ from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
 from crdkit.cel.openapi.lists import Adapter, MapList, SetList, UnstructuredList
-from crdkit.cel.openapi.unstructured import PreservedUnknown, Unstructured, same
+from crdkit.cel.openapi.unstructured import PreservedUnknown, Unstructured
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
+from crdkit.gocompat import fmt
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 
 _FORMATS: Final = {"byte": adapt_bytes, "date": adapt_date, "date-time": adapt_date_time, "duration": adapt_duration}
-_GO_TYPES: Final = {
-    bool: "bool", int: "int64", float: "float64", str: "string", dict: "map[string]interface {}", list: "[]interface {}",
-}  # fmt: skip
 _STRING: Final[JsonObject] = {"type": "string"}
 
 
@@ -78,21 +77,18 @@ def _non_null_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
         case "number":
             return _adapt_number
         case "integer":
-            return _read_integer
+            return _scalar_adapter(int, "int")
         case "boolean":
-            return _read_boolean
+            return _scalar_adapter(bool, "bool")
         case _:
             return PreservedUnknown if schema.get("x-kubernetes-preserve-unknown-fields") else _untyped
 
 
 def _untyped(_raw: Json) -> Value:
-    msg = "invalid type, expected object, array, number, integer, boolean or string, or no type with "
-    msg += "x-kubernetes-int-or-string or x-kubernetes-preserve-unknown-fields is true, got "
-    raise EvaluationError(msg)
-
-
-def _go_type(raw: Json) -> str:
-    return _GO_TYPES.get(raw.__class__, "<nil>")
+    raise EvaluationError(
+        "invalid type, expected object, array, number, integer, boolean or string, or no type with "
+        "x-kubernetes-int-or-string or x-kubernetes-preserve-unknown-fields is true, got "
+    )
 
 
 def _adapt_int_or_string(raw: Json) -> Value:
@@ -106,43 +102,32 @@ def _adapt_number(raw: Json) -> Value:
         return raw
     if raw.__class__ is int:
         return float(raw)
-    raise EvaluationError(f"invalid data, expected float, got {_go_type(raw)}")
+    raise EvaluationError(f"invalid data, expected float, got {fmt.type_of(raw)}")
 
 
-def _read_integer(raw: Json) -> Value:
-    if raw.__class__ is int:
+def _scalar_adapter(kind: type, name: str) -> Adapter:
+    def adapt(raw: Json) -> Value:
+        if raw.__class__ is not kind:
+            raise EvaluationError(f"invalid data, expected {name}, got {fmt.type_of(raw)}")
         return raw
-    raise EvaluationError(f"invalid data, expected int, got {_go_type(raw)}")
+
+    return adapt
 
 
-def _read_boolean(raw: Json) -> Value:
-    if raw.__class__ is bool:
-        return raw
-    raise EvaluationError(f"invalid data, expected bool, got {_go_type(raw)}")
-
-
-def _adapt_string(raw: Json) -> Value:
-    if raw.__class__ is str:
-        return raw
-    raise EvaluationError(f"invalid data, expected string, got {_go_type(raw)}")
-
-
-def _string_adapter(name: Any) -> Adapter:
-    convert = _FORMATS.get(name)
-    if convert is None:
-        return _adapt_string
-    return lambda raw: convert(_adapt_string(raw))
+def _string_adapter(format: Any) -> Adapter:
+    adapt, convert = _scalar_adapter(str, "string"), _FORMATS.get(format)
+    return adapt if convert is None else lambda raw: convert(adapt(raw))
 
 
 def _array_adapter(schema: JsonObject, kube: KubeVersion) -> Adapter:
     items = schema.get("items")
     if not isinstance(items, dict):
         return _without_items
-    fields, adapt = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
-    if fields == "map":
+    list_type, adapt = schema.get("x-kubernetes-list-type"), value_adapter(items, kube)
+    if list_type == "map":
         keys = [escape(key) or key for key in schema.get("x-kubernetes-list-map-keys") or ()]
         return lambda raw: MapList(_expect_array(raw), adapt, keys)
-    kind = SetList if fields == "set" else UnstructuredList
+    kind = SetList if list_type == "set" else UnstructuredList
     return lambda raw: kind(_expect_array(raw), adapt)
 
 
@@ -211,39 +196,27 @@ class UnstructuredMap(MapValue, Unstructured):
 
 
 class _Fields:
-    """The properties of an object: by name how each is read, and by identifier which one it means."""
+    """The properties of an object schema, with adapters that are created on first use."""
 
-    __slots__ = ("_kube", "_schemas", "fields", "nulls_differ", "readers")
+    __slots__ = ("_adapters", "_kube", "_schemas", "nulls_differ")
 
     def __init__(self, properties: JsonObject, kube: KubeVersion) -> None:
         self._kube = kube
         self._schemas = properties
+        self._adapters: dict[str, Adapter] = {}
         self.nulls_differ = not kube.has(Feature.CEL_NULL_PROPERTY_EQUALITY)
-        self.fields: dict[str, tuple[str, Adapter]] = {}
-        self.readers: dict[str, Adapter] = {}
 
     def __contains__(self, name: str) -> bool:
         return name in self._schemas
 
-    def __bool__(self) -> bool:
-        return bool(self._schemas)
-
-    def adapt(self, name: str) -> Adapter:
-        """How a property is read."""
-        adapt = self.readers.get(name)
-        if adapt is None:
-            adapt = self.readers[name] = value_adapter(self._schemas[name], self._kube)
-        return adapt
-
-    def field(self, identifier: str) -> tuple[str, Adapter] | None:
-        """The property that an identifier means, and how it is read."""
-        found = self.fields.get(identifier)
-        if found is None:
-            name = unescape(identifier) if self._schemas else None
-            if name is None or name not in self._schemas:
-                return None
-            found = self.fields[identifier] = (name, self.adapt(name))
-        return found
+    def get(self, obj: JsonObject, identifier: str) -> Value:
+        """Return the field of an object that a CEL identifier names, or `MISSING`."""
+        name = unescape(identifier) if "__" in identifier else identifier
+        if name is None or name not in self._schemas or (raw := obj.get(name)) is None:
+            return MISSING
+        if name not in self._adapters:
+            self._adapters[name] = value_adapter(self._schemas[name], self._kube)
+        return self._adapters[name](raw)
 
 
 class UnstructuredObject(MapValue, Unstructured):
@@ -269,16 +242,7 @@ class UnstructuredObject(MapValue, Unstructured):
     def find(self, key: Value) -> Value:
         if key.__class__ is not str:
             raise no_such_overload()
-        field = self.fields.field(key)
-        if field is None:
-            return MISSING
-        raw = self.raw.get(field[0])
-        return MISSING if raw is None else field[1](raw)
-
-    def property(self, name: str) -> Value:
-        """The value of a property by the name that the schema has for it."""
-        raw = self.raw.get(name)
-        return MISSING if raw is None else self.fields.adapt(name)(raw)
+        return self.fields.get(self.raw, key)
 
     def equals(self, other: Value) -> bool | None:
         """Compare field by field. Fields unknown to the schema are compared only if both objects have them."""
@@ -290,7 +254,7 @@ class UnstructuredObject(MapValue, Unstructured):
             if name not in self.fields:
                 if not isinstance(other, UnstructuredObject):
                     raise no_such_overload()
-                if name in other.raw and not same(raw, other.raw[name]):
+                if name in other.raw and not deep_equal(raw, other.raw[name]):
                     return False
             elif not self._same_property(name, other):
                 return False

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterator
 from dataclasses import field
 from typing import Any, Final
 
 from crdkit.cel.costs import Interval
 from crdkit.cel.openapi.adapters import with_resource_fields
-from crdkit.cel.openapi.escaping import RESERVED, escape, unescape
+from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.unstructured import underlying_json
+from crdkit.cel.parser.tokens import RESERVED
 from crdkit.cel.types import (
     BOOL,
     BYTES,
@@ -19,6 +21,7 @@ from crdkit.cel.types import (
     INT,
     STRING,
     TIMESTAMP,
+    Kind,
     Type,
     list_of,
     map_of,
@@ -30,6 +33,7 @@ from crdkit.meta.types import Json, JsonObject
 
 MAX_REQUEST_BYTES: Final = 3 * 1024 * 1024
 """kube-apiserver's request size limit, which bounds values whose schema sets no maximum."""
+_MAX_TYPE_NAME: Final = 512
 _MAX_CONTENT_BYTES: Final = MAX_REQUEST_BYTES - 2
 _STRING_SIZE, _BOOL_SIZE, _NUMBER_SIZE, _CONTAINER_SIZE = 2, 4, 1, 2
 
@@ -46,12 +50,12 @@ class DeclType:
 
     def objects(self) -> Iterator[DeclType]:
         """Yield the object types within this type, including itself."""
-        if self.element is not None:
-            yield from self.element.objects()
-        elif self.type.name not in _SIMPLE:
-            yield self
-            for child in self.fields.values():
-                yield from child.objects()
+        pending = [self]
+        while pending:
+            current = pending.pop()
+            if current.type.kind is Kind.OBJECT:
+                yield current
+            pending += current.fields.values() if current.element is None else [current.element]
 
     def step(self, part: str) -> DeclType | None:
         """Return the type that one element of a cost estimation path leads to, or None."""
@@ -62,7 +66,6 @@ class DeclType:
         return self.fields.get(part)
 
 
-_SIMPLE: Final = frozenset(type_.name for type_ in (BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP))
 _KEY: Final = DeclType(STRING, 0, _STRING_SIZE)
 
 
@@ -94,6 +97,8 @@ def schema_decl_type(schema: JsonObject, name: str, *, resource: bool = False) -
 
 
 def _child_type(schema: JsonObject, name: str) -> DeclType | None:
+    if len(name) > _MAX_TYPE_NAME:  # every nested type repeats the name, which would take quadratic memory
+        name = hashlib.sha256(name.encode()).hexdigest()
     return schema_decl_type(schema, name, resource=bool(schema.get("x-kubernetes-embedded-resource")))
 
 

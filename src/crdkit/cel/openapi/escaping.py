@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 import re
-from functools import lru_cache
 from typing import Final
 
-RESERVED: Final = frozenset(
-    {
-        "true", "false", "null", "in", "as", "break", "const", "continue", "else", "for", "function", "if", "import",
-        "let", "loop", "package", "namespace", "return", "var", "void", "while",
-    }
-)  # fmt: skip
+from crdkit.cel.parser.tokens import RESERVED
+from crdkit.gocompat.lru import cache_short_strings
+
 _SPECIAL: Final = {"__": "__underscores__", ".": "__dot__", "-": "__dash__", "/": "__slash__"}
 _EXPAND: Final = re.compile(r"__|[-./]")
-_ALLOWED: Final = re.compile(r"[A-Za-z_./-][A-Za-z0-9_./-]*\Z")
-_ESCAPED: Final = re.compile(r"__[^_]+__")
+_ALLOWED: Final = re.compile(r"\A[A-Za-z_./-][A-Za-z0-9_./-]*+\Z")
+_ESCAPED: Final = re.compile(r"__[^_]++__")
 _NAMES: Final = {"underscores": "__", "dot": ".", "dash": "-", "slash": "/"}
 
 
@@ -28,7 +24,7 @@ def escape(name: str) -> str | None:
     return _EXPAND.sub(lambda match: _SPECIAL[match[0]], name)
 
 
-@lru_cache(maxsize=1024)
+@cache_short_strings
 def unescape(identifier: str) -> str | None:
     """Return the property name for a CEL identifier, or None if it contains an invalid escape."""
     position, parts = 0, list[str]()

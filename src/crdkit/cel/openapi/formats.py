@@ -6,10 +6,9 @@ import re
 from typing import Final
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.durations import parse_duration
-from crdkit.cel.time_values import DAY, NANOS, read_timestamp
+from crdkit.cel.time_values import DAY, NANOS, parse_timestamp
 from crdkit.cel.values import Duration, Timestamp
-from crdkit.gocompat import std_base64
+from crdkit.gocompat import duration, std_base64
 from crdkit.gocompat.fmt import quote
 
 _DATE_LAYOUT: Final = "2006-01-02"
@@ -37,7 +36,7 @@ def adapt_date(string: str) -> Timestamp:
     error = _layout_error(string, _DATE_LAYOUT, _DATE_PARTS)
     if error is None:
         try:
-            return read_timestamp(f"{string}T00:00:00Z")
+            return parse_timestamp(f"{string}T00:00:00Z")
         except ValueError:
             error = f"parsing time {quote(string)}: {_out_of_range(string)} out of range"
     raise EvaluationError(f"Invalid date formatted string {string}: {error}")
@@ -49,7 +48,7 @@ def adapt_date_time(string: str) -> Timestamp:
         return Timestamp(0)
     for candidate in (string, f"{string}Z"):
         try:
-            return read_timestamp(candidate)
+            return parse_timestamp(candidate)
         except ValueError:
             continue
     error = _layout_error(string, _LOCAL_LAYOUT, _LOCAL_PARTS)
@@ -70,7 +69,7 @@ def _layout_error(string: str, layout: str, parts: tuple[tuple[str, str], ...]) 
 
 
 def _out_of_range(string: str) -> str:
-    numbers = [int(number) for number in re.findall("[0-9]+", string)]
+    numbers = [int(number) for number in re.findall("[0-9]+", string)[:6]]
     bounds = (("month", 1, 12, 1), ("hour", 0, 23, 3), ("minute", 0, 59, 4), ("second", 0, 59, 5))
     for name, low, high, index in bounds:
         if index < len(numbers) and not low <= numbers[index] <= high:
@@ -81,7 +80,7 @@ def _out_of_range(string: str) -> str:
 def adapt_duration(string: str) -> Duration:
     """Convert a Go duration, or a string with amounts and units such as ``2 weeks``."""
     try:
-        return parse_duration(string)
+        return Duration(duration.parse(string))
     except ValueError:
         nanos = _loose_duration(string)
     if nanos is None:

@@ -7,8 +7,9 @@ from typing import Any
 
 from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.openapi.unstructured import Unstructured, underlying_json
-from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, MapValue, Value, find
+from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, Value, find
 from crdkit.meta.types import Json
 
 Adapter = Callable[[Any], Value]
@@ -34,22 +35,13 @@ class UnstructuredList(ListValue, Unstructured):
     def __iter__(self) -> Iterator[Value]:
         return map(self.adapt, self.raw)
 
-    def each(self) -> Iterator[Value]:
-        """The elements, with an error in the place of one that does not fit."""
-        adapt = self.adapt
-        for raw in self.raw:
-            try:
-                yield adapt(raw)
-            except EvaluationError as error:
-                yield error
-
-    def equals(self, other: Value) -> bool | None:
+    def equals(self, other: Value) -> bool:
         """Compare element by element. Unlike for CEL's own lists, a failed comparison is an error."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         return len(self.raw) == len(other) and all(map(equal, self, other))
 
-    def contains(self, element: Value) -> bool | None:
+    def contains(self, element: Value) -> bool:
         """Return whether an element is present. If it is not and a comparison failed, raise the first error."""
         first_error: EvaluationError | None = None
         for raw in self.raw:
@@ -68,39 +60,36 @@ class SetList(UnstructuredList):
 
     __slots__ = ()
 
-    def equals(self, other: Value) -> bool | None:
+    def equals(self, other: Value) -> bool:
         """Return whether the other list has the same length and only elements of this list."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
-        present = {_hash_key(underlying_json(value)) for value in self}
-        return all(_hash_key(underlying_json(value)) in present for value in other)
+        present = {_hash_key(value) for value in self}
+        return all(_hash_key(value) in present for value in other)
 
-    def plus(self, other: Value) -> Value | None:
+    def plus(self, other: Value) -> Value:
         """Return this list followed by the elements of the other that it lacks."""
-        if not isinstance(other, LISTS):
-            return None
         result = list(self)
-        seen = {_hash_key(underlying_json(value)) for value in result}
+        seen = {_hash_key(value) for value in result}
         for value in other:
-            if (key := _hash_key(underlying_json(value))) not in seen:
+            if (key := _hash_key(value)) not in seen:
                 seen.add(key)
                 result.append(value)
-        return PlainSet(result)
+        return SetList(result, lambda value: value)
 
 
 def _hash_key(value: Value) -> tuple[type, Value]:
-    return value.__class__, repr(value) if isinstance(value, list | dict | ListValue | MapValue) else value
-
-
-class PlainSet(SetList):
-    """A set of values."""
-
-    __slots__ = ()
-
-    def __init__(self, values: list[Value]) -> None:
-        super().__init__(values, lambda value: value)
+    """Return a hashable key that distinguishes values by type and content."""
+    value = underlying_json(value)
+    if isinstance(value, list):
+        reserve((len(value) + 1) * 16 * ELEMENT_BYTES)
+        return list, tuple(map(_hash_key, value))
+    if isinstance(value, dict):
+        reserve((len(value) + 1) * 16 * ELEMENT_BYTES)
+        return dict, tuple((name, _hash_key(item)) for name, item in value.items())
+    return value.__class__, value
 
 
 class MapList(UnstructuredList):
@@ -117,7 +106,7 @@ class MapList(UnstructuredList):
             return None
         return tuple(_hash_key(element.get(key)) for key in self.keys)
 
-    def equals(self, other: Value) -> bool | None:
+    def equals(self, other: Value) -> bool:
         """Compare the elements that have the same key, ignoring order."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
@@ -130,10 +119,8 @@ class MapList(UnstructuredList):
                 return False
         return True
 
-    def plus(self, other: Value) -> Value | None:
+    def plus(self, other: Value) -> Value:
         """Merge the lists: elements of the other replace those with the same key, and the rest are appended."""
-        if not isinstance(other, LISTS):
-            return None
         result = list(self)
         indexes = {self._key(raw): index for index, raw in enumerate(self.raw)}
         for value in other:

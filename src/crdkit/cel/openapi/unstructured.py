@@ -7,6 +7,7 @@ from typing_extensions import override
 from crdkit.cel.types import opaque
 from crdkit.cel.values import Opaque, Value
 from crdkit.meta.types import Json
+from crdkit.meta.values import deep_equal
 
 
 class Unstructured:
@@ -27,7 +28,7 @@ class PreservedUnknown(Opaque, Unstructured):
 
     @override
     def equals(self, other: Value) -> bool:
-        return same(self.raw, underlying_json(other))
+        return deep_equal(self.raw, underlying_json(other))
 
 
 def underlying_json(value: Value) -> Json:
@@ -35,14 +36,3 @@ def underlying_json(value: Value) -> Json:
     if isinstance(value, Unstructured):
         return value.raw
     return value
-
-
-def same(one: Json, other: Json) -> bool:
-    """Whether JSON is the same down to the kinds of its numbers."""
-    if one.__class__ is not other.__class__:
-        return False
-    if isinstance(one, dict) and isinstance(other, dict):
-        return one.keys() == other.keys() and all(same(value, other[key]) for key, value in one.items())
-    if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(map(same, one, other))
-    return bool(one == other)

@@ -1,117 +1,72 @@
-"""Makes nodes of what the parser reads, expands macros, and gathers what is wrong besides the syntax."""
+"""Creates syntax tree nodes for the parser, expands macros, and collects the errors that are not syntax errors."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
-from crdkit.cel.ast import Call, ErrorNode, Ident, IdGenerator, ListLiteral, Literal, Node
+from crdkit.cel.ast import Call, ErrorNode, Ident, IdGenerator, Literal, Node
 from crdkit.cel.macros import Macro, MacroError, NodeFactory
 from crdkit.cel.parser import literals
-from crdkit.cel.source import BEFORE_START, Issue
+from crdkit.cel.parser.tokens import RESERVED, Kind, Token
+from crdkit.cel.source import Issue
 from crdkit.cel.values import Value
 
-MAX_DEPTH: Final = 250
-_RESERVED: Final = frozenset(
-    {
-        "as", "break", "const", "continue", "else", "false", "for", "function", "if", "import", "in",
-        "let", "loop", "package", "namespace", "null", "return", "true", "var", "void", "while",
-    }
-)  # fmt: skip
-T = TypeVar("T")
 Macros = Mapping[tuple[str, int, bool], Macro]
 
-
-class TooDeep(Exception):
-    """The expression nests too deeply; ``str`` is the error's text."""
+_LITERAL_PARSERS: Final[dict[Kind, Callable[[str], Value]]] = {
+    Kind.INT: literals.parse_int,
+    Kind.UINT: literals.parse_uint,
+    Kind.FLOAT: literals.parse_double,
+    Kind.STRING: literals.parse_string,
+    Kind.BYTES: literals.parse_bytes,
+    Kind.TRUE: lambda _: True,
+    Kind.FALSE: lambda _: False,
+    Kind.NULL: lambda _: None,
+}
 
 
 class Builder:
-    """One expression's nodes in the making."""
+    """Creates the nodes of one expression."""
 
-    def __init__(self, macros: Macros) -> None:
-        self.ids = IdGenerator()
+    def __init__(self, macros: Macros, max_nodes: int) -> None:
+        self.ids = IdGenerator(max_nodes)
         self.issues: list[Issue] = []
         self._macros = macros
-        self._depths: dict[int, int] = {}
 
-    def refuse(self, offset: int, message: str) -> Node:
-        """Note an error; gives what stands in for the expression."""
+    def error(self, offset: int, message: str) -> Node:
+        """Record an error and return a placeholder for the invalid expression."""
         self.issues.append(Issue(offset, message))
-        return self.broken(offset)
+        return ErrorNode(0, offset)
 
-    def broken(self, offset: int = BEFORE_START) -> Node:
-        """What stands where there is no expression."""
-        return ErrorNode(self.ids.next(), offset)
-
-    def literal(self, offset: int, value: Value) -> Node:
-        """A constant."""
-        return Literal(self.ids.next(), offset, value)
-
-    def number(self, offset: int, read: Callable[[str, str], Value], text: str, sign: str) -> Node:
-        """An integer or double."""
+    def literal(self, offset: int, token: Token, sign: str) -> Node:
+        """Create a literal from a token and its sign, which is ``-`` or empty."""
         try:
-            return self.literal(offset, read(text, sign))
+            return Literal(self.ids.next(), offset, _LITERAL_PARSERS[token.kind](sign + token.text))
         except ValueError as error:
-            return self.refuse(offset, str(error))
+            return self.error(offset, str(error))
 
-    def unsigned(self, offset: int, text: str) -> Node:
-        """An unsigned integer."""
-        try:
-            return self.literal(offset, literals.unsigned(text))
-        except ValueError as error:
-            return self.refuse(offset, str(error))
-
-    def string(self, offset: int, text: str) -> Node:
-        """A string; a wrong one is noted and stands as it is written."""
-        try:
-            return self.literal(offset, literals.string(text))
-        except ValueError as error:
-            self.refuse(offset, str(error))
-            return self.literal(offset, text)
-
-    def byte_string(self, offset: int, text: str) -> Node:
-        """A bytes literal, likewise."""
-        try:
-            return self.literal(offset, literals.byte_string(text[1:]))
-        except ValueError as error:
-            self.refuse(offset, str(error))
-            return self.literal(offset, text.encode("utf-8", "surrogatepass"))
-
-    def reserved(self, name: str) -> bool:
-        """Whether a name may not be a variable or a global function."""
-        return name in _RESERVED
-
-    def ident(self, offset: int, name: str, *, start: int, dot: str) -> Node:
-        """A name; ``start`` is where its leading dot or else itself begins."""
-        if name in _RESERVED:
-            return self.refuse(start, f"reserved identifier: {name}")
-        return Ident(self.ids.next(), offset, dot + name)
-
-    def list_literal(self, offset: int, elements: list[Node], optional: frozenset[int]) -> Node:
-        """A list literal."""
-        return ListLiteral(self.ids.next(), offset, elements, optional)
+    def ident(self, start: int, dot: str, name: Token) -> Node:
+        """Create an identifier that begins at ``start``, with a leading ``dot`` that may be empty."""
+        if name.text in RESERVED:
+            return self.error(start, f"reserved identifier: {name.text}")
+        return Ident(self.ids.next(), name.offset, dot + name.text)
 
     def call(self, offset: int, function: str, target: Node | None, arguments: list[Node]) -> Node:
-        """A call, or what its macro makes of it."""
+        """Create a call, or its expansion if it matches a macro."""
         macro = self._macros.get((function, len(arguments), target is not None))
-        if macro is not None:
-            try:
-                expanded = macro.expand(NodeFactory(self.ids, offset), target or ErrorNode(0, offset), arguments)
-            except MacroError as error:
-                return self.refuse(error.node.offset, str(error))
-            if expanded is not None:
-                return expanded
-        return Call(self.ids.next(), offset, function, target, arguments)
+        if macro is None:
+            return Call(self.ids.next(), offset, function, target, arguments)
+        try:
+            return macro.expand(NodeFactory(self.ids, offset), target or ErrorNode(0, offset), arguments)
+        except MacroError as error:
+            return self.error(error.node.offset, str(error))
 
-    def balanced(self, function: str, terms: Sequence[Node], operators: Sequence[int]) -> Node:
-        """A chain of ``&&`` or ``||`` as a balanced tree; ``operators`` are the places of the operators."""
-        if not operators:
+    def balanced(self, function: str, terms: Sequence[Node], offsets: Sequence[int]) -> Node:
+        """Create a balanced tree for a chain of ``&&`` or ``||``, given the offsets of the operators."""
+        if not offsets:
             return terms[0]
-        return self._balance(function, terms, operators, 0, len(operators) - 1)
-
-    def _balance(self, function: str, terms: Sequence[Node], operators: Sequence[int], low: int, high: int) -> Node:
-        middle = (low + high + 1) // 2
-        left = terms[middle] if middle == low else self._balance(function, terms, operators, low, middle - 1)
-        right = terms[middle + 1] if middle == high else self._balance(function, terms, operators, middle + 1, high)
-        return Call(self.ids.next(), operators[middle], function, None, [left, right])
+        middle = len(offsets) // 2
+        left = self.balanced(function, terms[: middle + 1], offsets[:middle])
+        right = self.balanced(function, terms[middle + 1 :], offsets[middle + 1 :])
+        return Call(self.ids.next(), offsets[middle], function, None, [left, right])

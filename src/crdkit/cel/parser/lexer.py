@@ -6,16 +6,16 @@ import re
 from typing import Final
 
 from crdkit.cel.parser.tokens import SYMBOLS, Kind, Token
-from crdkit.cel.source import Issue
+from crdkit.cel.source import MAX_ERRORS, Issue
 from crdkit.meta.records import record
 
 _ESCAPE: Final = r"""\\(?:[abfnrtv"'\\?`]|[0-3][0-7][0-7]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})"""
 _STRING: Final = rf"""
     [rR](?:\"\"\"(?s:.*?)\"\"\"|'''(?s:.*?)'''|"[^"\n\r]*"|'[^'\n\r]*')
-  | \"\"\"(?:{_ESCAPE}|[^\\])*?\"\"\"
-  | '''(?:{_ESCAPE}|[^\\])*?'''
-  | "(?:{_ESCAPE}|[^\\"\n\r])*"
-  | '(?:{_ESCAPE}|[^\\'\n\r])*'
+  | \"\"\"(?:[^\\"]++|{_ESCAPE}|"(?!""))*+\"\"\"
+  | '''(?:[^\\']++|{_ESCAPE}|'(?!''))*+'''
+  | "(?:{_ESCAPE}|[^\\"\n\r]++)*+"
+  | '(?:{_ESCAPE}|[^\\'\n\r]++)*+'
 """
 _TOKEN: Final = re.compile(
     rf"""
@@ -24,9 +24,9 @@ _TOKEN: Final = re.compile(
   | (?P<string>{_STRING})
   | (?P<name>[A-Za-z_][A-Za-z0-9_]*)
   | (?P<escaped>`[A-Za-z0-9_./\x20-]+`)
-  | (?P<uint>(?:0x[0-9a-fA-F]+|[0-9]+)[uU])
-  | (?P<float>[0-9]+\.[0-9]+(?:[eE][+-]?[0-9]+)?|[0-9]+[eE][+-]?[0-9]+|\.[0-9]+(?:[eE][+-]?[0-9]+)?)
-  | (?P<int>0x[0-9a-fA-F]+|[0-9]+)
+  | (?P<uint>(?:0x[0-9a-fA-F]+|[0-9]++)[uU])
+  | (?P<float>[0-9]++\.[0-9]++(?:[eE][+-]?[0-9]++)?|[0-9]++[eE][+-]?[0-9]++|\.[0-9]++(?:[eE][+-]?[0-9]++)?)
+  | (?P<int>0x[0-9a-fA-F]+|[0-9]++)
   | (?P<symbol>[=!<>]=|&&|\|\||[<>\[\]{{}}().,\-!?:+*/%])
     """,
     re.VERBOSE,
@@ -40,8 +40,8 @@ _KINDS: Final = {
     "int": Kind.INT,
 }
 _PREFIX: Final = {
-    "'": re.compile(rf"'(?:{_ESCAPE}|[^\\'\n\r])*"),
-    '"': re.compile(rf'"(?:{_ESCAPE}|[^\\"\n\r])*'),
+    "'": re.compile(rf"'(?:{_ESCAPE}|[^\\'\n\r]++)*+"),
+    '"': re.compile(rf'"(?:{_ESCAPE}|[^\\"\n\r]++)*+'),
     "`": re.compile(r"`[A-Za-z0-9_./ -]*"),
 }
 _ESCAPE_PREFIX: Final = re.compile(r"\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0-9a-fA-F]{0,7}|[0-3][0-7]?)?")
@@ -76,7 +76,8 @@ def tokenize(text: str) -> TokenStream:
     unrecognized: list[tuple[int, int]] = []
     position, end = 0, len(text)
     match = _TOKEN.match
-    while position < end:
+    # An unterminated string is scanned to the end of the source, so the number of errors must be bounded.
+    while position < end and len(unrecognized) <= MAX_ERRORS:
         found = match(text, position)
         if found is None:
             error_end = _error_end(text, position)

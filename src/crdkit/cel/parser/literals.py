@@ -6,7 +6,8 @@ import math
 import re
 from typing import Final
 
-from crdkit.cel.values import Uint
+from crdkit.cel.values import MAX_INT, MAX_UINT, MIN_INT, Uint
+from crdkit.gocompat.numeric import parse_decimal
 
 _SIMPLE_ESCAPES: Final = {
     "a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v",
@@ -14,30 +15,25 @@ _SIMPLE_ESCAPES: Final = {
 }  # fmt: skip
 _ESCAPE: Final = re.compile(r"\\(?:([xXuU])([0-9a-fA-F]+)|([0-3][0-7][0-7])|(.))", re.DOTALL)
 _DIGITS: Final = {"x": 2, "X": 2, "u": 4, "U": 8}
-_MAX_INT: Final = 2**63 - 1
-_MAX_UINT: Final = 2**64 - 1
 
 
-def parse_int(text: str, sign: str) -> int:
+def parse_int(text: str) -> int:
     """Parse an int literal, which may start with a minus sign."""
-    value = int(text, 16 if text.startswith("0x") else 10)
-    value = -value if sign else value
-    if not -_MAX_INT - 1 <= value <= _MAX_INT:
+    if not MIN_INT <= (value := _parse_integer(text)) <= MAX_INT:
         raise ValueError("invalid int literal")
     return value
 
 
 def parse_uint(text: str) -> Uint:
     """Parse a uint literal, including its ``u`` suffix."""
-    value = int(text[:-1], 16 if text.startswith("0x") else 10)
-    if value > _MAX_UINT:
+    if (value := _parse_integer(text[:-1])) > MAX_UINT:
         raise ValueError("invalid uint literal")
     return Uint(value)
 
 
-def parse_double(text: str, sign: str) -> float:
+def parse_double(text: str) -> float:
     """Parse a double literal, which may start with a minus sign."""
-    value = float(sign + text)
+    value = float(text)
     if math.isinf(value):
         raise ValueError("invalid double literal")
     return value
@@ -53,7 +49,7 @@ def parse_string(text: str) -> str:
 
 def parse_bytes(text: str) -> bytes:
     """Parse a quoted bytes literal, including its ``b`` prefix."""
-    body, raw = _unquote(text)
+    body, raw = _unquote(text[1:])
     if raw or "\\" not in body:
         return body.encode("utf-8", "surrogatepass")
     parts: list[bytes] = []
@@ -98,3 +94,7 @@ def _unescape_byte(match: re.Match[str]) -> bytes:
     if kind in "uU":
         raise ValueError("unable to unescape string")
     return bytes((int(digits[:2], 16),))
+
+
+def _parse_integer(text: str) -> int:
+    return int(text, 16) if "x" in text else parse_decimal(text)

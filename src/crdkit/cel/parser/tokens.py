@@ -91,17 +91,13 @@ NAMES: Final = {
     Kind.ESCAPED: "ESC_IDENTIFIER",
 }
 
-RELATIONS: Final = {
-    Kind.EQUALS: "_==_",
-    Kind.NOT_EQUALS: "_!=_",
-    Kind.IN: "@in",
-    Kind.LESS: "_<_",
-    Kind.LESS_EQUALS: "_<=_",
-    Kind.GREATER_EQUALS: "_>=_",
-    Kind.GREATER: "_>_",
-}
-SUMS: Final = {Kind.PLUS: "_+_", Kind.MINUS: "_-_"}
-PRODUCTS: Final = {Kind.STAR: "_*_", Kind.SLASH: "_/_", Kind.PERCENT: "_%_"}
+RESERVED: Final = frozenset(
+    {
+        "as", "break", "const", "continue", "else", "false", "for", "function", "if", "import", "in",
+        "let", "loop", "package", "namespace", "null", "return", "true", "var", "void", "while",
+    }
+)  # fmt: skip
+"""Words that cannot name a variable or a global function."""
 
 PRIMARY: Final = frozenset(
     {

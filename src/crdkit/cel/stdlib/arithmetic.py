@@ -6,24 +6,34 @@ import math
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.cel.costs import Cost, by_sizes, saturating_add, string_cost
+from crdkit.cel.costs import CallSite, Cost, Interval, by_sizes, saturating_add, string_cost
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.growing import MutableList
-from crdkit.cel.time_values import MAX_SECONDS, MIN_SECONDS, NANOS
+from crdkit.cel.limits import ELEMENT_BYTES, reserve
+from crdkit.cel.time_values import checked_timestamp
 from crdkit.cel.types import BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, Type, list_of, parameter
-from crdkit.cel.values import LISTS, ConcatList, Duration, ListValue, Timestamp, Uint, Value, unknown_operator
+from crdkit.cel.values import (
+    LISTS,
+    MAX_INT,
+    MAX_UINT,
+    MIN_INT,
+    ConcatList,
+    Duration,
+    ListValue,
+    MutableList,
+    Timestamp,
+    Uint,
+    Value,
+    unknown_operator,
+)
 
 LIBRARY: Final = Library("arithmetic")
 
-MIN_INT: Final = -(2**63)
-MAX_INT: Final = 2**63 - 1
-MAX_UINT: Final = 2**64 - 1
 _LIST_OF_A: Final = list_of(parameter("A"))
 
 
-def _overload(id: str, left: Type, right: Type, result: Type, inline: str | None = None) -> Overload:
-    return Overload(id, (left, right), result, member=False, inline=inline, checked=result is INT)
+def _overload(left: Type, right: Type, result: Type, inline: str | None = None) -> Overload:
+    return Overload((left, right), result, inline=inline)
 
 
 def checked_int(value: int) -> int:
@@ -40,11 +50,8 @@ def checked_uint(value: int) -> Uint:
     raise EvaluationError("unsigned integer overflow")
 
 
-def checked_timestamp(nanos: int, offset: int) -> Timestamp:
-    """The timestamp, if there is one."""
-    if MIN_SECONDS <= nanos // NANOS <= MAX_SECONDS:
-        return Timestamp(nanos, offset)
-    raise EvaluationError("timestamp overflow")
+def _combined_size(site: CallSite) -> Interval:
+    return site[0].size.plus(site[1].size)
 
 
 _CONCATENATION: Final[Cost] = by_sizes(
@@ -54,36 +61,15 @@ _CONCATENATION: Final[Cost] = by_sizes(
 
 @LIBRARY.operator(
     "_+_",
-    Overload(
-        "add_bytes",
-        (BYTES, BYTES),
-        BYTES,
-        member=False,
-        cost=_CONCATENATION,
-        size=lambda site: site[0].size.plus(site[1].size),
-    ),
-    _overload("add_double", DOUBLE, DOUBLE, DOUBLE),
-    _overload("add_duration_duration", DURATION, DURATION, DURATION),
-    _overload("add_duration_timestamp", DURATION, TIMESTAMP, TIMESTAMP),
-    _overload("add_timestamp_duration", TIMESTAMP, DURATION, TIMESTAMP),
-    _overload("add_int64", INT, INT, INT, "{0} + {1}"),
-    Overload(
-        "add_list",
-        (_LIST_OF_A, _LIST_OF_A),
-        _LIST_OF_A,
-        member=False,
-        size=lambda site: site[0].size.plus(site[1].size),
-    ),
-    Overload(
-        "add_string",
-        (STRING, STRING),
-        STRING,
-        member=False,
-        cost=_CONCATENATION,
-        size=lambda site: site[0].size.plus(site[1].size),
-        inline="{0} + {1}",
-    ),
-    _overload("add_uint64", UINT, UINT, UINT),
+    Overload((BYTES, BYTES), BYTES, cost=_CONCATENATION, size=_combined_size),
+    _overload(DOUBLE, DOUBLE, DOUBLE),
+    _overload(DURATION, DURATION, DURATION),
+    _overload(DURATION, TIMESTAMP, TIMESTAMP),
+    _overload(TIMESTAMP, DURATION, TIMESTAMP),
+    _overload(INT, INT, INT, "{0} + {1}"),
+    Overload((_LIST_OF_A, _LIST_OF_A), _LIST_OF_A, size=_combined_size),
+    Overload((STRING, STRING), STRING, cost=_CONCATENATION, size=_combined_size, inline="{0} + {1}"),
+    _overload(UINT, UINT, UINT),
 )
 def add(left: Value, right: Value) -> Value:
     """Add two numbers or times, or concatenate two strings, bytes or lists."""
@@ -95,6 +81,8 @@ def add(left: Value, right: Value) -> Value:
     if kind is str or kind is float or kind is bytes:
         if right.__class__ is not kind:
             raise no_such_overload()
+        if kind is not float:
+            reserve(len(left) + len(right))
         return left + right
     if isinstance(left, LISTS):
         return _add_lists(left, right)
@@ -107,13 +95,16 @@ def _add_lists(left: Value, right: Value) -> Value:
     if not isinstance(right, LISTS):
         raise no_such_overload()
     if left.__class__ is MutableList:
-        left.extend(right)
+        reserve(len(right) * ELEMENT_BYTES)
+        left += list(right)
         return left
-    if isinstance(left, ListValue) and len(right) and (own := left.plus(right)) is not None:
-        return own
-    if not len(left):
-        return right
-    return left if not len(right) else ConcatList([*left, *right])
+    if not len(right):
+        return left if len(left) else right
+    # A lazy list also allocates an object for each element that it converts.
+    reserve(sum(len(part) * (1 if isinstance(part, list) else 4) for part in (left, right)) * ELEMENT_BYTES)
+    if isinstance(left, ListValue):
+        return left.plus(right)
+    return ConcatList([*left, *right]) if left else right
 
 
 def _add_times(left: Value, right: Value) -> Value:
@@ -129,12 +120,12 @@ def _add_times(left: Value, right: Value) -> Value:
 
 @LIBRARY.operator(
     "_-_",
-    _overload("subtract_double", DOUBLE, DOUBLE, DOUBLE),
-    _overload("subtract_duration_duration", DURATION, DURATION, DURATION),
-    _overload("subtract_int64", INT, INT, INT, "{0} - {1}"),
-    _overload("subtract_timestamp_duration", TIMESTAMP, DURATION, TIMESTAMP),
-    _overload("subtract_timestamp_timestamp", TIMESTAMP, TIMESTAMP, DURATION),
-    _overload("subtract_uint64", UINT, UINT, UINT),
+    _overload(DOUBLE, DOUBLE, DOUBLE),
+    _overload(DURATION, DURATION, DURATION),
+    _overload(INT, INT, INT, "{0} - {1}"),
+    _overload(TIMESTAMP, DURATION, TIMESTAMP),
+    _overload(TIMESTAMP, TIMESTAMP, DURATION),
+    _overload(UINT, UINT, UINT),
 )
 def subtract(left: Value, right: Value) -> Value:
     """Subtract two numbers or times."""
@@ -165,10 +156,7 @@ def _integer_operation(function: str, operation: Callable[[int, int], int], left
 
 
 @LIBRARY.operator(
-    "_*_",
-    _overload("multiply_double", DOUBLE, DOUBLE, DOUBLE),
-    _overload("multiply_int64", INT, INT, INT, "{0} * {1}"),
-    _overload("multiply_uint64", UINT, UINT, UINT),
+    "_*_", _overload(DOUBLE, DOUBLE, DOUBLE), _overload(INT, INT, INT, "{0} * {1}"), _overload(UINT, UINT, UINT)
 )
 def multiply(left: Value, right: Value) -> Value:
     """Multiply two numbers."""
@@ -177,12 +165,7 @@ def multiply(left: Value, right: Value) -> Value:
     return _integer_operation("_*_", lambda first, second: first * second, left, right)
 
 
-@LIBRARY.operator(
-    "_/_",
-    _overload("divide_double", DOUBLE, DOUBLE, DOUBLE),
-    _overload("divide_int64", INT, INT, INT),
-    _overload("divide_uint64", UINT, UINT, UINT),
-)
+@LIBRARY.operator("_/_", _overload(DOUBLE, DOUBLE, DOUBLE), _overload(INT, INT, INT), _overload(UINT, UINT, UINT))
 def divide(left: Value, right: Value) -> Value:
     """Divide two numbers; integer division truncates toward zero."""
     if left.__class__ is float and right.__class__ is float:
@@ -205,11 +188,7 @@ def _quotient(left: int, right: int) -> int:
     return quotient if (left < 0) is (right < 0) else -quotient
 
 
-@LIBRARY.operator(
-    "_%_",
-    _overload("modulo_int64", INT, INT, INT),
-    _overload("modulo_uint64", UINT, UINT, UINT),
-)
+@LIBRARY.operator("_%_", _overload(INT, INT, INT), _overload(UINT, UINT, UINT))
 def modulo(left: Value, right: Value) -> Value:
     """Return the remainder, which has the sign of the dividend."""
     if left.__class__ is float:
@@ -221,16 +200,12 @@ def _remainder(left: int, right: int) -> int:
     if not right:
         raise EvaluationError("modulus by zero")
     if left == MIN_INT and right == -1:
-        return MAX_INT + 1
+        raise EvaluationError("integer overflow")
     remainder = abs(left) % abs(right)
     return -remainder if left < 0 else remainder
 
 
-@LIBRARY.operator(
-    "-_",
-    Overload("negate_double", (DOUBLE,), DOUBLE, member=False),
-    Overload("negate_int64", (INT,), INT, member=False),
-)
+@LIBRARY.operator("-_", Overload((DOUBLE,), DOUBLE), Overload((INT,), INT))
 def negate(value: Value) -> Value:
     """Negate a number or duration."""
     kind = value.__class__

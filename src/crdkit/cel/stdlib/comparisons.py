@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import permutations
 from typing import Final
 
-from crdkit.cel.comparison import compare, equal
+from crdkit.cel.comparison import COMPARABLE, compare, equal, equal_or_false
 from crdkit.cel.costs import CONSTANT, CallSite, Cost, Interval, string_cost
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.types import BOOL, BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, Type, parameter
-from crdkit.cel.values import Duration, Timestamp, Uint, Value, size_of
+from crdkit.cel.types import BOOL, BYTES, DOUBLE, INT, PRIMITIVES, STRING, UINT, Type, parameter
+from crdkit.cel.values import Value, size_of
 
 LIBRARY: Final = Library("comparisons")
 _A: Final = parameter("A")
-_ORDERED: Final = frozenset({bool, int, Uint, float, str, bytes, Timestamp, Duration})
 
 
 def _estimate(site: CallSite) -> Interval:
@@ -29,51 +29,32 @@ def _actual(arguments: Sequence[Value], _result: Value) -> int:
 _BY_SIZE: Final = Cost(_estimate, _actual, dynamic=False, inline="STRING_COSTS[min({0}, {1})]")
 
 
-@LIBRARY.operator("_==_", Overload("equals", (_A, _A), BOOL, member=False, cost=_BY_SIZE, inline="{0} == {1}"))
-def equals(left: Value, right: Value) -> bool:
-    """Return whether two values are equal."""
-    return equal(left, right)
+LIBRARY.operator("_==_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} == {1}"))(equal)
 
 
-@LIBRARY.operator("_!=_", Overload("not_equals", (_A, _A), BOOL, member=False, cost=_BY_SIZE, inline="{0} != {1}"))
+@LIBRARY.operator("_!=_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} != {1}"))
 def not_equals(left: Value, right: Value) -> bool:
     """Return whether two values differ; values that cannot be compared do."""
-    try:
-        return not equal(left, right)
-    except EvaluationError:
-        return True
+    return not equal_or_false(left, right)
 
 
-def _ordering_overloads(name: str, symbol: str) -> list[Overload]:
-    """Return the overloads of an ordering operator: for each ordered type, and for mixed numeric types."""
-    ordered = {"bool": BOOL, "int64": INT, "uint64": UINT, "double": DOUBLE, "string": STRING, "bytes": BYTES,
-            "timestamp": TIMESTAMP, "duration": DURATION}  # fmt: skip
-    numbers = {"int64": INT, "uint64": UINT, "double": DOUBLE}
-    overloads = [_ordering_overload(f"{name}_{id}", type_, type_, symbol) for id, type_ in ordered.items()]
-    overloads += [
-        _ordering_overload(f"{name}_{id}_{right_id}", type_, right, symbol)
-        for id, type_ in numbers.items()
-        for right_id, right in numbers.items()
-        if id != right_id
-    ]
-    return overloads
-
-
-def _ordering_overload(id: str, left: Type, right: Type, symbol: str) -> Overload:
+def _ordering_overload(left: Type, right: Type, symbol: str) -> Overload:
     cost = _BY_SIZE if left in (STRING, BYTES) else CONSTANT
     inline = f"{{0}} {symbol} {{1}}" if left is right and left in (INT, STRING) else None
-    return Overload(id, (left, right), BOOL, member=False, cost=cost, inline=inline)
+    return Overload((left, right), BOOL, cost=cost, inline=inline)
 
 
-def _declare_ordering(function: str, name: str, predicate: Callable[[int], bool]) -> None:
-    @LIBRARY.operator(function, *_ordering_overloads(name, function.strip("_")))
+def _declare_ordering(function: str, predicate: Callable[[int], bool]) -> None:
+    pairs = [*((type_, type_) for type_ in PRIMITIVES.values()), *permutations((INT, UINT, DOUBLE), 2)]
+
+    @LIBRARY.operator(function, *(_ordering_overload(left, right, function.strip("_")) for left, right in pairs))
     def ordered(left: Value, right: Value) -> bool:
-        if left.__class__ not in _ORDERED:
+        if left.__class__ not in COMPARABLE:
             raise EvaluationError(f"no such overload: {function}")
         return predicate(compare(left, right))
 
 
-_declare_ordering("_<_", "less", lambda order: order < 0)
-_declare_ordering("_<=_", "less_equals", lambda order: order <= 0)
-_declare_ordering("_>_", "greater", lambda order: order > 0)
-_declare_ordering("_>=_", "greater_equals", lambda order: order >= 0)
+_declare_ordering("_<_", lambda order: order < 0)
+_declare_ordering("_<=_", lambda order: order <= 0)
+_declare_ordering("_>_", lambda order: order > 0)
+_declare_ordering("_>=_", lambda order: order >= 0)

@@ -9,7 +9,8 @@ from typing import Final
 from crdkit.cel.costs import MAX_COST, CallSite, Interval, traversal
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.arithmetic import MAX_INT, MIN_INT, checked_int, checked_uint
+from crdkit.cel.limits import reserve
+from crdkit.cel.stdlib.arithmetic import checked_int, checked_uint
 from crdkit.cel.time_values import NANOS, format_seconds, format_timestamp
 from crdkit.cel.types import (
     BOOL,
@@ -18,6 +19,7 @@ from crdkit.cel.types import (
     DURATION,
     DYN,
     INT,
+    PRIMITIVES,
     STRING,
     TIMESTAMP,
     UINT,
@@ -25,22 +27,25 @@ from crdkit.cel.types import (
     parameter,
     type_of_type,
 )
-from crdkit.cel.values import Duration, Timestamp, Uint, Value, type_of
+from crdkit.cel.values import MAX_INT, MIN_INT, Uint, Value, type_of
 from crdkit.gocompat import numeric
 from crdkit.gocompat.fmt import format_float
 
 LIBRARY: Final = Library("conversions")
-LIBRARY.fold_constants("int", "uint", "double", "string", "bytes", "bool", "type", "dyn", "timestamp", "duration")
+for _name in (*PRIMITIVES, "type", "dyn"):
+    LIBRARY.declare(_name).foldable = True
+for _name, _type in PRIMITIVES.items():
+    LIBRARY.function(_name, (_type,), _type)(lambda value: value)
 
 _A: Final = parameter("A")
 _TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
 _FALSE: Final = frozenset({"0", "f", "F", "false", "FALSE", "False"})
-_INT: Final = re.compile(r"[+-]?[0-9]+\Z")
-_UINT: Final = re.compile(r"[0-9]+\Z")
-_DECIMAL: Final = re.compile(r"[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?\Z")
-_HEX: Final = re.compile(r"[+-]?0[xX](?:[0-9a-fA-F]+\.?[0-9a-fA-F]*|\.[0-9a-fA-F]+)[pP][+-]?[0-9]+\Z")
+_INT: Final = re.compile(r"\A[+-]?[0-9]++\Z")
+_UINT: Final = re.compile(r"\A[0-9]++\Z")
+_DECIMAL: Final = re.compile(r"\A[+-]?(?:[0-9]++\.?[0-9]*+|\.[0-9]++)(?:[eE][+-]?[0-9]++)?\Z")
+_HEX: Final = re.compile(r"\A[+-]?0[xX](?:[0-9a-fA-F]++\.?[0-9a-fA-F]*+|\.[0-9a-fA-F]++)[pP][+-]?[0-9]++\Z")
 _MISPLACED_UNDERSCORE: Final = re.compile(r"(?<![0-9a-fA-FxX])_|_(?![0-9a-fA-F])")
-_SPECIAL: Final = re.compile(r"(?:[+-]?(?:inf|infinity)|nan)\Z", re.IGNORECASE)
+_SPECIAL: Final = re.compile(r"(?:[+-]?(?:inf|infinity)|nan)\Z", re.IGNORECASE | re.ASCII)
 
 
 def conversion_error(value: Value, to: Type) -> EvaluationError:
@@ -48,21 +53,7 @@ def conversion_error(value: Value, to: Type) -> EvaluationError:
     return EvaluationError(f"type conversion error from '{type_of(value).name}' to '{to.name}'")
 
 
-def _identity(name: str, id: str, type_: Type) -> None:
-    @LIBRARY.function(name, (type_,), type_, id=id)
-    def identity(value: Value) -> Value:
-        return value
-
-
-_identity("bool", "bool_to_bool", BOOL)
-_identity("bytes", "bytes_to_bytes", BYTES)
-_identity("double", "double_to_double", DOUBLE)
-_identity("int", "int64_to_int64", INT)
-_identity("string", "string_to_string", STRING)
-_identity("uint", "uint64_to_uint64", UINT)
-
-
-@LIBRARY.function("bool", (STRING,), BOOL, id="string_to_bool")
+@LIBRARY.function("bool", (STRING,), BOOL)
 def string_to_bool(string: str) -> bool:
     """Parse the spellings that Go's strconv.ParseBool accepts."""
     if string in _TRUE:
@@ -82,20 +73,14 @@ def _decoded_size(site: CallSite) -> Interval:
     return Interval(low // 4, high)
 
 
-@LIBRARY.function("bytes", (STRING,), BYTES, id="string_to_bytes", cost=traversal(0, dynamic=False), size=_encoded_size)
+@LIBRARY.function("bytes", (STRING,), BYTES, cost=traversal(0, dynamic=False), size=_encoded_size)
 def string_to_bytes(string: str) -> bytes:
     """Encode a string as UTF-8."""
+    reserve(len(string))
     return string.encode("utf-8", "surrogatepass")
 
 
-@LIBRARY.function("double", (INT,), DOUBLE, id="int64_to_double")
-@LIBRARY.function("double", (UINT,), DOUBLE, id="uint64_to_double")
-def double_of_integer(value: int) -> float:
-    """The nearest double."""
-    return float(value)
-
-
-@LIBRARY.function("double", (STRING,), DOUBLE, id="string_to_double")
+@LIBRARY.function("double", (STRING,), DOUBLE)
 def string_to_double(string: str) -> float:
     """Parse a number as Go's strconv.ParseFloat does."""
     value = _parse_double(string)
@@ -117,7 +102,7 @@ def _parse_double(string: str) -> float | None:
     return None if math.isinf(value) else value
 
 
-@LIBRARY.function("int", (DOUBLE,), INT, id="double_to_int64")
+@LIBRARY.function("int", (DOUBLE,), INT)
 def double_to_int(value: float) -> int:
     """Truncate toward zero. As in cel-go, the minimum int itself counts as an overflow."""
     if not float(MIN_INT) < value < float(MAX_INT):
@@ -125,13 +110,7 @@ def double_to_int(value: float) -> int:
     return int(value)
 
 
-@LIBRARY.function("int", (DURATION,), INT, id="duration_to_int64")
-def int_of_duration(value: Duration) -> int:
-    """Its nanoseconds."""
-    return value.nanos
-
-
-@LIBRARY.function("int", (STRING,), INT, id="string_to_int64")
+@LIBRARY.function("int", (STRING,), INT)
 def string_to_int(string: str) -> int:
     """Parse decimal digits with an optional sign."""
     if _INT.match(string) and MIN_INT <= (value := numeric.parse_decimal(string)) <= MAX_INT:
@@ -139,19 +118,7 @@ def string_to_int(string: str) -> int:
     raise conversion_error(string, INT)
 
 
-@LIBRARY.function("int", (TIMESTAMP,), INT, id="timestamp_to_int64")
-def int_of_timestamp(value: Timestamp) -> int:
-    """Whole seconds since 1970."""
-    return value.nanos // NANOS
-
-
-@LIBRARY.function("int", (UINT,), INT, id="uint64_to_int64")
-def int_of_uint(value: Uint) -> int:
-    """The same number."""
-    return checked_int(int(value))
-
-
-@LIBRARY.function("uint", (DOUBLE,), UINT, id="double_to_uint64")
+@LIBRARY.function("uint", (DOUBLE,), UINT)
 def double_to_uint(value: float) -> Uint:
     """Truncate a double toward zero."""
     if not 0 <= value < 2.0**64:
@@ -159,13 +126,7 @@ def double_to_uint(value: float) -> Uint:
     return Uint(value)
 
 
-@LIBRARY.function("uint", (INT,), UINT, id="int64_to_uint64")
-def uint_of_int(value: int) -> Uint:
-    """The same number."""
-    return checked_uint(value)
-
-
-@LIBRARY.function("uint", (STRING,), UINT, id="string_to_uint64")
+@LIBRARY.function("uint", (STRING,), UINT)
 def string_to_uint(string: str) -> Uint:
     """Parse decimal digits without a sign."""
     if _UINT.match(string) and (value := numeric.parse_decimal(string)) < 2**64:
@@ -173,55 +134,32 @@ def string_to_uint(string: str) -> Uint:
     raise conversion_error(string, UINT)
 
 
-@LIBRARY.function("string", (BOOL,), STRING, id="bool_to_string")
-def string_of_bool(value: bool) -> str:
-    """``true`` or ``false``."""
-    return "true" if value else "false"
-
-
-@LIBRARY.function(
-    "string", (BYTES,), STRING, id="bytes_to_string", cost=traversal(0, dynamic=False), size=_decoded_size
-)
+@LIBRARY.function("string", (BYTES,), STRING, cost=traversal(0, dynamic=False), size=_decoded_size)
 def bytes_to_string(value: bytes) -> str:
     """Decode bytes as UTF-8."""
+    reserve(len(value))
     try:
         return value.decode()
     except UnicodeDecodeError as error:
         raise EvaluationError("invalid UTF-8 in bytes, cannot convert to string") from error
 
 
-@LIBRARY.function("string", (DOUBLE,), STRING, id="double_to_string")
+@LIBRARY.function("string", (DOUBLE,), STRING)
 def double_to_string(value: float) -> str:
     """Format a double as Go's ``%g`` does."""
     return format_float(value, high=6)
 
 
-@LIBRARY.function("string", (DURATION,), STRING, id="duration_to_string")
-def string_of_duration(value: Duration) -> str:
-    """Its seconds."""
-    return format_seconds(value)
-
-
-@LIBRARY.function("string", (INT,), STRING, id="int64_to_string")
-@LIBRARY.function("string", (UINT,), STRING, id="uint64_to_string")
-def string_of_integer(value: int) -> str:
-    """Its digits."""
-    return str(int(value))
-
-
-@LIBRARY.function("string", (TIMESTAMP,), STRING, id="timestamp_to_string")
-def string_of_timestamp(value: Timestamp) -> str:
-    """RFC 3339."""
-    return format_timestamp(value)
-
-
-@LIBRARY.operator("type", Overload("type", (_A,), type_of_type(_A), member=False))
-def type_of_value(value: Value) -> Type:
-    """The type of a value, without parameters."""
-    return type_of(value)
-
-
-@LIBRARY.operator("dyn", Overload("to_dyn", (_A,), DYN, member=False))
-def dyn(value: Value) -> Value:
-    """The same value, of a type that the checker knows nothing about."""
-    return value
+LIBRARY.function("double", (INT,), DOUBLE)(float)
+LIBRARY.function("double", (UINT,), DOUBLE)(float)
+LIBRARY.function("int", (DURATION,), INT)(lambda duration: duration.nanos)
+LIBRARY.function("int", (TIMESTAMP,), INT)(lambda timestamp: timestamp.nanos // NANOS)
+LIBRARY.function("int", (UINT,), INT)(lambda value: checked_int(int(value)))
+LIBRARY.function("uint", (INT,), UINT)(checked_uint)
+LIBRARY.function("string", (BOOL,), STRING)(lambda value: "true" if value else "false")
+LIBRARY.function("string", (DURATION,), STRING)(format_seconds)
+LIBRARY.function("string", (INT,), STRING)(str)
+LIBRARY.function("string", (UINT,), STRING)(str)
+LIBRARY.function("string", (TIMESTAMP,), STRING)(format_timestamp)
+LIBRARY.operator("type", Overload((_A,), type_of_type(_A)))(type_of)
+LIBRARY.operator("dyn", Overload((_A,), DYN))(lambda value: value)

@@ -7,7 +7,8 @@ from typing import Final
 from crdkit.cel import macros
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.interpreter import special_forms
+from crdkit.cel.indexing import describe_value
+from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.time_values import MIN_SECONDS, NANOS
 from crdkit.cel.types import BOOL, DYN, INT, OPTIONAL, STRING, list_of, map_of, optional_of, parameter
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
@@ -24,19 +25,12 @@ _MAP: Final = map_of(_K, _V)
 _OPTIONALS: Final = list_of(_OPTIONAL)
 
 
-@LIBRARY.function("optional.of", (_V,), _OPTIONAL, id="optional_of")
-def of(value: Value) -> Optional:
-    """An optional that has the value."""
-    return Optional(value)
+LIBRARY.function("optional.of", (_V,), _OPTIONAL)(Optional)
+LIBRARY.function("optional.none", (), _OPTIONAL)(lambda: NONE)
+LIBRARY.member("hasValue", (_OPTIONAL,), BOOL)(lambda optional: optional is not NONE)
 
 
-@LIBRARY.function("optional.none", (), _OPTIONAL, id="optional_none")
-def none() -> Optional:
-    """The optional that has none."""
-    return NONE
-
-
-@LIBRARY.function("optional.ofNonZeroValue", (_V,), _OPTIONAL, id="optional_ofNonZeroValue")
+@LIBRARY.function("optional.ofNonZeroValue", (_V,), _OPTIONAL)
 def of_non_zero(value: Value) -> Optional:
     """Return an optional of the value, or the empty optional for a zero value such as null, 0 or ``''``."""
     return NONE if _is_zero(value) else Optional(value)
@@ -54,7 +48,7 @@ def _is_zero(value: Value) -> bool:
     return value is NONE
 
 
-@LIBRARY.member("value", (_OPTIONAL,), _V, id="optional_value")
+@LIBRARY.member("value", (_OPTIONAL,), _V)
 def value_of(optional: Optional) -> Value:
     """Return the value of an optional, which must not be empty."""
     if optional is NONE:
@@ -62,52 +56,41 @@ def value_of(optional: Optional) -> Value:
     return optional.held()
 
 
-@LIBRARY.member("hasValue", (_OPTIONAL,), BOOL, id="optional_hasValue")
-def has_value(optional: Optional) -> bool:
-    """Whether it is there."""
-    return optional is not NONE
+LIBRARY.declare("or", Overload((_OPTIONAL, _OPTIONAL), _OPTIONAL, member=True))
+LIBRARY.declare("orValue", Overload((_OPTIONAL, _V), _V, member=True))
 
-
-LIBRARY.named("or").overloads.append(Overload("optional_or_optional", (_OPTIONAL, _OPTIONAL), _OPTIONAL, member=True))
-LIBRARY.named("orValue").overloads.append(Overload("optional_orValue_value", (_OPTIONAL, _V), _V, member=True))
-LIBRARY.form("or")(special_forms.or_optional)
-LIBRARY.form("orValue")(special_forms.or_value)
-
-LIBRARY.named("_?._").overloads.append(Overload("select_optional_field", (DYN, STRING), _OPTIONAL, member=False))
-LIBRARY.named("_[?_]").overloads += (
-    Overload("list_optindex_optional_int", (_LIST, INT), _OPTIONAL, member=False),
-    Overload("optional_list_optindex_optional_int", (optional_of(_LIST), INT), _OPTIONAL, member=False),
-    Overload("map_optindex_optional_value", (_MAP, _K), _OPTIONAL, member=False),
-    Overload("optional_map_optindex_optional_value", (optional_of(_MAP), _K), _OPTIONAL, member=False),
+LIBRARY.declare("_?._", Overload((DYN, STRING), _OPTIONAL))
+LIBRARY.declare(
+    "_[?_]",
+    Overload((_LIST, INT), _OPTIONAL),
+    Overload((optional_of(_LIST), INT), _OPTIONAL),
+    Overload((_MAP, _K), _OPTIONAL),
+    Overload((optional_of(_MAP), _K), _OPTIONAL),
 )
-LIBRARY.named("_[_]").overloads += (
-    Overload("optional_list_index_int", (optional_of(_LIST), INT), _OPTIONAL, member=False),
-    Overload("optional_map_index_value", (optional_of(_MAP), _K), _OPTIONAL, member=False),
-)
-LIBRARY.form("_?._")(special_forms.optional_index)
-LIBRARY.form("_[?_]")(special_forms.optional_index)
+LIBRARY.declare("_[_]", Overload((optional_of(_LIST), INT), _OPTIONAL), Overload((optional_of(_MAP), _K), _OPTIONAL))
 
 
-@LIBRARY.member("last", (_LIST,), _OPTIONAL, id="list_last")
+@LIBRARY.member("last", (_LIST,), _OPTIONAL)
 def last(values: Value) -> Optional:
     """Return the last element of a list as an optional."""
     return Optional(values[len(values) - 1]) if len(values) else NONE
 
 
-@LIBRARY.member("first", (_LIST,), _OPTIONAL, id="list_first")
+@LIBRARY.member("first", (_LIST,), _OPTIONAL)
 def first(values: Value) -> Optional:
     """Return the first element of a list as an optional."""
     return Optional(values[0]) if len(values) else NONE
 
 
-@LIBRARY.function("optional.unwrap", (_OPTIONALS,), _LIST, id="optional_unwrap")
-@LIBRARY.member("unwrapOpt", (_OPTIONALS,), _LIST, id="optional_unwrapOpt")
+@LIBRARY.function("optional.unwrap", (_OPTIONALS,), _LIST)
+@LIBRARY.member("unwrapOpt", (_OPTIONALS,), _LIST)
 def unwrap(optionals: Value) -> list[Value]:
     """Return the values of the non-empty optionals in a list."""
+    reserve(len(optionals) * ELEMENT_BYTES)
     values = []
     for optional in optionals:
         if optional.__class__ is not Optional:
-            raise EvaluationError(f"value {optional} is not optional")
+            raise EvaluationError(f"value {describe_value(optional)} is not optional")
         if optional is not NONE:
             values.append(optional.value)
     return values

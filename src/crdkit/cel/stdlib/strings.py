@@ -28,8 +28,8 @@ _AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=Fa
 """cel-go estimates by the length of the affix but charges by the length of the string."""
 
 
-def _declare_predicate(name: str, id: str, cost: Cost, inline: str, predicate: Callable[[str, str], bool]) -> None:
-    @LIBRARY.operator(name, Overload(id, (STRING, STRING), BOOL, member=True, cost=cost, inline=inline))
+def _declare_predicate(name: str, cost: Cost, inline: str, predicate: Callable[[str, str], bool]) -> None:
+    @LIBRARY.operator(name, Overload((STRING, STRING), BOOL, member=True, cost=cost, inline=inline))
     def impl(string: Value, other: Value) -> bool:
         if string.__class__ is str and other.__class__ is str:
             return predicate(string, other)
@@ -39,14 +39,12 @@ def _declare_predicate(name: str, id: str, cost: Cost, inline: str, predicate: C
 _declare_predicate(
     "contains", "contains_string", _CONTAINS_COST, "{1} in {0}", lambda string, substring: substring in string
 )
-_declare_predicate("startsWith", "starts_with_string", _AFFIX_COST, "{0}.startswith({1})", str.startswith)
-_declare_predicate("endsWith", "ends_with_string", _AFFIX_COST, "{0}.endswith({1})", str.endswith)
+_declare_predicate("startsWith", _AFFIX_COST, "{0}.startswith({1})", str.startswith)
+_declare_predicate("endsWith", _AFFIX_COST, "{0}.endswith({1})", str.endswith)
 
 
 @LIBRARY.operator(
-    "matches",
-    Overload("matches", (STRING, STRING), BOOL, member=False),
-    Overload("matches_string", (STRING, STRING), BOOL, member=True, cost=_MATCH_COST),
+    "matches", Overload((STRING, STRING), BOOL), Overload((STRING, STRING), BOOL, member=True, cost=_MATCH_COST)
 )
 def matches(string: Value, pattern: Value) -> bool:
     """Return whether a regular expression matches anywhere in a string."""
@@ -57,12 +55,11 @@ def matches(string: Value, pattern: Value) -> bool:
     return compile_pattern(pattern).search(string) is not None
 
 
-@LIBRARY.precompiler("matches", 1)
 def precompile_matches(pattern: str) -> Implementation:
     """Return the implementation of ``matches`` for a constant pattern."""
     search = compile_pattern(pattern).search
 
-    def impl(string: Value) -> bool:
+    def impl(string: Value, _pattern: str) -> bool:
         if string.__class__ is not str:
             raise no_such_overload()
         return search(string) is not None
@@ -70,7 +67,9 @@ def precompile_matches(pattern: str) -> Implementation:
     return impl
 
 
-@LIBRARY.validator("matches")
+LIBRARY.declare("matches").precompile = precompile_matches
+
+
 def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
     """Validate a literal first argument as a pattern. cel-go does so even for ``matches(string, pattern)``."""
     argument = call.arguments[0] if call.arguments else None
@@ -80,3 +79,6 @@ def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[N
         compile_pattern(argument.value)
     except EvaluationError:
         yield argument, "invalid matches argument"
+
+
+LIBRARY.declare("matches").validate = validate_pattern

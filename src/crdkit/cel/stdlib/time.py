@@ -5,75 +5,65 @@ from __future__ import annotations
 import zoneinfo
 from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
-from functools import lru_cache
 from typing import Final
 
 from crdkit.cel.ast import Call, Literal, Node
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.stdlib.conversions import conversion_error
-from crdkit.cel.stdlib.durations import parse_duration
 from crdkit.cel.time_values import (
     DAY,
     MAX_SECONDS,
     MIN_SECONDS,
     NANOS,
-    TimestampRangeError,
+    checked_timestamp,
     civil_from_days,
     days_from_civil,
     parse_timestamp,
 )
 from crdkit.cel.types import DURATION, INT, STRING, TIMESTAMP, Type
 from crdkit.cel.values import Duration, Timestamp, Value
-from crdkit.gocompat import numeric
+from crdkit.gocompat import duration, numeric
+from crdkit.gocompat.lru import cache_short_strings
 
 LIBRARY: Final = Library("time")
+_MAX_ZONE_NAME: Final = 64
+"""Longer than any time zone name. Truncating bounds the lookup, which recurses on each path segment."""
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 
-@LIBRARY.function("duration", (DURATION,), DURATION, id="duration_to_duration")
-@LIBRARY.function("timestamp", (TIMESTAMP,), TIMESTAMP, id="timestamp_to_timestamp")
-def identity(value: Value) -> Value:
-    """Return the value unchanged."""
-    return value
-
-
-@LIBRARY.function("duration", (STRING,), DURATION, id="string_to_duration")
+@LIBRARY.function("duration", (STRING,), DURATION)
 def string_to_duration(string: str) -> Duration:
     """Parse a Go duration such as ``1h30m``."""
     try:
-        return parse_duration(string)
+        return Duration(duration.parse(string))
     except ValueError as error:
         raise conversion_error(string, DURATION) from error
 
 
-@LIBRARY.function("duration", (INT,), DURATION, id="int64_to_duration")
+@LIBRARY.function("duration", (INT,), DURATION)
 def int_to_duration(value: int) -> Duration:
     """Fail: cel-go declares this overload but does not implement it."""
     raise conversion_error(value, DURATION)
 
 
-@LIBRARY.function("timestamp", (INT,), TIMESTAMP, id="int64_to_timestamp")
+@LIBRARY.function("timestamp", (INT,), TIMESTAMP)
 def int_to_timestamp(seconds: int) -> Timestamp:
     """Convert Unix time in seconds to a timestamp."""
-    if not MIN_SECONDS <= seconds <= MAX_SECONDS:
-        raise EvaluationError("timestamp overflow")
-    return Timestamp(seconds * NANOS)
+    return checked_timestamp(seconds * NANOS)
 
 
-@LIBRARY.function("timestamp", (STRING,), TIMESTAMP, id="string_to_timestamp")
+@LIBRARY.function("timestamp", (STRING,), TIMESTAMP)
 def string_to_timestamp(string: str) -> Timestamp:
     """Parse an RFC 3339 timestamp."""
     try:
-        return parse_timestamp(string)
-    except TimestampRangeError as error:
-        raise EvaluationError("timestamp overflow") from error
+        parsed = parse_timestamp(string)
     except ValueError as error:
         raise conversion_error(string, TIMESTAMP) from error
+    return checked_timestamp(parsed.nanos, parsed.offset)
 
 
 def _declare_validator(function: str, convert: Mapping[type, Callable[[Value], Value]]) -> None:
-    @LIBRARY.validator(function)
     def check(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
         argument = call.arguments[0] if call.arguments else None
         if not isinstance(argument, Literal):
@@ -83,12 +73,14 @@ def _declare_validator(function: str, convert: Mapping[type, Callable[[Value], V
         except (EvaluationError, KeyError):
             yield argument, f"invalid {function} argument"
 
+    LIBRARY.declare(function).validate = check
+
 
 _declare_validator("duration", {str: string_to_duration, int: int_to_duration})
 _declare_validator("timestamp", {str: string_to_timestamp, int: int_to_timestamp})
 
 
-@lru_cache(maxsize=256)
+@cache_short_strings
 def _time_zone(name: str) -> tzinfo | int:
     """Return the time zone for an IANA name, or the offset in seconds for ``+hh:mm`` and UTC."""
     if ":" in name:
@@ -98,8 +90,8 @@ def _time_zone(name: str) -> tzinfo | int:
     if ".." in name or name[0] in "/\\" or "\\" in name:
         raise EvaluationError("time: invalid location name")
     try:
-        return zoneinfo.ZoneInfo(name)
-    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError) as error:
+        return zoneinfo.ZoneInfo(name[:_MAX_ZONE_NAME])
+    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError, TypeError) as error:
         raise EvaluationError(f"unknown time zone {name}") from error
 
 
@@ -138,54 +130,54 @@ def _day_of_year(seconds: int) -> int:
     return days - days_from_civil(civil_from_days(days)[0], 1, 1)
 
 
-_ACCESSORS: Final[dict[str, tuple[str, Callable[[int], int]]]] = {
-    "getFullYear": ("year", lambda seconds: _date(seconds)[0]),
-    "getMonth": ("month", lambda seconds: _date(seconds)[1] - 1),
-    "getDayOfYear": ("day_of_year", _day_of_year),
-    "getDayOfMonth": ("day_of_month", lambda seconds: _date(seconds)[2] - 1),
-    "getDate": ("day_of_month_1_based", lambda seconds: _date(seconds)[2]),
-    "getDayOfWeek": ("day_of_week", lambda seconds: (seconds // DAY + 4) % 7),
-    "getHours": ("hours", lambda seconds: seconds % DAY // 3600),
-    "getMinutes": ("minutes", lambda seconds: seconds % 3600 // 60),
-    "getSeconds": ("seconds", lambda seconds: seconds % 60),
+_ACCESSORS: Final[dict[str, Callable[[int], int]]] = {
+    "getFullYear": lambda seconds: _date(seconds)[0],
+    "getMonth": lambda seconds: _date(seconds)[1] - 1,
+    "getDayOfYear": _day_of_year,
+    "getDayOfMonth": lambda seconds: _date(seconds)[2] - 1,
+    "getDate": lambda seconds: _date(seconds)[2],
+    "getDayOfWeek": lambda seconds: (seconds // DAY + 4) % 7,
+    "getHours": lambda seconds: seconds % DAY // 3600,
+    "getMinutes": lambda seconds: seconds % 3600 // 60,
+    "getSeconds": lambda seconds: seconds % 60,
 }
 
 
-def _declare_timestamp_accessor(function: str, id: str, part: Callable[[int], int]) -> None:
-    @LIBRARY.member(function, (TIMESTAMP,), INT, id=f"timestamp_to_{id}")
+def _declare_timestamp_accessor(function: str, part: Callable[[int], int]) -> None:
+    @LIBRARY.member(function, (TIMESTAMP,), INT)
     def get(value: Timestamp) -> int:
         return part(value.nanos // NANOS)
 
-    @LIBRARY.member(function, (TIMESTAMP, STRING), INT, id=f"timestamp_to_{id}_with_tz")
+    @LIBRARY.member(function, (TIMESTAMP, STRING), INT)
     def get_in_zone(value: Timestamp, zone: str) -> int:
         return part(_local_seconds(value, zone))
 
 
-for _function, (_id, _part) in _ACCESSORS.items():
-    _declare_timestamp_accessor(_function, _id, _part)
+for _function, _part in _ACCESSORS.items():
+    _declare_timestamp_accessor(_function, _part)
 
 
-@LIBRARY.member("getMilliseconds", (TIMESTAMP,), INT, id="timestamp_to_milliseconds")
+@LIBRARY.member("getMilliseconds", (TIMESTAMP,), INT)
 def get_milliseconds(value: Timestamp) -> int:
     """Return the milliseconds within a timestamp's second."""
     return value.nanos % NANOS // 1_000_000
 
 
-@LIBRARY.member("getMilliseconds", (TIMESTAMP, STRING), INT, id="timestamp_to_milliseconds_with_tz")
+@LIBRARY.member("getMilliseconds", (TIMESTAMP, STRING), INT)
 def get_milliseconds_in_zone(value: Timestamp, zone: str) -> int:
     """Return the milliseconds within a timestamp's second, after validating the time zone."""
     _time_zone(zone)
     return get_milliseconds(value)
 
 
-def _declare_duration_accessor(function: str, id: str, unit: int) -> None:
-    @LIBRARY.member(function, (DURATION,), INT, id=id)
+def _declare_duration_accessor(function: str, unit: int) -> None:
+    @LIBRARY.member(function, (DURATION,), INT)
     def get(value: Duration) -> int:
         whole = abs(value.nanos) // unit
         return -whole if value.nanos < 0 else whole
 
 
-_declare_duration_accessor("getHours", "duration_to_hours", 3600 * NANOS)
-_declare_duration_accessor("getMinutes", "duration_to_minutes", 60 * NANOS)
-_declare_duration_accessor("getSeconds", "duration_to_seconds", NANOS)
-_declare_duration_accessor("getMilliseconds", "duration_to_milliseconds", 1_000_000)
+_declare_duration_accessor("getHours", 3600 * NANOS)
+_declare_duration_accessor("getMinutes", 60 * NANOS)
+_declare_duration_accessor("getSeconds", NANOS)
+_declare_duration_accessor("getMilliseconds", 1_000_000)

@@ -1,0 +1,75 @@
+"""CPU time and memory limits for one evaluation.
+
+The cost model must match Kubernetes, and it undercharges some operations: concatenating lists costs 1, and ``replace``
+ignores the size of its result. These limits stop an expression that exploits this as if it had exceeded its cost limit.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextvars import ContextVar
+from time import monotonic, thread_time
+from typing import Final, TypeVar
+
+from crdkit.cel.errors import CostLimitExceeded
+
+PER_CALL_LIMIT: Final = 1_000_000
+"""kube-apiserver's cost limit for one evaluation."""
+ELEMENT_BYTES: Final = 8
+"""The memory that one element occupies in a list."""
+
+_MAX_SECONDS: Final = 30.0
+_MAX_BYTES: Final = 128 << 20
+_INLINE_SECONDS: Final = 0.1
+_INLINE_BYTES: Final = 4 << 20
+_CHECK_INTERVAL: Final = 0.01
+
+T = TypeVar("T")
+
+
+class _Budget:
+    """The time and memory left for an evaluation. The CPU clock is slow to read, so it starts at the first check."""
+
+    __slots__ = ("bytes", "next_check", "seconds", "started")
+
+    def __init__(self, inline: bool) -> None:
+        self.seconds = _INLINE_SECONDS if inline else _MAX_SECONDS
+        self.bytes = _INLINE_BYTES if inline else _MAX_BYTES
+        self.next_check = monotonic() + _CHECK_INTERVAL
+        self.started: float | None = None
+
+
+_budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=None)
+
+
+def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
+    """Call ``evaluate`` under the time and memory limits.
+
+    A cost limit below `PER_CALL_LIMIT` marks an attempt on the event loop, which the caller repeats in a worker thread
+    if it exceeds a limit. Such an attempt gets much less time and memory.
+    """
+    token = _budget.set(_Budget(cost_limit < PER_CALL_LIMIT))
+    try:
+        return evaluate(*arguments)
+    finally:
+        _budget.reset(token)
+
+
+def check_time() -> None:
+    """Raise `CostLimitExceeded` if the current evaluation has used up its CPU time."""
+    budget = _budget.get()
+    if budget is None or monotonic() < budget.next_check:
+        return
+    if budget.started is None:
+        budget.started = thread_time()
+    elif thread_time() - budget.started > budget.seconds:
+        raise CostLimitExceeded
+    budget.next_check = monotonic() + _CHECK_INTERVAL
+
+
+def reserve(size: int) -> None:
+    """Account for about ``size`` bytes before allocating them. Raises `CostLimitExceeded` if too few are left."""
+    if (budget := _budget.get()) is not None:
+        budget.bytes -= size
+        if budget.bytes < 0:
+            raise CostLimitExceeded
