@@ -1,8 +1,13 @@
-"""The recursion that parsing an expression asks for is granted ahead, so that hypothesis does not see it change."""
+import pytest
 
-from __future__ import annotations
+from crdkit.gocompat import nesting
 
-from crdkit.cel.environment import environment
-from crdkit.meta.version import DEFAULT
+# The parser raises the limit on first use, and Hypothesis warns if that happens during a test.
+nesting.raise_recursion_limit()
 
-environment(DEFAULT).compile("1", {})
+
+@pytest.fixture(params=["never", "always"])
+def codegen_mode(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> str:
+    """Run a test once with the interpreter and once with generated code."""
+    monkeypatch.setenv("CRDKIT_CODEGEN", request.param)
+    return request.param

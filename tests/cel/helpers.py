@@ -1,4 +1,4 @@
-"""Shorthands of these tests: compile and evaluate a text as a server of the default version does."""
+"""Helpers that compile and evaluate expressions, by default for the default Kubernetes version."""
 
 from __future__ import annotations
 
@@ -16,49 +16,49 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 
 
-def compiled(text: str, kube: KubeVersion = DEFAULT, **variables: Type) -> Expression:
-    return environment(kube).compile(text, variables)
+def compiled(expression: str, kube: KubeVersion = DEFAULT, **variables: Type) -> Expression:
+    return environment(kube).compile(expression, variables)
 
 
-def evaluated(text: str) -> Value:
-    return compiled(text).program().evaluate({})[0]
+def evaluated(expression: str) -> Value:
+    return compiled(expression).program().evaluate({})[0]
 
 
-def cost(text: str) -> int:
-    return compiled(text).program().evaluate({})[1]
+def cost(expression: str) -> int:
+    return compiled(expression).program().evaluate({})[1]
 
 
-def failure(text: str) -> tuple[str, int]:
-    """The error of an evaluation, and what it cost."""
+def failure(expression: str) -> tuple[str, int]:
+    """Return the error message and the cost of an evaluation that must fail."""
     with pytest.raises(EvaluationError) as failed:
-        compiled(text).program().evaluate({})
+        compiled(expression).program().evaluate({})
     return str(failed.value), failed.value.cost
 
 
-def refusal(text: str, kube: KubeVersion = DEFAULT, **variables: Type) -> str:
-    """The text of all compile errors."""
-    with pytest.raises(CompileError) as refused:
-        compiled(text, kube, **variables)
-    return str(refused.value)
+def compile_errors(expression: str, kube: KubeVersion = DEFAULT, **variables: Type) -> str:
+    """Return the report of a compilation that must fail."""
+    with pytest.raises(CompileError) as raised:
+        compiled(expression, kube, **variables)
+    return str(raised.value)
 
 
-def first_message(text: str, **variables: Type) -> str:
-    """The first compile error without its place."""
-    return refusal(text, **variables).split("\n")[0].split(": ", 2)[2]
+def first_message(expression: str, **variables: Type) -> str:
+    """Return the first compile error without its location."""
+    return compile_errors(expression, **variables).split("\n")[0].split(": ", 2)[2]
 
 
 class Rule:
-    """An expression over JSON that a schema describes."""
+    """An expression whose ``self`` is described by a schema."""
 
-    def __init__(self, schema: JsonObject, text: str, kube: KubeVersion = DEFAULT) -> None:
-        declared = schema_decl_type(schema, "Item")
-        assert declared is not None
-        self.declarations = DeclTypeProvider(declared)
-        self.read = value_adapter(schema, kube)
-        self.expression = environment(kube).compile(text, {"self": declared.type}, self.declarations)
+    def __init__(self, schema: JsonObject, expression: str, kube: KubeVersion = DEFAULT) -> None:
+        decl_type = schema_decl_type(schema, "Item")
+        assert decl_type is not None
+        self.provider = DeclTypeProvider(decl_type)
+        self.adapt = value_adapter(schema, kube)
+        self.expression = environment(kube).compile(expression, {"self": decl_type.type}, self.provider)
 
     def evaluate(self, raw: Any) -> tuple[Value, int]:
-        return self.expression.program().evaluate({"self": self.read(raw)})
+        return self.expression.program().evaluate({"self": self.adapt(raw)})
 
     def value(self, raw: Any) -> Value:
         return self.evaluate(raw)[0]
@@ -69,5 +69,5 @@ class Rule:
         return str(failed.value)
 
     def estimate(self) -> tuple[int, int]:
-        low, high = self.expression.estimate(self.declarations)
+        low, high = self.expression.estimate(self.provider)
         return low, high

@@ -9,7 +9,7 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("7 / -2", -3),
         ("-7 % 3", -1),
@@ -60,12 +60,12 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
         ("'abc'.matches('^a.c$')", True),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "message", "charged"),
+    ("expression", "message", "charged"),
     [
         ("1 / 0", "division by zero", 1),
         ("1 % 0", "modulus by zero", 1),
@@ -87,12 +87,12 @@ def test_values(text: str, value: object) -> None:
         ("1 / 0 + 1 / 0", "division by zero", 3),
     ],
 )
-def test_failures_are_charged(text: str, message: str, charged: int) -> None:
-    assert failure(text) == (message, charged)
+def test_failures_are_charged(expression: str, message: str, charged: int) -> None:
+    assert failure(expression) == (message, charged)
 
 
 @pytest.mark.parametrize(
-    ("text", "charged"),
+    ("expression", "charged"),
     [
         ("1 + 1", 1),
         ("[1, 2]", 0),
@@ -108,12 +108,12 @@ def test_failures_are_charged(text: str, message: str, charged: int) -> None:
         ("[1, 2].map(x, x)", 27),
     ],
 )
-def test_costs(text: str, charged: int) -> None:
-    assert cost(text) == charged
+def test_costs(expression: str, charged: int) -> None:
+    assert cost(expression) == charged
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("expression", "message"),
     [
         ("int('x')", "type conversion error from 'string' to 'int'"),
         ("uint(-1)", "unsigned integer overflow"),
@@ -121,19 +121,19 @@ def test_costs(text: str, charged: int) -> None:
         ("matches('a', '(')", "error parsing regexp: missing closing ): `(`"),
     ],
 )
-def test_constant_parts_that_fail_refuse_the_program(text: str, message: str) -> None:
-    with pytest.raises(ProgramError) as refused:
-        compiled(text).program()
-    assert str(refused.value) == message
+def test_failing_constants_are_program_errors(expression: str, message: str) -> None:
+    with pytest.raises(ProgramError) as raised:
+        compiled(expression).program()
+    assert str(raised.value) == message
 
 
-def test_a_variable_without_a_value_is_no_attribute() -> None:
+def test_an_unbound_variable_is_an_error() -> None:
     with pytest.raises(EvaluationError) as failed:
         compiled("x + 1", x=INT).program().evaluate({})
     assert (str(failed.value), failed.value.cost) == ("no such attribute(s): x", 2)
 
 
-def test_the_limit_stops_an_evaluation_whatever_surrounds_it() -> None:
+def test_logical_operators_do_not_absorb_the_cost_limit() -> None:
     program = compiled("l.all(x, x > 0) || true", l=list_of(INT)).program()
     with pytest.raises(CostLimitExceeded) as stopped:
         program.evaluate({"l": list(range(1, 10_000))}, limit=1000)
@@ -141,18 +141,18 @@ def test_the_limit_stops_an_evaluation_whatever_surrounds_it() -> None:
     assert stopped.value.cost == 1001
 
 
-def test_an_accumulator_that_grows_in_place_is_a_plain_list_in_the_end() -> None:
+def test_mutable_accumulators_do_not_escape() -> None:
     assert type(evaluated("[1].map(x, x)")) is list
     assert type(evaluated("[1].transformMap(i, v, v)")) is not dict
     assert type(evaluated("{'a': 1}.transformMap(k, v, v)")) is dict
 
 
-def test_optionals_pass_selections_on() -> None:
+def test_optional_chaining() -> None:
     assert evaluated("optional.of({'a': {'b': 1}}).a.b.value()") == 1
     assert evaluated("optional.of({'a': 1}).b") is NONE
     assert isinstance(evaluated("{'a': 1}.?a"), Optional)
 
 
-def test_variables_are_given_by_name() -> None:
+def test_variables_come_from_the_activation() -> None:
     program = compiled("a + b", a=STRING, b=STRING).program()
     assert program.evaluate({"a": "x", "b": "y"}) == ("xy", 3)

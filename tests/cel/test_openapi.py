@@ -26,20 +26,20 @@ from tests.cel.helpers import Rule
         ("é", None),
     ],
 )
-def test_names_as_identifiers(name: str, identifier: str | None) -> None:
+def test_property_name_escaping(name: str, identifier: str | None) -> None:
     assert escape(name) == identifier
     if identifier is not None:
         assert unescape(identifier) == name
 
 
-def test_identifiers_that_stand_for_nothing() -> None:
+def test_invalid_escapes() -> None:
     assert unescape("a__zz__b") is None
     assert unescape("a__in__") is None
     assert unescape("a-b") == "a-b"
 
 
 @pytest.mark.parametrize(
-    ("read", "text", "value"),
+    ("adapt", "string", "value"),
     [
         (adapt_date, "2024-02-29", Timestamp(1709164800 * 10**9)),
         (adapt_date_time, "2024-02-29T00:00:00Z", Timestamp(1709164800 * 10**9)),
@@ -52,13 +52,13 @@ def test_identifiers_that_stand_for_nothing() -> None:
         (adapt_bytes, "aGk=", b"hi"),
     ],
 )
-def test_formats(read: object, text: str, value: object) -> None:
-    assert callable(read)
-    assert read(text) == value
+def test_formats(adapt: object, string: str, value: object) -> None:
+    assert callable(adapt)
+    assert adapt(string) == value
 
 
 @pytest.mark.parametrize(
-    ("read", "text", "message"),
+    ("adapt", "string", "message"),
     [
         (
             adapt_date,
@@ -79,10 +79,10 @@ def test_formats(read: object, text: str, value: object) -> None:
         (adapt_bytes, "!!", "Invalid byte formatted string !!: illegal base64 data at input byte 0"),
     ],
 )
-def test_texts_that_are_not_of_the_format(read: object, text: str, message: str) -> None:
-    assert callable(read)
+def test_format_errors(adapt: object, string: str, message: str) -> None:
+    assert callable(adapt)
     with pytest.raises(EvaluationError) as failed:
-        read(text)
+        adapt(string)
     assert str(failed.value) == message
 
 
@@ -120,11 +120,11 @@ def test_declared_types_and_sizes(schema: dict[str, object], type_: str, element
 @pytest.mark.parametrize(
     "schema", [{}, {"type": "array"}, {"x-kubernetes-preserve-unknown-fields": True}, {"type": "array", "items": {}}]
 )
-def test_what_rules_cannot_see_has_no_type(schema: dict[str, object]) -> None:
+def test_inaccessible_schemas_have_no_type(schema: dict[str, object]) -> None:
     assert schema_decl_type(schema, "Item") is None
 
 
-def test_resources_have_kind_and_a_little_metadata() -> None:
+def test_resources_expose_type_meta_and_names() -> None:
     found = declared(
         {
             "type": "object",
@@ -157,7 +157,7 @@ ANY = {
 
 
 @pytest.mark.parametrize(
-    ("text", "raw", "value"),
+    ("string", "raw", "value"),
     [
         ("self.n == 2.0", {"n": 2}, True),
         ("has(self.n)", {"n": None}, False),
@@ -175,12 +175,12 @@ ANY = {
         ("self == self", {"s": "", "zz": 1}, True),
     ],
 )
-def test_data(text: str, raw: object, value: object) -> None:
-    assert Rule(ANY, text).value(raw) == value
+def test_data(string: str, raw: object, value: object) -> None:
+    assert Rule(ANY, string).value(raw) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "raw", "message"),
+    ("string", "raw", "message"),
     [
         ("self.s", {"s": 1}, "invalid data, expected string, got int64"),
         ("self.s", {"s": {}}, "invalid data, expected string, got map[string]interface {}"),
@@ -196,10 +196,10 @@ def test_data(text: str, raw: object, value: object) -> None:
         ("dyn(self)[1]", {}, "no such overload"),
     ],
 )
-def test_data_that_does_not_fit_fails_where_it_is_looked_at(text: str, raw: object, message: str) -> None:
-    assert Rule(ANY, text).failure(raw) == message
+def test_invalid_data_fails_on_access(string: str, raw: object, message: str) -> None:
+    assert Rule(ANY, string).failure(raw) == message
 
 
-def test_an_object_with_a_null_property_differed_from_itself_once() -> None:
+def test_null_properties_break_equality_in_1_33() -> None:
     assert Rule(ANY, "self == self", V1_36).value({"n": None}) is True
     assert Rule(ANY, "self == self", V1_33).value({"n": None}) is False

@@ -1,4 +1,4 @@
-"""Whatever the text: nothing is raised but the room's errors, and what is printed parses to the same again."""
+"""Arbitrary input raises only CEL errors, and unparsed trees parse back to themselves."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from crdkit.cel import macros
-from crdkit.cel.ast import Call, Entry, Ident, IdGenerator, ListLiteral, Literal, MapLiteral, Node, Select
+from crdkit.cel.ast import Call, Entry, Ident, ListLiteral, Literal, MapLiteral, Node, Select
 from crdkit.cel.environment import environment
 from crdkit.cel.errors import CelError
 from crdkit.cel.parser.parser import parse
@@ -26,35 +26,34 @@ literals = st.one_of(
     st.none(), st.booleans(), st.integers(0, 2**63 - 1), st.floats(0, allow_infinity=False, allow_nan=False), st.text(max_size=5),
     st.binary(max_size=3), st.integers(0, 2**64 - 1).map(Uint),
 )  # fmt: skip
-ids = IdGenerator()
 
 
 def make(kind: type, *parts: object) -> Node:
-    return kind(ids.next(), 0, *parts)
+    return kind(0, 0, *parts)
 
 
-def calls(below: st.SearchStrategy[Node]) -> st.SearchStrategy[Node]:
+def calls(child: st.SearchStrategy[Node]) -> st.SearchStrategy[Node]:
     two = ["_+_", "_-_", "_*_", "_/_", "_%_", "_==_", "_!=_", "_<_", "_>=_", "_&&_", "_||_", "@in", "_[_]", "_[?_]"]
     return st.one_of(
-        st.builds(lambda f, a, b: make(Call, f, None, [a, b]), st.sampled_from(two), below, below),
+        st.builds(lambda f, a, b: make(Call, f, None, [a, b]), st.sampled_from(two), child, child),
         st.builds(
             lambda f, a: make(Call, f, None, [a]),
             st.sampled_from(["!_", "-_", "size", "int", "string", "dyn", "type"]),
-            below,
+            child,
         ),
-        st.builds(lambda a, b, c: make(Call, "_?_:_", None, [a, b, c]), below, below, below),
+        st.builds(lambda a, b, c: make(Call, "_?_:_", None, [a, b, c]), child, child, child),
         st.builds(
             lambda f, a, b: make(Call, f, a, [b]),
             st.sampled_from(["startsWith", "contains", "matches", "or"]),
-            below,
-            below,
+            child,
+            child,
         ),
-        st.builds(lambda a: make(ListLiteral, a, frozenset()), st.lists(below, max_size=3)),
+        st.builds(lambda a: make(ListLiteral, a, frozenset()), st.lists(child, max_size=3)),
         st.builds(
-            lambda pairs: make(MapLiteral, [Entry(ids.next(), 0, k, v, False) for k, v in pairs]),
-            st.lists(st.tuples(below, below), max_size=2),
+            lambda pairs: make(MapLiteral, [Entry(k, v, False) for k, v in pairs]),
+            st.lists(st.tuples(child, child), max_size=2),
         ),
-        st.builds(lambda a, f: make(Select, a, f), below, st.sampled_from(["a", "b"])),
+        st.builds(lambda a, f: make(Select, a, f), child, st.sampled_from(["a", "b"])),
     )
 
 
@@ -69,48 +68,43 @@ pieces = st.sampled_from(
 )  # fmt: skip
 
 
-def run(text: str) -> None:
+def run(expression: str) -> None:
     with suppress(CelError):
-        compiled = environment(DEFAULT).compile(text, VARIABLES)
+        compiled = environment(DEFAULT).compile(expression, VARIABLES)
         compiled.estimate()
         compiled.program().evaluate(BINDINGS, limit=10_000)
 
 
 @given(st.text(max_size=60))
-def test_any_text_is_answered_or_refused(text: str) -> None:
-    run(text)
+def test_arbitrary_strings_raise_only_cel_errors(expression: str) -> None:
+    run(expression)
 
 
 @settings(max_examples=300)
 @given(st.lists(pieces, max_size=25).map("".join))
-def test_any_row_of_tokens_is_answered_or_refused(text: str) -> None:
-    run(text)
+def test_arbitrary_tokens_raise_only_cel_errors(expression: str) -> None:
+    run(expression)
 
 
 @settings(max_examples=300)
 @given(nodes)
-def test_any_expression_is_answered_or_refused(node: Node) -> None:
+def test_arbitrary_expressions_raise_only_cel_errors(node: Node) -> None:
     run(source(node))
 
 
 @settings(max_examples=200)
 @given(nodes)
-def test_what_is_printed_parses_to_the_same(node: Node) -> None:
-    assert printed(parse(source(node), MACROS).root) == printed(simplified(node))
-
-
-def simplified(node: Node) -> Node:
-    """The node as it is read: two signs or negations in a row fall away, chains of logic are balanced."""
-    return parse(source(node), MACROS).root
+def test_unparsing_round_trips(node: Node) -> None:
+    assert printed(parse(source(node), MACROS).root) == printed(node)
 
 
 @settings(max_examples=200)
 @given(nodes)
-def test_an_estimate_holds(node: Node) -> None:
-    """What is charged lies within the estimate, wherever the estimate is not known to be off: over sizes it cannot see."""
-    text = source(node)
+def test_the_cost_stays_near_the_estimate(node: Node) -> None:
+    """The bound is loose because cel-go's estimate is too low for some sizes that it cannot infer."""
+    expression = source(node)
     with suppress(CelError):
-        compiled = environment(DEFAULT).compile(text, VARIABLES)
+        compiled = environment(DEFAULT).compile(expression, VARIABLES)
         high = compiled.estimate().high
         _, cost = compiled.program().evaluate(BINDINGS)
         assert cost <= max(high * 2, high + 20)

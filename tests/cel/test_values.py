@@ -34,7 +34,7 @@ from crdkit.cel.values import MISSING, NONE, Duration, Optional, Timestamp, Uint
         (types.LIST, list_of(types.INT), True),
     ],
 )
-def test_equality_reaches_across_kinds_of_numbers(one: object, other: object, expected: bool) -> None:
+def test_heterogeneous_equality(one: object, other: object, expected: bool) -> None:
     assert equal(one, other) is expected
 
 
@@ -47,7 +47,7 @@ def test_order() -> None:
         compare(True, 1)
 
 
-def test_keys_of_literal_maps_are_told_apart_by_kind_and_found_by_number() -> None:
+def test_numeric_map_keys() -> None:
     literal = make_map([(1, "int"), (True, "bool"), (Uint(1), "uint"), (1.0, "double")])
     assert len(literal) == 4
     assert [find(literal, key) for key in (1, True, Uint(1), 1.0)] == ["int", "bool", "uint", "double"]
@@ -56,14 +56,14 @@ def test_keys_of_literal_maps_are_told_apart_by_kind_and_found_by_number() -> No
     assert make_map([("a", 1), ("a", 2)]) == {"a": 2}
 
 
-def test_sizes_and_types_while_evaluating() -> None:
+def test_runtime_sizes_and_types() -> None:
     assert [size_of(value) for value in ("é", b"ab", [1], {}, 5, None, Optional("abc"))] == [1, 2, 1, 0, 1, 1, 3]
     assert [type_of(value).name for value in (True, 1, Uint(1), "", None, [], {}, NONE, types.INT)] == [
         "bool", "int", "uint", "string", "null_type", "list", "map", "optional_type", "type",
     ]  # fmt: skip
 
 
-def test_types_as_messages_print_them() -> None:
+def test_type_names_in_messages() -> None:
     printed = [
         types.NULL,
         types.TIMESTAMP,
@@ -89,7 +89,7 @@ def test_costs_round_up_and_saturate() -> None:
     assert Interval(2, 5).union(Interval(1, 3)) == (1, 5)
 
 
-def test_one_rule_serves_both_times() -> None:
-    cost = by_sizes(lambda text, part: string_cost(text) * string_cost(part))
+def test_cost_rules_compute_actual_costs() -> None:
+    cost = by_sizes(lambda string, part: string_cost(string) * string_cost(part))
     assert cost.actual(["a" * 20, "b" * 11], None) == 4
     assert traversal(1).actual(["", "a" * 11], None) == 2

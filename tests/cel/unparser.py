@@ -1,4 +1,4 @@
-"""Nodes as text: every operator is shown as the call it is, so that precedence can be seen; and source text for nodes."""
+"""Converts syntax trees back to strings."""
 
 from __future__ import annotations
 
@@ -33,21 +33,21 @@ def literal(value: object) -> str:
     if isinstance(value, bytes):
         return "b'" + "".join(f"\\x{byte:02x}" for byte in value) + "'"
     if isinstance(value, str):
-        plain = all(char.isascii() and char.isprintable() and char not in "'\\" for char in value)
-        return f"'{value}'" if plain else "'" + "".join(f"\\U{ord(char):08x}" for char in value) + "'"
+        printable = all(char.isascii() and char.isprintable() and char not in "'\\" for char in value)
+        return f"'{value}'" if printable else "'" + "".join(f"\\U{ord(char):08x}" for char in value) + "'"
     return repr(value)
 
 
 def printed(node: Node) -> str:
-    """The tree, in the form of calls."""
+    """Format a tree with operators as function calls, which makes precedence visible."""
     match node:
         case Literal():
             return literal(node.value)
         case Ident():
             return node.name
         case Select():
-            text = f"{printed(node.operand)}.{node.field}"
-            return f"has({text})" if node.test_only else text
+            string = f"{printed(node.operand)}.{node.field}"
+            return f"has({string})" if node.test_only else string
         case Call():
             arguments = ", ".join(map(printed, node.arguments))
             target = "" if node.target is None else f"{printed(node.target)}."
@@ -61,13 +61,13 @@ def printed(node: Node) -> str:
             return f"{node.type_name}{{{', '.join(fields)}}}"
         case Comprehension():
             parts = ", ".join(map(printed, (node.range, node.init, node.condition, node.step, node.result)))
-            return f"fold({node.variable}, {node.second}, {node.accumulator}, {parts})"
+            return f"comprehension({node.variable}, {node.second_variable}, {node.accumulator}, {parts})"
         case ErrorNode():
-            return "<broken>"
+            return "<error>"
 
 
-def _optional(text: str, optional: bool) -> str:
-    return f"?{text}" if optional else text
+def _optional(string: str, optional: bool) -> str:
+    return f"?{string}" if optional else string
 
 
 def _entry(entry: Entry) -> str:
@@ -75,7 +75,7 @@ def _entry(entry: Entry) -> str:
 
 
 def source(node: Node) -> str:
-    """Text that parses to the node, with brackets around every operand."""
+    """Return CEL source for a tree, with parentheses around every operand."""
     match node:
         case Literal():
             return literal(node.value)

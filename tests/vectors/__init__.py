@@ -1,1 +1,1 @@
-"""Vectors: expressions with what a real server answers for them, and what compares our answers with those."""
+"""Test vectors: CEL expressions and rules with the results that kube-apiserver gives."""

@@ -1,4 +1,4 @@
-"""``python -m tests.vectors DIR [--kube 1.33] [--only TEXT] [-v]``: run every vector file of a folder."""
+"""Run the test vectors in a directory: ``python -m tests.vectors DIR [--kube 1.33] [--only ID] [-v]``."""
 
 from __future__ import annotations
 
@@ -7,24 +7,24 @@ from collections import Counter
 from pathlib import Path
 
 from crdkit.meta.version import DEFAULT, KubeVersion
-from tests.vectors.expressions import differences, load, wanted
+from tests.vectors.expressions import differences, expected_result, load
 
 
 def main() -> None:
-    """Print what differs per file, and how many vectors agree."""
+    """Print the differences and the number of passing vectors for each file."""
     parser = argparse.ArgumentParser(prog="python -m tests.vectors")
     parser.add_argument("folder", type=Path)
     parser.add_argument("--kube", type=KubeVersion.parse, default=DEFAULT)
-    parser.add_argument("--only", default="", help="only vectors whose id has this text")
+    parser.add_argument("--only", default="", help="only vectors whose id contains this string")
     parser.add_argument("-v", action="store_true", dest="verbose", help="show every difference")
     options = parser.parse_args()
-    agreed = total = 0
+    passed = total = 0
     for path in sorted(options.folder.glob("*.jsonl")):
         differing, count = _run(path, options.kube, options.only, verbose=options.verbose)
         if count:
-            total, agreed = total + count, agreed + count - sum(differing.values())
+            total, passed = total + count, passed + count - sum(differing.values())
             print(f"{path.stem}: {count - sum(differing.values())} of {count}", dict(differing) or "")
-    print(f"{agreed} of {total} vectors")
+    print(f"{passed} of {total} vectors")
 
 
 def _run(path: Path, kube: KubeVersion, only: str, *, verbose: bool) -> tuple[Counter[str], int]:
@@ -37,7 +37,7 @@ def _run(path: Path, kube: KubeVersion, only: str, *, verbose: bool) -> tuple[Co
         try:
             found = differences(vector, kube)
         except Exception as error:  # noqa: BLE001 (a crash is a difference like any other)
-            found = {"crash": (wanted(vector, kube), repr(error))}
+            found = {"crash": (expected_result(vector, kube), repr(error))}
         if found:
             differing["+".join(found)] += 1
             if verbose:

@@ -1,4 +1,4 @@
-"""Our answers for vectors, and where they differ from those of a real server."""
+"""Evaluates test vectors and compares the results with kube-apiserver's."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from crdkit.meta.version import V1_33, KubeVersion
 from tests.vectors.rules import rule_differences
 from tests.vectors.tagged import parse_type, tag, untag
 
-Answer = dict[str, Any]
+Result = dict[str, Any]
 _NAME = "selfType0"
 
 
-def load(path: Path) -> Iterator[Answer]:
-    """The vectors of a file, with the schemas and values that they share put in."""
+def load(path: Path) -> Iterator[Result]:
+    """Yield the vectors of a file, resolving references to shared schemas and values."""
     shared = json.loads((path.parent / "shared.json").read_text(encoding="utf-8"))
     for line in path.read_text(encoding="utf-8").split("\n"):
         if line:
@@ -34,15 +34,15 @@ def load(path: Path) -> Iterator[Answer]:
             yield vector
 
 
-def wanted(vector: Answer, kube: KubeVersion) -> Answer:
-    """What a server of that version answers."""
-    answer: Answer = vector["want"]
-    return vector.get("1.33", answer) if kube == V1_33 else answer
+def expected_result(vector: Result, kube: KubeVersion) -> Result:
+    """Return the recorded result for a Kubernetes version."""
+    outcome: Result = vector["want"]
+    return vector.get("1.33", outcome) if kube == V1_33 else outcome
 
 
 @dataclass(frozen=True, slots=True)
-class Setting:
-    """What an expression is compiled with and evaluated over."""
+class Inputs:
+    """The variables, activation and type provider of an expression."""
 
     variables: Mapping[str, Type]
     bindings: Mapping[str, Value]
@@ -50,12 +50,12 @@ class Setting:
 
     @property
     def provider(self) -> TypeProvider | None:
-        """Who knows the object types."""
+        """The provider of object types."""
         return self.declarations
 
 
-def setting(vector: Answer, kube: KubeVersion) -> Setting:
-    """The setting of a vector."""
+def inputs_for(vector: Result, kube: KubeVersion) -> Inputs:
+    """Return the inputs that a vector specifies."""
     variables: dict[str, Type] = {}
     bindings: dict[str, Value] = {}
     declarations = None
@@ -66,15 +66,15 @@ def setting(vector: Answer, kube: KubeVersion) -> Setting:
         declarations = DeclTypeProvider(declared)
         read = value_adapter(with_resource_fields(schema) if root else schema, kube)
         _bind_self(vector, declared.type, read, variables, bindings)
-    for name, given in vector.get("vars", {}).items():
-        variables[name] = parse_type(given["type"])
-        if "value" in given:
-            bindings[name] = untag(given["value"])
-    return Setting(variables, bindings, declarations)
+    for name, inputs in vector.get("vars", {}).items():
+        variables[name] = parse_type(inputs["type"])
+        if "value" in inputs:
+            bindings[name] = untag(inputs["value"])
+    return Inputs(variables, bindings, declarations)
 
 
 def _bind_self(
-    vector: Answer, type_: Type, read: Adapter, variables: dict[str, Type], bindings: dict[str, Value]
+    vector: Result, type_: Type, read: Adapter, variables: dict[str, Type], bindings: dict[str, Value]
 ) -> None:
     optional = bool(vector.get("optionalOldSelf"))
     variables["self"] = type_
@@ -95,53 +95,55 @@ def _read(read: Adapter, raw: Any) -> Value:
         return error
 
 
-def answer(vector: Answer, kube: KubeVersion) -> Answer:
-    """Our answer for an expression."""
-    given = setting(vector, kube)
-    compiled = _compile(environment(kube), vector["expr"], given)
+def outcome(vector: Result, kube: KubeVersion) -> Result:
+    """Compile, estimate and evaluate the expression of a vector."""
+    inputs = inputs_for(vector, kube)
+    compiled = _compile(environment(kube), vector["expr"], inputs)
     if isinstance(compiled, str):
         return {"compileError": compiled}
-    low, high = compiled.estimate(given.declarations)
-    result: Answer = {"type": str(compiled.type), "est": {"min": low, "max": high}}
-    return result if vector.get("hasSelf") is False else result | _evaluate(compiled, given)
+    low, high = compiled.estimate(inputs.declarations)
+    result: Result = {"type": str(compiled.type), "est": {"min": low, "max": high}}
+    return result if vector.get("hasSelf") is False else result | _evaluate(compiled, inputs)
 
 
-def _compile(env: Environment, text: str, given: Setting) -> Expression | str:
+def _compile(env: Environment, text: str, inputs: Inputs) -> Expression | str:
     try:
-        return env.compile(text, given.variables, given.provider)
+        return env.compile(text, inputs.variables, inputs.provider)
     except CompileError as error:
         return str(error)
 
 
-def _evaluate(compiled: Expression, given: Setting) -> Answer:
+def _evaluate(compiled: Expression, inputs: Inputs) -> Result:
     try:
         program = compiled.program()
     except ProgramError as error:
         return {"programError": str(error)}
     try:
-        value, cost = program.evaluate(given.bindings)
+        value, cost = program.evaluate(inputs.bindings)
     except CelError as error:
         return {"error": str(error), "cost": error.cost}
     return {"value": tag(value), "cost": cost}
 
 
-def rule_value(vector: Answer, kube: KubeVersion) -> Answer:
-    """What a rule itself gives for a value, and at what cost; nothing if it is not evaluated."""
-    given = setting(vector, kube)
-    compiled = _compile(environment(kube), vector["rule"], given) if "self" in vector and vector["rule"].strip() else ""
+def rule_value(vector: Result, kube: KubeVersion) -> Result:
+    """Return the value and cost of a vector's rule, or an empty result if it is not evaluated."""
+    inputs = inputs_for(vector, kube)
+    compiled = (
+        _compile(environment(kube), vector["rule"], inputs) if "self" in vector and vector["rule"].strip() else ""
+    )
     if isinstance(compiled, str):
         return {}
-    evaluated = _evaluate(compiled, given)
+    evaluated = _evaluate(compiled, inputs)
     if evaluated.get("value", {}).get("t") == "bool":
         evaluated["value"] = evaluated["value"]["v"]
     return evaluated
 
 
-def differences(vector: Answer, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
-    """The parts of the answer that differ: what a real server says, and what we say."""
-    want = wanted(vector, kube)
+def differences(vector: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
+    """Return the expected and actual value of each part of the result that differs."""
+    want = expected_result(vector, kube)
     if vector["mode"] == "expr":
-        return _differing(want, answer(vector, kube))
+        return _differing(want, outcome(vector, kube))
     found = rule_differences(vector, want, kube)
     if vector["mode"] == "rule" and want.keys() & {"value", "error"}:
         found |= _differing(
@@ -150,11 +152,11 @@ def differences(vector: Answer, kube: KubeVersion) -> dict[str, tuple[Any, Any]]
     return found
 
 
-def _differing(want: Answer, got: Answer) -> dict[str, tuple[Any, Any]]:
+def _differing(want: Result, got: Result) -> dict[str, tuple[Any, Any]]:
     names = want.keys() | got.keys()
     if "costVaries" in want:
         names -= {"cost", "costVaries"}
     if "panic" in want:
-        # The real server crashes where we answer.
+        # kube-apiserver panics on these; any result is acceptable.
         names -= {"panic", "programError", "value", "error", "cost"}
     return {name: (want.get(name), got.get(name)) for name in sorted(names) if want.get(name) != got.get(name)}

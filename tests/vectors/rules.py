@@ -1,4 +1,4 @@
-"""Our answers for rules of schemas: what a definition is told of them, and what they say of values."""
+"""Runs the test vectors for validation rules: CRD validation errors, and the results for custom resources."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from crdkit.schema.rules.costs import max_occurrences
 from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
 from crdkit.schema.structural import build
 
-Answer = dict[str, Any]
+Result = dict[str, Any]
 _RULE_FIELDS = ("rule", "message", "messageExpression", "reason", "fieldPath", "optionalOldSelf")
 _PARTS = {
     "compileError", "fieldPath", "maxCardinality", "maxCost", "messageExpressionError", "messageExpressionMaxCost", "usesOldSelf", "validate",
@@ -25,66 +25,66 @@ _PARTS = {
 _TYPE_NAME = re.compile(r"selfType\d+")
 
 
-def tree_answer(vector: Answer, kube: KubeVersion) -> Answer:
-    """What a definition with this schema is told, and if that is nothing, what the rules say of an object."""
+def schema_result(vector: Result, kube: KubeVersion) -> Result:
+    """Return the CRD validation errors for a schema and, if it is valid, the result of validating an object."""
     schema = vector["schema"]
     found = check_schema(schema, ROOT / "$", kube=kube, status_subresource=False, rules=RuleChecker(kube))
-    answer: Answer = {"crdErrors": _sorted(_told(found, kube))}
+    result: Result = {"crdErrors": _sorted(_serialize(found, kube))}
     if not found and "self" in vector:
-        answer["validate"] = _validated(vector, SchemaRules.of(build(schema), kube), ROOT, kube)
-        answer["validate"]["errors"] = _sorted(answer["validate"]["errors"])
-    return answer
+        result["validate"] = _validated(vector, SchemaRules.of(build(schema), kube), ROOT, kube)
+        result["validate"]["errors"] = _sorted(result["validate"]["errors"])
+    return result
 
 
-def rule_answer(vector: Answer, kube: KubeVersion) -> Answer:
-    """What a rule at the root of a schema comes to as part of a definition, and what it says of a value at ``spec``."""
+def rule_result(vector: Result, kube: KubeVersion) -> Result:
+    """Return the compilation result of a rule at the schema's root, and its result for a value at ``spec``."""
     rule = {field: vector[field] for field in _RULE_FIELDS if field in vector}
     node = build({**vector["schema"], "x-kubernetes-validations": [rule]})
     types = RuleTypes(to_cel_schema(node))
     compiled = compile_rule(rule, node, types, NewEnvironments(kube))
-    answer: Answer = {"usesOldSelf": compiled.uses_old_self}
+    result: Result = {"usesOldSelf": compiled.uses_old_self}
     if compiled.error:
         return {"compileError": _TYPE_NAME.sub("selfType0", compiled.error)}
     if compiled.message_error:
-        answer["messageExpressionError"] = _TYPE_NAME.sub("selfType0", compiled.message_error)
+        result["messageExpressionError"] = _TYPE_NAME.sub("selfType0", compiled.message_error)
     if not vector["rule"].strip():
-        answer |= {"maxCardinality": 0, "maxCost": 0}
+        result |= {"maxCardinality": 0, "maxCost": 0}
     if compiled.expression is not None:
-        answer["maxCardinality"] = max_occurrences(types.declared.min_size)
-        answer["maxCost"] = compiled.expression.estimate(types.provider).high
+        result["maxCardinality"] = max_occurrences(types.declared.min_size)
+        result["maxCost"] = compiled.expression.estimate(types.provider).high
     if compiled.message_expression is not None:
-        answer["messageExpressionMaxCost"] = compiled.message_expression.estimate(types.provider).high
+        result["messageExpressionMaxCost"] = compiled.message_expression.estimate(types.provider).high
     if compiled.field_path:
-        answer["fieldPath"] = compiled.field_path
+        result["fieldPath"] = compiled.field_path
     if "self" in vector:
-        answer["validate"] = _validated(vector, SchemaRules.of(node, kube, is_root=False), ROOT / "spec", kube)
-    return answer
+        result["validate"] = _validated(vector, SchemaRules.of(node, kube, is_root=False), ROOT / "spec", kube)
+    return result
 
 
-def _validated(vector: Answer, rules: SchemaRules | None, at: Any, kube: KubeVersion) -> Answer:
+def _validated(vector: Result, rules: SchemaRules | None, path: Any, kube: KubeVersion) -> Result:
     budget = vector.get("budget", BUDGET)
     if rules is None:
         return {"errors": [], "remaining": budget}
     old = vector.get("oldSelf") if vector.get("hasOldSelf", "oldSelf" in vector) else None
-    outcome = rules.validate_value(vector["self"], old, at, budget=budget)
-    return {"errors": _told(outcome.errors, kube), "remaining": outcome.budget}
+    outcome = rules.validate_value(vector["self"], old, path, budget=budget)
+    return {"errors": _serialize(outcome.errors, kube), "remaining": outcome.budget}
 
 
-def _told(errors: Iterable[FieldError], kube: KubeVersion) -> list[Answer]:
+def _serialize(errors: Iterable[FieldError], kube: KubeVersion) -> list[Result]:
     return [
         {"error": _TYPE_NAME.sub("selfType0", error.text(kube)), "field": error.path, "type": error.kind.reason}
         for error in errors
     ]
 
 
-def _sorted(errors: list[Answer]) -> list[Answer]:
+def _sorted(errors: list[Result]) -> list[Result]:
     return sorted(errors, key=lambda error: str(error["error"]))
 
 
-def rule_differences(vector: Answer, want: Answer, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
-    """The parts of the answer that differ: what a real server says, and what we say."""
+def rule_differences(vector: Result, want: Result, kube: KubeVersion) -> dict[str, tuple[Any, Any]]:
+    """Return the expected and actual value of each part of the result that differs."""
     if vector["mode"] == "tree":
-        got, names = tree_answer(vector, kube), {"crdErrors", "validate"}
+        got, names = schema_result(vector, kube), {"crdErrors", "validate"}
     else:
-        got, names = rule_answer(vector, kube), {"compileError"} if "compileError" in want else _PARTS
+        got, names = rule_result(vector, kube), {"compileError"} if "compileError" in want else _PARTS
     return {name: (want.get(name), got.get(name)) for name in sorted(names) if want.get(name) != got.get(name)}

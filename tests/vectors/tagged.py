@@ -1,4 +1,4 @@
-"""Values as vectors write them: ``{"t": type, "v": value}``."""
+"""The encoding of CEL values in test vectors: ``{"t": type, "v": value}``."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ _NAMED = {
 
 
 def tag(value: Value) -> Tagged:
-    """A value of ours as a vector writes it."""
+    """Encode a CEL value."""
     if value is None:
         return {"t": "null"}
     if isinstance(value, bool | str) or (isinstance(value, int) and not isinstance(value, Uint)):
@@ -97,7 +97,7 @@ def _double(value: float) -> str:
 
 
 def untag(tagged: Tagged) -> Value:
-    """A value of a vector as one of ours."""
+    """Decode a CEL value."""
     content = tagged.get("v")
     match tagged["t"]:
         case "null":
@@ -125,7 +125,7 @@ def untag(tagged: Tagged) -> Value:
 
 
 def parse_type(text: str) -> Type:
-    """A type as vectors write it: ``map(string, list(int))``."""
+    """Parse a type such as ``map(string, list(int))``."""
     name, _, rest = text.partition("(")
     if not rest:
         return _NAMED[name]

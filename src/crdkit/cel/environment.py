@@ -22,8 +22,6 @@ from crdkit.cel.parser.parser import parse
 from crdkit.cel.program import Program
 from crdkit.cel.source import NO_LOCATION, Issue
 from crdkit.cel.types import DYN, NULL, PRIMITIVES, TYPE, Kind, NoTypes, Type, TypeProvider, list_of, map_of
-
-# fmt: skip
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 

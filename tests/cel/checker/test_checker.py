@@ -4,11 +4,11 @@ import pytest
 
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of, map_of
 from crdkit.meta.version import V1_33
-from tests.cel.helpers import Rule, compiled, evaluated, first_message, refusal
+from tests.cel.helpers import Rule, compile_errors, compiled, evaluated, first_message
 
 
 @pytest.mark.parametrize(
-    ("text", "type_"),
+    ("expression", "type_"),
     [
         ("1 + 1", "int"),
         ("[1, 2]", "list(int)"),
@@ -30,11 +30,11 @@ from tests.cel.helpers import Rule, compiled, evaluated, first_message, refusal
         ("[1].transformMap(i, v, v)", "map(int, int)"),
     ],
 )
-def test_types(text: str, type_: str) -> None:
-    assert str(compiled(text).type) == type_
+def test_types(expression: str, type_: str) -> None:
+    assert str(compiled(expression).type) == type_
 
 
-def test_a_leading_dot_does_not_pass_the_variables_of_folds_over() -> None:
+def test_a_leading_dot_still_finds_comprehension_variables() -> None:
     assert evaluated("[1, 2].all(x, .x > 0)") is True
     assert (
         first_message("[1].all(x, .x.y == 1)", x=map_of(STRING, INT)) == "type 'int' does not support field selection"
@@ -42,7 +42,7 @@ def test_a_leading_dot_does_not_pass_the_variables_of_folds_over() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("expression", "message"),
     [
         ("x", "undeclared reference to 'x' (in container '')"),
         ("f(1)", "undeclared reference to 'f' (in container '')"),
@@ -72,40 +72,40 @@ def test_a_leading_dot_does_not_pass_the_variables_of_folds_over() -> None:
         ("optional.of(1).optMap(1, 1)", "optMap() variable name must be a simple identifier"),
     ],
 )
-def test_messages(text: str, message: str) -> None:
-    assert first_message(text) == message
+def test_messages(expression: str, message: str) -> None:
+    assert first_message(expression) == message
 
 
-def test_errors_stand_in_the_order_of_their_places() -> None:
-    assert refusal("f(y) +\n  x") == (
+def test_errors_are_in_source_order() -> None:
+    assert compile_errors("f(y) +\n  x") == (
         "ERROR: <input>:1:2: undeclared reference to 'f' (in container '')\n | f(y) +\n | .^\n"
         "ERROR: <input>:1:3: undeclared reference to 'y' (in container '')\n | f(y) +\n | ..^\n"
         "ERROR: <input>:2:3: undeclared reference to 'x' (in container '')\n |   x\n | ..^"
     )
 
 
-def test_marks_under_wide_characters_are_wide() -> None:
+def test_the_caret_line_uses_wide_dots_under_non_ascii_characters() -> None:
     assert (
-        refusal("'é' + x")
+        compile_errors("'é' + x")
         == "ERROR: <input>:1:7: undeclared reference to 'x' (in container '')\n | 'é' + x\n | .\uff0e....^"
     )
 
 
 def test_the_101st_error_is_only_counted() -> None:
-    text = refusal("[" + ",".join(f"x{i}" for i in range(102)) + "]")
-    assert text.endswith("\n2 more errors were truncated")
-    assert text.count("ERROR") == 100
+    expression = compile_errors("[" + ",".join(f"x{i}" for i in range(102)) + "]")
+    assert expression.endswith("\n2 more errors were truncated")
+    assert expression.count("ERROR") == 100
 
 
-def test_a_name_of_a_fold_hides_a_variable() -> None:
+def test_a_comprehension_variable_shadows_a_global() -> None:
     assert compiled("[true].all(x, x)", x=INT).type == BOOL
 
 
-def test_dotted_names_are_functions_before_members() -> None:
+def test_qualified_functions_take_precedence_over_members() -> None:
     assert str(compiled("optional.none()").type) == "optional_type(dyn)"
 
 
-def test_numbers_compare_across_types_but_for_equality() -> None:
+def test_numbers_are_ordered_across_types() -> None:
     assert compiled("1 < 1.5 && 1u >= 1").type == BOOL
 
 
@@ -117,11 +117,11 @@ def test_a_variable_of_an_object_type_has_only_its_fields() -> None:
         Rule(schema, "self.b")
 
 
-def test_what_a_version_does_not_know_is_undeclared() -> None:
+def test_newer_functions_are_undeclared_in_older_versions() -> None:
     assert compiled("l.sort()", l=list_of(INT)).type == list_of(INT)
-    assert "undeclared reference to 'sort'" in refusal("l.sort()", V1_33, l=list_of(INT))
+    assert "undeclared reference to 'sort'" in compile_errors("l.sort()", V1_33, l=list_of(INT))
 
 
-def test_unification_reaches_into_maps() -> None:
+def test_map_value_types_are_unified() -> None:
     assert compiled("m['a'] == s", m=map_of(STRING, STRING), s=STRING).type == BOOL
     assert compiled("d.a.b", d=DYN).type == DYN

@@ -18,7 +18,7 @@ BOUNDED = {
 
 
 @pytest.mark.parametrize(
-    ("text", "bounds"),
+    ("expression", "bounds"),
     [
         ("self.i > 5", (3, 3)),
         ("self.i == 5", (2, 2)),
@@ -38,11 +38,11 @@ BOUNDED = {
         ("dyn(self.i) == 1", (3, 3)),
     ],
 )
-def test_bounds(text: str, bounds: tuple[int, int]) -> None:
-    assert Rule(BOUNDED, text).estimate() == bounds
+def test_bounds(expression: str, bounds: tuple[int, int]) -> None:
+    assert Rule(BOUNDED, expression).estimate() == bounds
 
 
-def test_what_nothing_bounds_is_unbounded() -> None:
+def test_unknown_sizes_give_unbounded_estimates() -> None:
     assert compiled("optional.of('a').value() == 'a'").estimate().high < MAX_COST
     assert compiled("[string(1)].map(x, x + x)[0] == dyn('')").estimate().high > 10**17
 

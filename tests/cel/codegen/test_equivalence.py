@@ -1,4 +1,4 @@
-"""Rules and data made up at random: generated code gives up, or gives the value and the cost that the closures give."""
+"""For random rules and data, generated code either falls back or returns the interpreter's value and cost."""
 
 from __future__ import annotations
 
@@ -29,19 +29,19 @@ SCHEMA = {
 
 ints = st.recursive(
     st.sampled_from(["self.i", "self.o.i", "3", "0", "self.l.size()", "size(self.m)", "size(self.s)", "self.lo[0].i"]),
-    lambda below: st.one_of(
-        st.builds("({} {} {})".format, below, st.sampled_from(["+", "-", "*", "/", "%"]), below),
-        st.builds("(self.b ? {} : {})".format, below, below),
-        st.builds("self.lo.filter(e, e.i > {}).size()".format, below),
+    lambda child: st.one_of(
+        st.builds("({} {} {})".format, child, st.sampled_from(["+", "-", "*", "/", "%"]), child),
+        st.builds("(self.b ? {} : {})".format, child, child),
+        st.builds("self.lo.filter(e, e.i > {}).size()".format, child),
     ),
     max_leaves=4,
 )
 strings = st.recursive(
     st.sampled_from(["self.s", "self.o.s", "'a'", "''", "self.l[0]", "self.m.k", "self.m['k']", "string(self.i)"]),
-    lambda below: st.one_of(
-        st.builds("({} + {})".format, below, below),
-        st.builds("{}.lowerAscii()".format, below),
-        st.builds("(self.b ? {} : {})".format, below, below),
+    lambda child: st.one_of(
+        st.builds("({} + {})".format, child, child),
+        st.builds("{}.lowerAscii()".format, child),
+        st.builds("(self.b ? {} : {})".format, child, child),
     ),
     max_leaves=4,
 )
@@ -65,52 +65,52 @@ booleans = st.recursive(
         st.builds("{}.matches('^a*$')".format, strings),
         st.builds("{} in ['a', 'ab']".format, strings).map("({})".format),
     ),
-    lambda below: st.one_of(
-        st.builds("({} {} {})".format, below, st.sampled_from(["&&", "||"]), below),
-        st.builds("!{}".format, below),
-        st.builds("({} ? {} : {})".format, below, below, below),
+    lambda child: st.one_of(
+        st.builds("({} {} {})".format, child, st.sampled_from(["&&", "||"]), child),
+        st.builds("!{}".format, child),
+        st.builds("({} ? {} : {})".format, child, child, child),
         st.builds(
-            "self.l.{}(x, x == {} || {})".format, st.sampled_from(["all", "exists", "exists_one"]), strings, below
+            "self.l.{}(x, x == {} || {})".format, st.sampled_from(["all", "exists", "exists_one"]), strings, child
         ),
         st.builds(
-            "self.lo.{}(e, e.i > {} && {})".format, st.sampled_from(["all", "exists", "exists_one"]), ints, below
+            "self.lo.{}(e, e.i > {} && {})".format, st.sampled_from(["all", "exists", "exists_one"]), ints, child
         ),
-        st.builds("self.m.all(k, self.m[k] == {} || {})".format, strings, below),
-        st.builds("self.l.map(x, {}, x + 'z').exists(y, y == {})".format, below, strings),
-        st.builds("(self.b ? self.o : self.lo[0]).i > 0 && {}".format, below).map("({})".format),
+        st.builds("self.m.all(k, self.m[k] == {} || {})".format, strings, child),
+        st.builds("self.l.map(x, {}, x + 'z').exists(y, y == {})".format, child, strings),
+        st.builds("(self.b ? self.o : self.lo[0]).i > 0 && {}".format, child).map("({})".format),
     ),
     max_leaves=6,
 )
 
-some_text = st.sampled_from(["", "a", "ab", "abcdefghijklm"])
+some_string = st.sampled_from(["", "a", "ab", "abcdefghijklm"])
 some_int = st.sampled_from([0, 1, 5, 2**63 - 1, -(2**63)])
-objects = st.fixed_dictionaries({}, optional={"s": some_text, "i": some_int})
-wrong = st.sampled_from([None, 1.5, True, [], {}])
+objects = st.fixed_dictionaries({}, optional={"s": some_string, "i": some_int})
+mistyped = st.sampled_from([None, 1.5, True, [], {}])
 data = st.fixed_dictionaries(
     {},
     optional={
-        "s": some_text | wrong,
-        "i": some_int | wrong,
+        "s": some_string | mistyped,
+        "i": some_int | mistyped,
         "b": st.booleans(),
-        "o": objects | wrong,
-        "l": st.lists(some_text | wrong, max_size=4),
-        "lo": st.lists(objects | wrong, max_size=3),
-        "m": st.dictionaries(st.sampled_from(["k", "a"]), some_text | wrong),
+        "o": objects | mistyped,
+        "l": st.lists(some_string | mistyped, max_size=4),
+        "lo": st.lists(objects | mistyped, max_size=3),
+        "m": st.dictionaries(st.sampled_from(["k", "a"]), some_string | mistyped),
     },
 )
 
 
 @settings(max_examples=400, deadline=None)
 @given(booleans, st.lists(data, min_size=1, max_size=4))
-def test_generated_code_agrees_or_gives_up(text: str, objects: list[object]) -> None:
+def test_generated_code_matches_or_falls_back(expression: str, objects: list[object]) -> None:
     try:
-        rule = Rule(SCHEMA, text)
-        evaluate = generate(rule.expression.checked, rule.expression.functions, rule.declarations)
+        rule = Rule(SCHEMA, expression)
+        evaluate = generate(rule.expression.checked, rule.expression.functions, rule.provider)
     except CelError:
         return
     for raw in objects if evaluate is not None else ():
         try:
-            found = evaluate({"self": rule.read(raw)}, PER_CALL_LIMIT)
+            found = evaluate({"self": rule.adapt(raw)}, PER_CALL_LIMIT)
         except (Fallback, CelError, LookupError):
             continue
         assert found == rule.evaluate(raw)

@@ -64,94 +64,88 @@ GENERATED = [
 ]
 
 
-def fast(rule: Rule) -> object:
-    assert isinstance(rule.declarations, Layout)
-    return generate(rule.expression.checked, rule.expression.functions, rule.declarations)
+def generated(rule: Rule) -> object:
+    assert isinstance(rule.provider, Layout)
+    return generate(rule.expression.checked, rule.expression.functions, rule.provider)
 
 
-@pytest.mark.parametrize("text", GENERATED)
-def test_generated_code_agrees_with_the_closures(text: str) -> None:
-    rule = Rule(SCHEMA, text)
-    evaluate = fast(rule)
+@pytest.mark.parametrize("expression", GENERATED)
+def test_generated_code_matches_the_interpreter(expression: str) -> None:
+    rule = Rule(SCHEMA, expression)
+    evaluate = generated(rule)
     assert callable(evaluate)
-    assert evaluate({"self": rule.read(FULL)}, PER_CALL_LIMIT) == rule.evaluate(FULL)
+    assert evaluate({"self": rule.adapt(FULL)}, PER_CALL_LIMIT) == rule.evaluate(FULL)
 
 
-@pytest.mark.parametrize("text", GENERATED)
+@pytest.mark.parametrize("expression", GENERATED)
 @pytest.mark.parametrize(
     "raw", [{}, {**FULL, "s": 1, "o": [], "l": {}, "m": []}, {**FULL, "l": [None, {"name": 2}], "names": [1]}]
 )
-def test_it_gives_up_or_agrees_where_data_is_missing_or_wrong(text: str, raw: object) -> None:
-    rule = Rule(SCHEMA, text)
-    evaluate = fast(rule)
+def test_invalid_data_matches_or_falls_back(expression: str, raw: object) -> None:
+    rule = Rule(SCHEMA, expression)
+    evaluate = generated(rule)
     assert callable(evaluate)
     try:
-        found = evaluate({"self": rule.read(raw)}, PER_CALL_LIMIT)
+        found = evaluate({"self": rule.adapt(raw)}, PER_CALL_LIMIT)
     except (Fallback, CelError):
         return
     assert found == rule.evaluate(raw)
 
 
 @pytest.mark.parametrize(
-    "text", ["dyn(self) == self", "self.o == self.o", "self.l", "self.l.transformList(i, e, e.name)"]
+    "expression", ["dyn(self) == self", "self.o == self.o", "self.l", "self.l.transformList(i, e, e.name)"]
 )
-def test_what_it_has_no_way_for_is_left_to_the_closures(text: str) -> None:
-    assert fast(Rule(SCHEMA, text)) is None
+def test_unsupported_expressions_are_interpreted(expression: str) -> None:
+    assert generated(Rule(SCHEMA, expression)) is None
 
 
-def test_users_text_is_never_part_of_the_source(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_user_input_never_appears_in_generated_source(monkeypatch: pytest.MonkeyPatch) -> None:
     sources: list[str] = []
 
-    def recording(text: str, *rest: str) -> CodeType:
-        sources.append(text)
-        return compile(text, *rest)
+    def recording(expression: str, *rest: str) -> CodeType:
+        sources.append(expression)
+        return compile(expression, *rest)
 
     monkeypatch.setattr(writer, "compile", recording, raising=False)
     hostile = "'); import os #"
     schema = {"type": "object", "properties": {"s": {"type": "string"}}, "additionalProperties": False}
     assert callable(
-        fast(Rule(schema, f'self.s == "{hostile}" || self.s in ["{hostile}"] || self.s.matches("{hostile[2:]}")'))
+        generated(Rule(schema, f'self.s == "{hostile}" || self.s in ["{hostile}"] || self.s.matches("{hostile[2:]}")'))
     )
     assert len(sources) == 1
     assert "import os" not in sources[0]
 
 
-def test_a_program_that_runs_often_is_hastened_once() -> None:
+@pytest.mark.parametrize(
+    ("mode", "runs", "expected"), [("auto", 10, 0), ("auto", 5000, 1), ("always", 1, 1), ("never", 5000, 0)]
+)
+def test_the_codegen_setting_decides_when_code_is_generated(
+    monkeypatch: pytest.MonkeyPatch, mode: str, runs: int, expected: int
+) -> None:
+    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
     rule = Rule(SCHEMA, "self.i > 3")
-    made: list[int] = []
-    plan = rule.expression.program()._plan
-
-    def hasten() -> None:
-        made.append(1)
-
-    program = Program(plan, hasten)
-    for _ in range(60):
-        assert program.evaluate({"self": rule.read(FULL)}) == (True, 3)
-    assert made == [1]
+    calls: list[int] = []
+    program = Program(rule.expression.program()._interpretable, lambda: calls.append(1))
+    for _ in range(runs):
+        assert program.evaluate({"self": rule.adapt(FULL)}) == (True, 3)
+    assert len(calls) == expected
 
 
-def test_many_evaluations_give_the_same_as_one() -> None:
-    rule = Rule(SCHEMA, "self.l.all(e, e.name != 'zz') && self.i > 3")
-    program = rule.expression.program()
-    results = {program.evaluate({"self": rule.read(FULL)}) for _ in range(60)}
-    assert results == {rule.evaluate(FULL)}
-    with pytest.raises(CelError):
-        program.evaluate({"self": rule.read({})})
+def test_errors_come_from_the_interpreter(codegen_mode: str) -> None:
+    assert Rule(SCHEMA, "self.l.all(e, e.name != 'zz') && self.i > 3").failure({}) == "no such key: l"
 
 
-def test_loops_in_loops_stop_at_the_limit() -> None:
+def test_nested_loops_stop_at_the_cost_limit() -> None:
     rule = Rule(SCHEMA, "self.names.all(x, self.names.all(y, x != y || x == y))")
-    evaluate = fast(rule)
+    evaluate = generated(rule)
     assert callable(evaluate)
     with pytest.raises(Fallback):
-        evaluate({"self": rule.read({"names": [str(number) for number in range(3000)]})}, PER_CALL_LIMIT)
+        evaluate({"self": rule.adapt({"names": [str(number) for number in range(3000)]})}, PER_CALL_LIMIT)
 
 
-def test_a_smaller_limit_is_kept_to_by_generated_code_too() -> None:
+def test_a_lower_cost_limit_is_enforced(codegen_mode: str) -> None:
     rule = Rule(SCHEMA, "self.names.all(x, x != '')")
-    program = rule.expression.program()
-    values = {"self": rule.read({"names": ["a"] * 100})}
-    for _ in range(60):
-        assert program.evaluate(values, 1000)[0] is True
-        with pytest.raises(CostLimitExceeded):
-            program.evaluate(values, 50)
+    program, activation = rule.expression.program(), {"self": rule.adapt({"names": ["a"] * 100})}
+    assert program.evaluate(activation, 1000)[0] is True
+    with pytest.raises(CostLimitExceeded):
+        program.evaluate(activation, 50)

@@ -9,7 +9,7 @@ from crdkit.cel.values import Duration, GenericMap, Optional, Timestamp, Uint, V
 
 
 @pytest.mark.parametrize(
-    ("text", "values", "written"),
+    ("string", "values", "formatted"),
     [
         ("100%% of %s", ["é"], "100% of é"),
         ("%s %s %s %s", [1, Uint(2), 1e20, True], "1 2 1e+20 true"),
@@ -30,12 +30,12 @@ from crdkit.cel.values import Duration, GenericMap, Optional, Timestamp, Uint, V
         ("%.2s%.1d", ["abc", 7], "abc7"),
     ],
 )
-def test_values(text: str, values: list[Value], written: str) -> None:
-    assert format_values(text, values) == written
+def test_values(string: str, values: list[Value], formatted: str) -> None:
+    assert format_values(string, values) == formatted
 
 
 @pytest.mark.parametrize(
-    ("text", "values", "why"),
+    ("string", "values", "message"),
     [
         ("%s", [], "index 0 out of range"),
         ("%s%", ["a"], "index 1 out of range"),
@@ -66,7 +66,7 @@ def test_values(text: str, values: list[Value], written: str) -> None:
         ),
     ],
 )
-def test_errors(text: str, values: list[Value], why: str) -> None:
+def test_errors(string: str, values: list[Value], message: str) -> None:
     with pytest.raises(EvaluationError) as failed:
-        format_values(text, values)
-    assert str(failed.value) == why
+        format_values(string, values)
+    assert str(failed.value) == message

@@ -5,11 +5,11 @@ import pytest
 from crdkit.cel.costs import MAX_COST
 from crdkit.cel.errors import CostLimitExceeded, Panic
 from crdkit.meta.version import V1_33
-from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
+from tests.cel.helpers import Rule, compile_errors, compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("[1, 2, 3].slice(0, 2)", [1, 2]),
         ("[[1], [2]].flatten()", [1, 2]),
@@ -25,12 +25,12 @@ from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
         ("lists.range(-1)", []),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("expression", "message"),
     [
         ("[1].slice(0, 2)", "cannot slice(0, 2), list is length 1"),
         ("[1].slice(1, 0)", "cannot slice(1, 0), start index must be less than or equal to end index"),
@@ -40,25 +40,25 @@ def test_values(text: str, value: object) -> None:
         ("[dyn(1), dyn('a')].sort()", "list elements must have the same type"),
     ],
 )
-def test_errors(text: str, why: str) -> None:
-    assert failure(text)[0] == why
+def test_errors(expression: str, message: str) -> None:
+    assert failure(expression)[0] == message
 
 
-def test_they_came_with_1_34() -> None:
-    assert "undeclared reference to 'distinct'" in refusal("[1].distinct()", V1_33)
+def test_unavailable_before_1_34() -> None:
+    assert "undeclared reference to 'distinct'" in compile_errors("[1].distinct()", V1_33)
 
 
-def test_a_failing_key_ends_the_evaluation_as_it_crashes_the_real_server() -> None:
+def test_a_failing_sort_key_panics() -> None:
     with pytest.raises(Panic, match="missing method Add"):
         compiled("[0, 1].sortBy(x, 1 / x) == [] || true").program().evaluate({})
 
 
-def test_a_range_beyond_what_may_be_paid_is_not_made() -> None:
+def test_a_huge_range_exceeds_the_cost_limit() -> None:
     with pytest.raises(CostLimitExceeded):
         compiled("lists.range(9223372036854775807).size() > 0").program().evaluate({})
 
 
-def test_costs_grow_with_the_square() -> None:
+def test_sort_cost_is_quadratic() -> None:
     assert cost("[1, 2, 3].sort()") == 18 + 11
     assert cost("['a', 'b'].sort()") == 8 + 11
     assert cost("lists.range(5)") == 5 + 11

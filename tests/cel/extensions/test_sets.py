@@ -6,7 +6,7 @@ from tests.cel.helpers import cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("sets.contains([1, 2], [2]) && sets.contains([], [])", True),
         ("sets.contains([1], [1, 2])", False),
@@ -17,14 +17,14 @@ from tests.cel.helpers import cost, evaluated, failure
         ("sets.intersects([], [1])", False),
     ],
 )
-def test_values(text: str, value: bool) -> None:
-    assert evaluated(text) is value
+def test_values(expression: str, value: bool) -> None:
+    assert evaluated(expression) is value
 
 
-def test_each_is_compared_with_each() -> None:
+def test_cost_is_the_product_of_the_sizes() -> None:
     assert cost("sets.contains([1, 2, 3], [1, 2])") == 7
     assert cost("sets.equivalent([1, 2, 3], [1, 2])") == 13
 
 
-def test_what_is_no_list() -> None:
+def test_arguments_must_be_lists() -> None:
     assert failure("sets.contains(dyn(1), [1])") == ("no such overload: sets.contains(int, list)", 2)

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import cost, evaluated, failure, first_message, refusal
+from tests.cel.helpers import compile_errors, cost, evaluated, failure, first_message
 
 
 def test_values() -> None:
@@ -12,7 +12,7 @@ def test_values() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("expression", "message"),
     [
         ("'%s'.format([])", "index 0 out of range"),
         ("'%'.format([])", "unexpected end of string"),
@@ -31,15 +31,15 @@ def test_values() -> None:
         ),
     ],
 )
-def test_literals_are_checked(text: str, why: str) -> None:
-    assert first_message(text) == why
+def test_literals_are_checked(expression: str, message: str) -> None:
+    assert first_message(expression) == message
 
 
-def test_a_wrong_value_is_told_where_it_stands() -> None:
-    assert refusal("'%s %d'.format([1, {'a': 1}])").endswith("\n | ...................^")
+def test_the_error_points_at_the_invalid_argument() -> None:
+    assert compile_errors("'%s %d'.format([1, {'a': 1}])").endswith("\n | ...................^")
 
 
-def test_what_is_no_literal_fails_when_it_is_evaluated() -> None:
+def test_dynamic_arguments_are_checked_at_run_time() -> None:
     assert failure("'%d'.format([dyn('x')])")[0] == (
         "error during formatting: decimal clause can only be used on integers, was given string"
     )
@@ -49,10 +49,10 @@ def test_what_is_no_literal_fails_when_it_is_evaluated() -> None:
     )
 
 
-def test_the_cost_is_that_of_the_text() -> None:
+def test_cost_depends_on_the_format_string() -> None:
     assert cost(f"'{'a' * 99}'.format([])") == 10
 
 
-def test_a_call_with_a_text_that_fails_is_not_charged() -> None:
-    text = "string(1 / 0)"
-    assert failure(f"{text}.format([1])")[1] == failure(text)[1]
+def test_a_call_with_a_failing_target_is_not_charged() -> None:
+    expression = "string(1 / 0)"
+    assert failure(f"{expression}.format([1])")[1] == failure(expression)[1]

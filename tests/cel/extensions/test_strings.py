@@ -5,11 +5,11 @@ import pytest
 from crdkit.cel.environment import environment
 from crdkit.cel.errors import EvaluationError
 from crdkit.meta.version import V1_33
-from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
+from tests.cel.helpers import Rule, compile_errors, compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("'hello'.charAt(4) + 'hello'.charAt(5)", "o"),
         ("'tacocat'.indexOf('ac') + 'tacocat'.indexOf('a', 2)", 6),
@@ -28,12 +28,12 @@ from tests.cel.helpers import Rule, compiled, cost, evaluated, failure, refusal
         ("strings.quote('a\\n\"b\"')", '"a\\n\\"b\\""'),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("expression", "message"),
     [
         ("'ab'.charAt(3)", "index out of range: 3"),
         ("'ab'.indexOf('b', -1)", "index out of range: -1"),
@@ -44,18 +44,18 @@ def test_values(text: str, value: object) -> None:
         ("dyn(1).trim()", "no such overload: trim(int)"),
     ],
 )
-def test_errors(text: str, why: str) -> None:
-    assert failure(text)[0] == why
+def test_errors(expression: str, message: str) -> None:
+    assert failure(expression)[0] == message
 
 
-def test_an_empty_text_had_no_last_index_before() -> None:
+def test_last_index_of_fails_on_an_empty_string_in_1_33() -> None:
     expression = environment(V1_33).compile("''.lastIndexOf('x')", {})
     with pytest.raises(EvaluationError, match=r"^index out of range: -1$"):
         expression.program().evaluate({})
 
 
-def test_there_is_no_reverse_of_texts() -> None:
-    assert "undeclared reference to 'reverse'" in refusal("'ab'.reverse()", V1_33)
+def test_strings_have_no_reverse() -> None:
+    assert "undeclared reference to 'reverse'" in compile_errors("'ab'.reverse()", V1_33)
 
 
 def test_costs_follow_sizes() -> None:
@@ -78,7 +78,7 @@ SCHEMA = {
 
 
 @pytest.mark.parametrize(
-    ("text", "bounds"),
+    ("expression", "bounds"),
     [
         ("self.s.trim() == ''", (2, 4)),
         ("self.s.replace('a', 'bcd') == 'x'", (3, 7)),
@@ -88,9 +88,9 @@ SCHEMA = {
         ("self.s.lastIndexOf('a') == 1", (3, 5)),
     ],
 )
-def test_estimates(text: str, bounds: tuple[int, int]) -> None:
-    assert Rule(SCHEMA, text).estimate() == bounds
+def test_estimates(expression: str, bounds: tuple[int, int]) -> None:
+    assert Rule(SCHEMA, expression).estimate() == bounds
 
 
-def test_a_text_of_unknown_size_is_expensive() -> None:
+def test_a_string_of_unknown_size_is_expensive() -> None:
     assert compiled("string(1).trim() == 'a'").estimate().high > 10**17

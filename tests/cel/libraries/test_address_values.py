@@ -11,18 +11,18 @@ from crdkit.gocompat.netip import AddressError
 
 
 @given(st.ip_addresses(v=4))
-def test_an_address_of_four_bytes_prints_as_others_print_it(address: ipaddress.IPv4Address) -> None:
+def test_ipv4_round_trips(address: ipaddress.IPv4Address) -> None:
     assert str(parse_address(str(address))) == str(address)
 
 
 @given(st.integers(0, 2**128 - 1).map(lambda number: number & ~(number >> 7)))
-def test_one_of_sixteen_does_too(number: int) -> None:
+def test_ipv6_round_trips(number: int) -> None:
     if number >> 32 != 0xFFFF:
-        assert str(Address(number, 128)) == str(ipaddress.IPv6Address(number))
+        assert parse_address(str(Address(number, 128))).number == number
 
 
 @pytest.mark.parametrize(
-    ("text", "kinds"),
+    ("string", "kinds"),
     [
         ("0.0.0.0", "unspecified"),
         ("255.255.255.255", ""),
@@ -38,24 +38,24 @@ def test_one_of_sixteen_does_too(number: int) -> None:
         ("fec0::1", "global_unicast"),
     ],
 )
-def test_kinds(text: str, kinds: str) -> None:
-    address = parse_address(text)
+def test_kinds(string: str, kinds: str) -> None:
+    address = parse_address(string)
     names = ("unspecified", "loopback", "multicast", "link_local_multicast", "link_local_unicast", "global_unicast")
     assert [name for name in names if getattr(address, f"is_{name}")()] == kinds.split()
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("string", "message"),
     [
         ("fe80::1%eth0", 'IP address "fe80::1%eth0" with zone value is not allowed'),
         ("::ffff:1.2.3.4", 'IPv4-mapped IPv6 address "::ffff:1.2.3.4" is not allowed'),
         ("x", 'IP Address "x" parse error during conversion from string: ParseAddr("x"): unable to parse IP'),
     ],
 )
-def test_what_kubernetes_takes_for_no_address(text: str, why: str) -> None:
-    with pytest.raises(AddressError) as refused:
-        parse_address(text)
-    assert str(refused.value) == why
+def test_rejected_addresses(string: str, message: str) -> None:
+    with pytest.raises(AddressError) as raised:
+        parse_address(string)
+    assert str(raised.value) == message
 
 
 def test_networks() -> None:

@@ -6,7 +6,7 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("ip('::1').family() + ip('1.2.3.4').family()", 10),
         ("ip('127.0.0.1').isLoopback() && ip('10.0.0.1').isGlobalUnicast() && ip('::').isUnspecified()", True),
@@ -27,12 +27,12 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
         ("type(ip('::1')) == net.IP && type(cidr('::/0')) == net.CIDR", True),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("expression", "message"),
     [
         ("ip('x')", 'IP Address "x" parse error during conversion from string: ParseAddr("x"): unable to parse IP'),
         ("ip.isCanonical('::ffff:1.2.3.4')", 'IPv4-mapped IPv6 address "::ffff:1.2.3.4" is not allowed'),
@@ -47,17 +47,17 @@ def test_values(text: str, value: object) -> None:
         ("dyn(ip('::1')) == dyn('::1')", "no such overload"),
     ],
 )
-def test_errors(text: str, why: str) -> None:
-    assert failure(text)[0] == why
+def test_errors(expression: str, message: str) -> None:
+    assert failure(expression)[0] == message
 
 
-def test_costs_go_by_the_bytes_of_the_prefix() -> None:
+def test_cost_depends_on_the_prefix_length() -> None:
     assert cost("cidr('10.0.0.0/8').containsIP(ip('10.0.0.1'))") == 3
     assert cost("cidr('10.0.0.0/8').containsIP('10.0.0.1')") == 3
     assert cost("cidr('::/128').containsCIDR(cidr('::/128'))") == 9
 
 
-def test_estimates_do_not() -> None:
+def test_the_estimate_covers_both_families() -> None:
     assert compiled("cidr('10.0.0.0/8').containsIP(ip('10.0.0.1'))").estimate() == (3, 6)
     assert compiled("cidr('10.0.0.0/8').containsCIDR(cidr('10.0.0.0/8'))").estimate() == (5, 9)
     assert compiled("ip('::1') == ip('::1')").estimate() == (3, 3)

@@ -3,11 +3,11 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.values import Duration, Uint
-from tests.cel.helpers import Rule, cost, evaluated, failure, refusal
+from tests.cel.helpers import Rule, compile_errors, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("[1, 2, 2].isSorted() && !['b', 'a'].isSorted() && [].isSorted()", True),
         ("[1, 2].sum()", 3),
@@ -23,12 +23,12 @@ from tests.cel.helpers import Rule, cost, evaluated, failure, refusal
         ("dyn(['a']).max()", "a"),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("expression", "message"),
     [
         ("[].min()", "min called on empty list"),
         ("[null].min()", "no such overload: min(list)"),
@@ -38,21 +38,21 @@ def test_values(text: str, value: object) -> None:
         ("dyn(1).sum()", "no such overload: sum(int)"),
     ],
 )
-def test_errors(text: str, why: str) -> None:
-    assert failure(text)[0] == why
+def test_errors(expression: str, message: str) -> None:
+    assert failure(expression)[0] == message
 
 
-def test_what_has_no_order_has_no_least() -> None:
-    assert "found no matching overload for 'min'" in refusal("[[1]].min()")
+def test_min_requires_comparable_elements() -> None:
+    assert "found no matching overload for 'min'" in compile_errors("[[1]].min()")
 
 
-def test_short_texts_cost_nothing_to_compare() -> None:
+def test_short_strings_cost_nothing_to_compare() -> None:
     assert cost("['a', 'b'].min()") == 0
     assert cost("[1, 2].min()") == 2
 
 
 def test_estimates_count_elements_and_their_sizes() -> None:
-    texts = {"type": "array", "maxItems": 3, "items": {"type": "string", "maxLength": 5}}
-    assert Rule(texts, "self.isSorted()").estimate() == (1, 10)
+    strings = {"type": "array", "maxItems": 3, "items": {"type": "string", "maxLength": 5}}
+    assert Rule(strings, "self.isSorted()").estimate() == (1, 10)
     numbers = {"type": "array", "maxItems": 3, "items": {"type": "integer"}}
     assert Rule(numbers, "self.isSorted()").estimate() == (1, 4)

@@ -31,7 +31,7 @@ def test_formats(name: str, valid: str, invalid: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "messages"),
+    ("expression", "messages"),
     [
         ("format.uri().validate('a')", ['parse "a": invalid URI for request']),
         ("format.uuid().validate('a')", ["does not match the UUID format"]),
@@ -41,11 +41,11 @@ def test_formats(name: str, valid: str, invalid: str) -> None:
         (f"format.labelValue().validate('{'a' * 64}')", ["must be no more than 63 bytes"]),
     ],
 )
-def test_messages(text: str, messages: list[str]) -> None:
-    assert evaluated(f"{text}.value()") == messages
+def test_messages(expression: str, messages: list[str]) -> None:
+    assert evaluated(f"{expression}.value()") == messages
 
 
-def test_labels_were_told_otherwise_before() -> None:
+def test_label_messages_in_1_33() -> None:
     expression = environment(V1_33).compile(f"format.labelValue().validate('{'a' * 64}').value()", {})
     assert expression.program().evaluate({})[0] == ["must be no more than 63 characters"]
 
@@ -58,7 +58,7 @@ def test_formats_are_equal_by_name() -> None:
     assert evaluated("format.uri() == format.named('uri').value()") is True
 
 
-def test_costs_go_by_a_pattern() -> None:
+def test_cost_depends_on_the_pattern_size() -> None:
     assert cost(f"format.dns1123Label().validate('{'a' * 99}')") == 1 + 10 * 8
     assert cost("format.uri().validate('/a')") == 277
     assert compiled(f"format.uri().validate('{'a' * 100}')").estimate() == (321, 321)

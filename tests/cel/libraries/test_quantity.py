@@ -2,11 +2,11 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import compiled, cost, evaluated, failure, refusal
+from tests.cel.helpers import compile_errors, compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("quantity('1.5Gi').isGreaterThan(quantity('1G')) && quantity('1M').isLessThan(quantity('1Mi'))", True),
         ("quantity('200M').compareTo(quantity('0.2G'))", 0),
@@ -19,8 +19,8 @@ from tests.cel.helpers import compiled, cost, evaluated, failure, refusal
         ("quantity('1') in [quantity('1000m')]", True),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 def test_errors() -> None:
@@ -29,8 +29,8 @@ def test_errors() -> None:
     assert failure("quantity('1').add(dyn('1'))")[0] == "no such overload: add(kubernetes.Quantity, string)"
 
 
-def test_sign_is_no_member() -> None:
-    assert "found no matching overload for 'sign'" in refusal("quantity('1').sign()")
+def test_sign_is_not_a_member_function() -> None:
+    assert "found no matching overload for 'sign'" in compile_errors("quantity('1').sign()")
 
 
 def test_costs() -> None:

@@ -4,11 +4,11 @@ import pytest
 
 from crdkit.cel.environment import environment
 from crdkit.meta.version import V1_33
-from tests.cel.helpers import cost, evaluated, failure, refusal
+from tests.cel.helpers import compile_errors, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("semver('1.2.3').isLessThan(semver('1.10.0')) && semver('1.0.0').isGreaterThan(semver('1.0.0-rc.1'))", True),
         ("semver('v1.02', true) == semver('1.2.0+build')", True),
@@ -18,16 +18,16 @@ from tests.cel.helpers import cost, evaluated, failure, refusal
         ("semver('18446744073709551615.0.0').major()", -1),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 def test_errors() -> None:
     assert failure("semver('1.2')")[0] == "No Major.Minor.Patch elements found"
 
 
-def test_it_came_with_1_33_for_stored_rules() -> None:
-    assert "undeclared reference to 'semver'" in refusal("semver('1.2.3')", V1_33)
+def test_only_stored_rules_may_use_semver_in_1_33() -> None:
+    assert "undeclared reference to 'semver'" in compile_errors("semver('1.2.3')", V1_33)
     assert environment(V1_33, stored=True).compile("isSemver('1.2.3')", {}).program().evaluate({})[0] is True
 
 

@@ -20,18 +20,18 @@ ORDERED = [
 
 
 def test_order() -> None:
-    for index, text in enumerate(ORDERED):
+    for index, string in enumerate(ORDERED):
         for other_index, other in enumerate(ORDERED):
-            assert parse(text).compare(parse(other)) == (index > other_index) - (index < other_index)
+            assert parse(string).compare(parse(other)) == (index > other_index) - (index < other_index)
 
 
-def test_the_build_is_kept_but_of_no_account() -> None:
+def test_build_metadata_is_kept_but_not_compared() -> None:
     assert parse("1.2.3+b.01").equals(parse("1.2.3"))
     assert str(parse("1.2.3-rc.1+b.01")) == "1.2.3-rc.1+b.01"
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("string", "message"),
     [
         ("", "Version string empty"),
         ("1.2", "No Major.Minor.Patch elements found"),
@@ -46,23 +46,23 @@ def test_the_build_is_kept_but_of_no_account() -> None:
         ("1.2.3+a_b", 'Invalid character(s) found in build meta data "a_b"'),
     ],
 )
-def test_what_is_none(text: str, why: str) -> None:
-    with pytest.raises(SemverError) as refused:
-        parse(text)
-    assert str(refused.value) == why
+def test_invalid_versions(string: str, message: str) -> None:
+    with pytest.raises(SemverError) as raised:
+        parse(string)
+    assert str(raised.value) == message
 
 
 @pytest.mark.parametrize(
-    ("text", "written"), [("v1", "1.0.0"), ("01.002", "1.2.0"), ("v1.2.03-rc", "1.2.3-rc"), ("0.00.0", "0.0.0")]
+    ("string", "formatted"), [("v1", "1.0.0"), ("01.002", "1.2.0"), ("v1.2.03-rc", "1.2.3-rc"), ("0.00.0", "0.0.0")]
 )
-def test_what_can_be_made_one(text: str, written: str) -> None:
-    assert str(parse_normalized(text)) == written
+def test_normalization(string: str, formatted: str) -> None:
+    assert str(parse_normalized(string)) == formatted
 
 
-def test_a_number_that_is_none_is_told_with_a_zero_where_it_has_two_bytes() -> None:
-    with pytest.raises(SemverError) as refused:
+def test_normalization_measures_parts_in_bytes() -> None:
+    with pytest.raises(SemverError) as raised:
         parse_normalized("é")
-    assert str(refused.value) == 'Invalid character(s) found in major number "0é"'
+    assert str(raised.value) == 'Invalid character(s) found in major number "0é"'
 
 
 def test_a_short_version_has_no_prerelease() -> None:

@@ -8,7 +8,7 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
 
 
 @pytest.mark.parametrize(
-    ("text", "value"),
+    ("expression", "value"),
     [
         ("url('https://[::1]:80/a?b=c').getHost()", "[::1]:80"),
         ("url('https://[::1]:80/a?b=c').getHostname()", "::1"),
@@ -20,20 +20,20 @@ from tests.cel.helpers import compiled, cost, evaluated, failure
         ("url('http://a') == url('HTTP://a')", True),
     ],
 )
-def test_values(text: str, value: object) -> None:
-    assert evaluated(text) == value
+def test_values(expression: str, value: object) -> None:
+    assert evaluated(expression) == value
 
 
 def test_errors() -> None:
-    text = 'URL parse error during conversion from string: parse "a": invalid URI for request'
-    assert failure("url('a')")[0] == text
+    expression = 'URL parse error during conversion from string: parse "a": invalid URI for request'
+    assert failure("url('a')")[0] == expression
     assert failure("dyn(url('/a')) == dyn(1)")[0] == "no such overload"
 
 
-def test_a_second_port_was_part_of_the_name_before() -> None:
-    text = "isURL('http://h:80:90/')"
-    assert evaluated(text) is False
-    assert environment(V1_33).compile(text, {}).program().evaluate({})[0] is True
+def test_a_second_port_is_rejected_since_1_36() -> None:
+    expression = "isURL('http://h:80:90/')"
+    assert evaluated(expression) is False
+    assert environment(V1_33).compile(expression, {}).program().evaluate({})[0] is True
 
 
 def test_costs() -> None:

@@ -6,19 +6,19 @@ from crdkit.cel.parser.lexer import tokenize
 from crdkit.cel.parser.tokens import Kind
 
 
-def kinds(text: str) -> list[str]:
-    return [token.kind.name for token in tokenize(text).tokens]
+def kinds(expression: str) -> list[str]:
+    return [token.kind.name for token in tokenize(expression).tokens]
 
 
-def errors(text: str) -> list[tuple[int, str]]:
+def errors(expression: str) -> list[tuple[int, str]]:
     return [
         (issue.offset, issue.message.removeprefix("Syntax error: token recognition error at: "))
-        for issue in tokenize(text).issues()
+        for issue in tokenize(expression).issues()
     ]
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"),
+    ("expression", "expected"),
     [
         ("a.b", ["IDENTIFIER", "DOT", "IDENTIFIER", "EOF"]),
         ("in inside", ["IN", "IDENTIFIER", "EOF"]),
@@ -31,12 +31,12 @@ def errors(text: str) -> list[tuple[int, str]]:
         ("`a.b-c`", ["ESCAPED", "EOF"]),
     ],
 )
-def test_the_longest_token_wins(text: str, expected: list[str]) -> None:
-    assert kinds(text) == expected
+def test_the_longest_token_wins(expression: str, expected: list[str]) -> None:
+    assert kinds(expression) == expected
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"),
+    ("expression", "expected"),
     [
         ("a & b", [(2, "'& '")]),
         ("a = b", [(2, "'= '")]),
@@ -50,12 +50,10 @@ def test_the_longest_token_wins(text: str, expected: list[str]) -> None:
         (r"`a\x4", [(0, r"'`a\'")]),
     ],
 )
-def test_what_no_token_begins_with_is_told_up_to_the_character_that_does_not_fit(
-    text: str, expected: list[tuple[int, str]]
-) -> None:
-    assert errors(text) == expected
+def test_token_recognition_errors(expression: str, expected: list[tuple[int, str]]) -> None:
+    assert errors(expression) == expected
 
 
-def test_the_last_token_is_the_end() -> None:
+def test_the_last_token_is_eof() -> None:
     last = tokenize("ab ").tokens[-1]
     assert (last.kind, last.offset, last.text) == (Kind.EOF, 3, "<EOF>")

@@ -10,18 +10,18 @@ from tests.cel.unparser import printed
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
 
 
-def tree(text: str) -> str:
-    return printed(parse(text, MACROS).root)
+def tree(expression: str) -> str:
+    return printed(parse(expression, MACROS).root)
 
 
-def refused(text: str) -> str:
+def parse_errors(expression: str) -> str:
     with pytest.raises(CompileError) as error:
-        parse(text, MACROS)
+        parse(expression, MACROS)
     return str(error.value)
 
 
 @pytest.mark.parametrize(
-    ("text", "expected"),
+    ("expression", "expected"),
     [
         ("1 + 2 * 3 - 4", "_-_(_+_(1, _*_(2, 3)), 4)"),
         ("a == b == c", "_==_(_==_(a, b), c)"),
@@ -47,12 +47,12 @@ def refused(text: str) -> str:
         ("has(a.b)", "has(a.b)"),
     ],
 )
-def test_precedence_and_shape(text: str, expected: str) -> None:
-    assert tree(text) == expected
+def test_precedence_and_shape(expression: str, expected: str) -> None:
+    assert tree(expression) == expected
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("expression", "message"),
     [
         ("as", "1:1: reserved identifier: as"),
         ("a + while(1)", "1:5: reserved identifier: while"),
@@ -64,12 +64,12 @@ def test_precedence_and_shape(text: str, expected: str) -> None:
         ("a.`b`", "1:3: unsupported syntax: '`'"),
     ],
 )
-def test_what_is_wrong_besides_the_syntax(text: str, message: str) -> None:
-    assert refused(text).split("\n")[0] == f"ERROR: <input>:{message}"
+def test_invalid_identifiers_and_literals(expression: str, message: str) -> None:
+    assert parse_errors(expression).split("\n")[0] == f"ERROR: <input>:{message}"
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("expression", "message"),
     [
         ("(" * 260 + "1" + ")" * 260, "expression recursion limit exceeded: 250"),
         ("[" * 260, "expression recursion limit exceeded: 250"),
@@ -78,9 +78,9 @@ def test_what_is_wrong_besides_the_syntax(text: str, message: str) -> None:
         ("x" * 100_001, "expression code point size exceeds limit: size: 100001, limit 100000"),
     ],
 )
-def test_limits_have_no_place(text: str, message: str) -> None:
-    assert refused(text) == f"ERROR: <input>:-1:0: {message}"
+def test_limit_errors_have_no_location(expression: str, message: str) -> None:
+    assert parse_errors(expression) == f"ERROR: <input>:-1:0: {message}"
 
 
-def test_long_chains_of_logic_are_balanced() -> None:
+def test_logical_chains_are_balanced() -> None:
     assert tree(" && ".join("a" * 1000)).count("_&&_") == 999

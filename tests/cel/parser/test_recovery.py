@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cel.helpers import refusal
+from tests.cel.helpers import compile_errors
 
 START = (
     "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
@@ -11,7 +11,7 @@ ARGUMENTS = START.replace("'(', ", "'(', ')', ")
 
 
 @pytest.mark.parametrize(
-    ("text", "messages"),
+    ("expression", "messages"),
     [
         ("", [f"1:1: Syntax error: mismatched input '<EOF>' expecting {START}"]),
         ("1 +", [f"1:4: Syntax error: mismatched input '<EOF>' expecting {START}"]),
@@ -42,25 +42,29 @@ ARGUMENTS = START.replace("'(', ", "'(', ')', ")
         ),
     ],
 )
-def test_unexpected_missing_and_unfit_tokens(text: str, messages: list[str]) -> None:
-    lines = [line.removeprefix("ERROR: <input>:") for line in refusal(text).split("\n") if line.startswith("ERROR")]
+def test_extraneous_missing_and_mismatched_tokens(expression: str, messages: list[str]) -> None:
+    lines = [
+        line.removeprefix("ERROR: <input>:")
+        for line in compile_errors(expression).split("\n")
+        if line.startswith("ERROR")
+    ]
     assert lines == messages
 
 
-def test_a_macro_refuses_what_could_not_be_read_before_the_first_character() -> None:
-    assert refusal("has(..a)").split("\n")[:3] == [
+def test_an_unparsed_macro_argument_is_reported_at_column_zero() -> None:
+    assert compile_errors("has(..a)").split("\n")[:3] == [
         "ERROR: <input>:1:0: invalid argument to has() macro",
         " | has(..a)",
         " | ^",
     ]
 
 
-def test_the_sound_parts_are_judged_as_well() -> None:
-    assert refusal("as + (").split("\n")[::3] == [
+def test_other_errors_are_reported_with_syntax_errors() -> None:
+    assert compile_errors("as + (").split("\n")[::3] == [
         "ERROR: <input>:1:1: reserved identifier: as",
         f"ERROR: <input>:1:7: Syntax error: mismatched input '<EOF>' expecting {START}",
     ]
 
 
-def test_recovering_is_given_up_in_the_end() -> None:
-    assert "error recovery attempt limit exceeded: 30" in refusal("+".join(["(1 2)"] * 31))
+def test_recovery_attempts_are_limited() -> None:
+    assert "error recovery attempt limit exceeded: 30" in compile_errors("+".join(["(1 2)"] * 31))

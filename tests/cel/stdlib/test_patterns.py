@@ -7,7 +7,7 @@ from crdkit.cel.stdlib.patterns import compile_pattern
 
 
 @pytest.mark.parametrize(
-    ("pattern", "text", "found"),
+    ("pattern", "string", "found"),
     [
         ("a*", "baac", ["", "aa", ""]),
         ("", "hél", ["", "", "", ""]),
@@ -17,8 +17,8 @@ from crdkit.cel.stdlib.patterns import compile_pattern
         ("x", "abc", []),
     ],
 )
-def test_all_matches(pattern: str, text: str, found: list[str]) -> None:
-    assert compile_pattern(pattern).find_all(text) == found
+def test_all_matches(pattern: str, string: str, found: list[str]) -> None:
+    assert compile_pattern(pattern).find_all(string) == found
 
 
 def test_a_limit() -> None:
@@ -32,6 +32,6 @@ def test_the_first_match() -> None:
     assert compile_pattern("é").search("aé") == (1, 3)
 
 
-def test_a_broken_pattern() -> None:
+def test_an_invalid_pattern() -> None:
     with pytest.raises(EvaluationError, match=r"^error parsing regexp: missing closing \): `\(`$"):
         compile_pattern("(")

@@ -31,7 +31,8 @@ _INFINITIES: Final = {"NaN": math.nan, "Infinity": math.inf, "-Infinity": -math.
 _PRECISION: Final = re.compile(r"\.([0-9]*)")
 
 TYPE_ERRORS: Final = {
-    "s": "string clause can only be used on strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps",
+    "s": "string clause can only be used on strings, bools, bytes, ints, doubles, "
+    "maps, lists, types, durations, and timestamps",
     "d": "decimal clause can only be used on integers",
     "f": "fixed-point clause can only be used on doubles",
     "e": "scientific clause can only be used on doubles",
@@ -291,5 +292,12 @@ def _format_scientific(value: Value, clause: Clause) -> str:
 
 
 _FORMATTERS: Final[dict[str, Callable[[Value, Clause], str]]] = {
-    "s": _format_string, "d": _format_decimal, "f": _format_fixed, "e": _format_scientific, "b": _format_binary, "x": _format_hex, "X": _format_hex, "o": _format_octal,
-}  # fmt: skip
+    "s": _format_string,
+    "d": _format_decimal,
+    "f": _format_fixed,
+    "e": _format_scientific,
+    "b": _format_binary,
+    "x": _format_hex,
+    "X": _format_hex,
+    "o": _format_octal,
+}

@@ -90,7 +90,9 @@ def with_cost(evaluate: Evaluator, cost: int) -> Evaluator:
         except EvaluationError:
             frame.charge(cost)
             raise
-        frame.charge(cost)
+        frame.cost += cost  # Frame.charge, inlined because every variable reference runs it
+        if frame.cost > frame.limit:
+            raise CostLimitExceeded
         return value
 
     return charged

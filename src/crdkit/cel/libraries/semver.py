@@ -17,7 +17,7 @@ LIBRARY.equality(SEMVER, fixed(1))
 @LIBRARY.function("semver", (STRING,), SEMVER, cost=traversal(0))
 @LIBRARY.function("semver", (STRING, BOOL), SEMVER, cost=traversal(0))
 def semver(string: str, normalize: bool = False) -> Semver:
-    """Parse a version, optionally normalizing it first: ``semver('v1.02', true) == semver('1.2.0')``."""
+    """Parse a version, optionally normalizing it first: ``v1.02`` becomes ``1.2.0``."""
     try:
         return parse_normalized(string) if normalize else parse(string)
     except SemverError as error:

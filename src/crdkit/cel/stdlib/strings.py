@@ -36,9 +36,7 @@ def _declare_predicate(name: str, cost: Cost, inline: str, predicate: Callable[[
         raise no_such_overload()
 
 
-_declare_predicate(
-    "contains", "contains_string", _CONTAINS_COST, "{1} in {0}", lambda string, substring: substring in string
-)
+_declare_predicate("contains", _CONTAINS_COST, "{1} in {0}", lambda string, substring: substring in string)
 _declare_predicate("startsWith", _AFFIX_COST, "{0}.startswith({1})", str.startswith)
 _declare_predicate("endsWith", _AFFIX_COST, "{0}.endswith({1})", str.endswith)
 
