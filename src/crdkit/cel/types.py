@@ -149,7 +149,7 @@ class MessageProvider(TypeProvider, Protocol):
         """Create an object with the given fields. Raises `EvaluationError`."""
 
 
-class NoTypes:
+class NoTypes(TypeProvider):
     """A type provider without any object types."""
 
     @override

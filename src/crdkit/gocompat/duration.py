@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from typing import Final
 
 from crdkit.gocompat.fmt import quote
@@ -14,6 +15,11 @@ _UNITS: Final = {
 }  # fmt: skip
 _COMPONENT: Final = re.compile(r"(?!\Z)([0-9]*+)(?:\.([0-9]*+))?+([^0-9.]*+)")
 _LIMIT: Final = 1 << 63
+_AMOUNT: Final = re.compile(r"(?<![0-9])([0-9]++)[\t\n\f\r ]*+([A-Za-zµ]++)")
+_LENIENT_UNITS: Final = _UNITS | {"hr": 3600 * SECOND, "d": 86400 * SECOND, "w": 604800 * SECOND, "wk": 604800 * SECOND}
+_UNIT_PREFIXES: Final = {
+    "nano": "ns", "micro": "us", "milli": "ms", "sec": "s", "min": "m", "hour": "h", "day": "d", "week": "w",
+}  # fmt: skip
 
 
 class DurationError(ValueError):
@@ -35,6 +41,26 @@ def parse(string: str) -> int:
     if not unsigned or total == _LIMIT:
         raise _invalid(string)
     return total
+
+
+def parse_lenient(string: str) -> int:
+    """Return the nanoseconds in a string of OpenAPI format ``duration``. Raises `DurationError`.
+
+    Besides Go's syntax, kube-openapi accepts any string that contains amounts and units, such as ``about 2 weeks``.
+    """
+    with suppress(DurationError):
+        return parse(string)
+    total = None
+    for match in _AMOUNT.finditer(string):
+        count, word = parse_decimal(match[1]), match[2].lower()
+        if count >= _LIMIT:
+            raise DurationError(f"strconv.Atoi: parsing {quote(match[1])}: value out of range")
+        unit = next((unit for prefix, unit in _UNIT_PREFIXES.items() if word.startswith(prefix)), word)
+        if unit in _LENIENT_UNITS:
+            total = (total or 0) + count * _LENIENT_UNITS[unit]
+    if total is None:
+        raise DurationError(f"unable to parse {string} as duration")
+    return (total + _LIMIT) % (2 * _LIMIT) - _LIMIT  # int64 arithmetic wraps around
 
 
 def _nanoseconds(string: str, whole: str, fraction: str, unit: str) -> int:

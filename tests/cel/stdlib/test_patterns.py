@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.cel.errors import EvaluationError
-from crdkit.cel.stdlib.patterns import compile_pattern
+from crdkit.cel.stdlib.patterns import Pattern
 
 
 @pytest.mark.parametrize(
@@ -18,20 +18,20 @@ from crdkit.cel.stdlib.patterns import compile_pattern
     ],
 )
 def test_all_matches(pattern: str, string: str, found: list[str]) -> None:
-    assert compile_pattern(pattern).find_all(string) == found
+    assert Pattern(pattern).find_all(string) == found
 
 
 def test_a_limit() -> None:
-    assert compile_pattern("a").find_all("aaa", 2) == ["a", "a"]
-    assert compile_pattern("a").find_all("aaa", 0) == []
+    assert Pattern("a").find_all("aaa", 2) == ["a", "a"]
+    assert Pattern("a").find_all("aaa", 0) == []
 
 
 def test_the_first_match() -> None:
-    assert compile_pattern("(a|b)+").find("xxabax") == "aba"
-    assert compile_pattern("y").find("x") == ""
-    assert compile_pattern("é").search("aé") == (1, 3)
+    assert Pattern("(a|b)+").find("xxabax") == "aba"
+    assert Pattern("y").find("x") == ""
+    assert Pattern("é").matches("aé")
 
 
 def test_an_invalid_pattern() -> None:
     with pytest.raises(EvaluationError, match=r"^error parsing regexp: missing closing \): `\(`$"):
-        compile_pattern("(")
+        Pattern("(")

@@ -7,7 +7,7 @@ from typing import Final
 from crdkit.cel.costs import CallSite, Cost, Interval, by_sizes, regex_cost, string_cost
 from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.stdlib.patterns import Pattern, compile_pattern
+from crdkit.cel.stdlib.patterns import Pattern
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import StringList, Value
 
@@ -22,7 +22,7 @@ def _result_size(site: CallSite) -> Interval:
 
 def _compile(pattern: str) -> Pattern:
     try:
-        return compile_pattern(pattern)
+        return Pattern(pattern)
     except EvaluationError as error:
         raise EvaluationError(f"Illegal regex: {error}") from error
 
@@ -42,7 +42,7 @@ def find_all(string: str, pattern: str, limit: int = -1) -> list[str]:
 
 def precompile_find(pattern: str) -> Implementation:
     """Return the implementation of ``find`` for a constant pattern."""
-    search = compile_pattern(pattern).find
+    search = Pattern(pattern).find
 
     def impl(string: Value, _pattern: str) -> str:
         if string.__class__ is not str:
@@ -57,7 +57,7 @@ LIBRARY.declare("find").precompile = precompile_find
 
 def precompile_find_all(pattern: str) -> Implementation:
     """Return the implementation of ``findAll`` for a constant pattern."""
-    search = compile_pattern(pattern).find_all
+    search = Pattern(pattern).find_all
 
     def impl(string: Value, _pattern: str, limit: Value = -1) -> list[str]:
         if string.__class__ is not str or limit.__class__ is not int:

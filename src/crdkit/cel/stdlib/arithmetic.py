@@ -81,7 +81,7 @@ def add(left: Value, right: Value) -> Value:
     if kind is str or kind is float or kind is bytes:
         if right.__class__ is not kind:
             raise no_such_overload()
-        if kind is not float:
+        if not isinstance(left, float):
             reserve(len(left) + len(right))
         return left + right
     if isinstance(left, LISTS):

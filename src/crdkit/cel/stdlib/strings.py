@@ -9,7 +9,7 @@ from crdkit.cel.ast import Call, Literal, Node
 from crdkit.cel.costs import Cost, by_sizes, regex_cost, string_cost, traversal
 from crdkit.cel.declarations import Implementation, Library, Overload
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.stdlib.patterns import compile_pattern
+from crdkit.cel.stdlib.patterns import Pattern
 from crdkit.cel.types import BOOL, STRING, Type
 from crdkit.cel.values import Value
 
@@ -50,17 +50,17 @@ def matches(string: Value, pattern: Value) -> bool:
         raise EvaluationError("no such overload: matches")
     if pattern.__class__ is not str:
         raise no_such_overload()
-    return compile_pattern(pattern).search(string) is not None
+    return Pattern(pattern).matches(string)
 
 
 def precompile_matches(pattern: str) -> Implementation:
     """Return the implementation of ``matches`` for a constant pattern."""
-    search = compile_pattern(pattern).search
+    compiled = Pattern(pattern)
 
     def impl(string: Value, _pattern: str) -> bool:
         if string.__class__ is not str:
             raise no_such_overload()
-        return search(string) is not None
+        return compiled.matches(string)
 
     return impl
 
@@ -74,7 +74,7 @@ def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[N
     if not isinstance(argument, Literal) or argument.value.__class__ is not str:
         return
     try:
-        compile_pattern(argument.value)
+        Pattern(argument.value)
     except EvaluationError:
         yield argument, "invalid matches argument"
 
