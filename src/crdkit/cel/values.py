@@ -57,7 +57,7 @@ class Optional:
     def __init__(self, value: Value) -> None:
         self.value = value
 
-    def held(self) -> Value:
+    def unwrap(self) -> Value:
         """Return the value, or raise it if it is an `EvaluationError`."""
         if self.value.__class__ is EvaluationError:
             raise self.value

@@ -21,6 +21,7 @@ _INSTRUCTION_BYTES: Final = 16
 
 _OPTIONS: Final = re2.Options()
 _OPTIONS.log_errors = False
+_OPTIONS.never_capture = True  # no caller reads groups, and tracking them is slow
 _OPTIONS.max_mem = PROGRAM_BYTES
 
 _GO_MESSAGES: Final = {

@@ -118,7 +118,7 @@ def _key(key: Value) -> str:
 
 def _unwrap_optional(value: Value) -> Value:
     while isinstance(value, Optional) and value is not NONE:
-        value = value.held()
+        value = value.unwrap()
     return value
 
 

@@ -134,7 +134,7 @@ def _encode_non_json(value: Value) -> Json:
     if isinstance(value, Optional):
         if value is NONE:
             raise NotJson("optional.none() dereference")
-        return to_patch_value(value.held())
+        return to_patch_value(value.unwrap())
     if isinstance(value, Type):
         raise NotJson("type conversion not supported for 'type'")
     return _to_json(value)

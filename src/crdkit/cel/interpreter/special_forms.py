@@ -67,7 +67,7 @@ def _optional_or(target: Plan, alternative: Plan, *, unwrap: bool) -> Plan:
             raise no_such_overload()
         if value is NONE:
             return second(frame)
-        return value.held() if unwrap else value
+        return value.unwrap() if unwrap else value
 
     return evaluate
 

@@ -53,7 +53,7 @@ def value_of(optional: Optional) -> Value:
     """Return the value of an optional, which must not be empty."""
     if optional is NONE:
         raise EvaluationError("optional.none() dereference")
-    return optional.held()
+    return optional.unwrap()
 
 
 LIBRARY.declare("or", Overload((_OPTIONAL, _OPTIONAL), _OPTIONAL, member=True))
