@@ -24,6 +24,7 @@ from crdkit.cel.values import (
     Timestamp,
     Uint,
     Value,
+    size_of,
     unknown_operator,
 )
 
@@ -81,8 +82,7 @@ def add(left: Value, right: Value) -> Value:
     if kind is str or kind is float or kind is bytes:
         if right.__class__ is not kind:
             raise no_such_overload()
-        if not isinstance(left, float):
-            reserve(len(left) + len(right))
+        reserve(size_of(left) + size_of(right))
         return left + right
     if isinstance(left, LISTS):
         return _add_lists(left, right)
