@@ -44,7 +44,8 @@ class _Connector(aiohttp.TCPConnector):
         # There is no overall limit, so that a hanging webhook cannot starve the others.
         super().__init__(limit=0, limit_per_host=MAX_CONNECTIONS_PER_WEBHOOK, keepalive_timeout=60, use_dns_cache=False)
         # aiohttp has no public setting for the protocol class.
-        self._factory = partial[ResponseHandler](_BoundedResponseHandler, loop=asyncio.get_running_loop())
+        protocol: type[ResponseHandler] = _BoundedResponseHandler
+        self._factory = partial(protocol, loop=asyncio.get_running_loop())
 
 
 class Transport:
