@@ -1,4 +1,4 @@
-"""A registry on a memory store, and the means to ask it for things as a server would."""
+"""An in-memory registry and a small client that calls it directly."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ DEFINITIONS = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
 
 
 def definition(*, schema: Json | None = None, versions: list[Json] | None = None, **spec: Json) -> Json:
-    """The definition of kilns.example.com, with a status and counted heat unless told otherwise."""
+    """Return the CRD kilns.example.com, by default with a status subresource and a small schema."""
     properties = {
         "spec": {
             "type": "object",
@@ -79,78 +79,78 @@ class Answer:
 
 @dataclass
 class Api:
-    """Asks a registry; every method gives an `Answer`, refusals too."""
+    """Sends requests to a registry. Errors are returned as responses."""
 
     registry: Registry
 
-    async def ask(self, verb: str, name: str = "", body: Json = None, **more: Json) -> Answer:
-        group, version, resource = more.pop("of", (GROUP, more.pop("version", "v1"), "kilns"))
+    async def ask(self, verb: str, name: str = "", body: Json = None, **options: Json) -> Answer:
+        group, version, resource = options.pop("of", (GROUP, options.pop("version", "v1"), "kilns"))
         raw = body if isinstance(body, bytes) else b"" if body is None else json.dumps(body).encode()
         request = Request(
             verb=verb,
             group=group,
             version=version,
             resource=resource,
-            subresource=more.pop("subresource", ""),
-            namespace=more.pop("namespace", "default" if group == GROUP else ""),
+            subresource=options.pop("subresource", ""),
+            namespace=options.pop("namespace", "default" if group == GROUP else ""),
             name=name,
-            query=Query.parse(more.pop("query", "")),
-            content_type=more.pop("type", "application/json"),
+            query=Query.parse(options.pop("query", "")),
+            content_type=options.pop("type", "application/json"),
             body=raw,
-            response_format=ResponseFormat(*more.pop("form", ("", "v1"))),
+            response_format=ResponseFormat(*options.pop("form", ("", "v1"))),
         )
-        assert not more
+        assert not options
         try:
-            reply = await self.registry.handle(request)
-        except StatusError as refusal:
-            return Answer(refusal.code, refusal.status, request.warnings)
-        except PlainTextError as refusal:
-            return Answer(refusal.code, refusal.body, request.warnings)
-        assert isinstance(reply, Response)
-        body_text = reply.body.joined() if isinstance(reply.body, ChunkedBody) else reply.body
-        return Answer(reply.code, json.loads(body_text), request.warnings)
+            result = await self.registry.handle(request)
+        except StatusError as error:
+            return Answer(error.code, error.status, request.warnings)
+        except PlainTextError as error:
+            return Answer(error.code, error.body, request.warnings)
+        assert isinstance(result, Response)
+        data = result.body.joined() if isinstance(result.body, ChunkedBody) else result.body
+        return Answer(result.code, json.loads(data), request.warnings)
 
-    async def define(self, **how: Json) -> Answer:
-        answer = await self.ask("create", body=definition(**how), of=DEFINITIONS)
-        assert answer.code == 201, answer.body
-        return answer
+    async def define(self, **kwargs: Json) -> Answer:
+        response = await self.ask("create", body=definition(**kwargs), of=DEFINITIONS)
+        assert response.code == 201, response.body
+        return response
 
-    async def until(self, code: int, verb: str, name: str = "", **more: Json) -> None:
-        """Ask until the answer has that code."""
+    async def until(self, code: int, verb: str, name: str = "", **options: Json) -> None:
+        """Repeat a request until the response has the given code."""
         async with asyncio.timeout(5):
-            while (await self.ask(verb, name, **dict(more))).code != code:  # noqa: ASYNC110 (others must run)
+            while (await self.ask(verb, name, **dict(options))).code != code:  # noqa: ASYNC110 (polling)
                 await asyncio.sleep(0)
 
     async def watch(
-        self, query: str = "", *, count: int, form: tuple[str, str] = ("", "v1"), **more: Json
+        self, query: str = "", *, count: int, form: tuple[str, str] = ("", "v1"), **options: Json
     ) -> list[Json]:
-        """The first events of a watch; fewer if it ends before."""
+        """Return the first ``count`` events of a watch, or fewer if it ends."""
         request = Request(
             verb="watch",
             group=GROUP,
-            version=more.pop("version", "v1"),
+            version=options.pop("version", "v1"),
             resource="kilns",
-            namespace=more.pop("namespace", "default"),
+            namespace=options.pop("namespace", "default"),
             query=Query.parse(f"watch=1&{query}"),
             response_format=ResponseFormat(*form),
         )
-        reply = await self.registry.handle(request)
-        assert isinstance(reply, WatchResponse)
-        return await take(reply.events, count)
+        result = await self.registry.handle(request)
+        assert isinstance(result, WatchResponse)
+        return await take(result.events, count)
 
 
-async def until(holds: Callable[[], object]) -> None:
-    """Let others run until something holds that they bring about."""
+async def until(condition: Callable[[], object]) -> None:
+    """Yield to other tasks until a condition holds."""
     async with asyncio.timeout(5):
-        while not holds():  # noqa: ASYNC110 (nothing tells of it)
+        while not condition():  # noqa: ASYNC110 (there is no event to wait for)
             await asyncio.sleep(0)
 
 
 async def take(events: AsyncIterator[bytes], count: int) -> list[Json]:
     taken: list[Json] = []
     async with asyncio.timeout(5):
-        async for piece in events:
-            taken += [json.loads(line) for line in piece.splitlines()]
+        async for chunk in events:
+            taken += [json.loads(line) for line in chunk.splitlines()]
             if len(taken) >= count:
                 break
     await events.aclose()
@@ -164,7 +164,7 @@ def kube() -> KubeVersion:
 
 @asynccontextmanager
 async def running(kube: KubeVersion) -> AsyncIterator[Registry]:
-    """A registry with nothing in it."""
+    """Start an empty registry."""
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube, controllers=False)
@@ -176,7 +176,7 @@ async def running(kube: KubeVersion) -> AsyncIterator[Registry]:
 
 @asynccontextmanager
 async def two_running(kube: KubeVersion, version: Json, **spec: Json) -> AsyncIterator[list[Api]]:
-    """Two registries that know kilns in one version."""
+    """Start two registries that serve the same CRD version."""
     async with running(kube) as one, running(kube) as other:
         apis = [Api(one), Api(other)]
         for api in apis:

@@ -1,4 +1,4 @@
-"""Long bodies are read in worker threads, and only once."""
+"""Parsing of request bodies."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ LARGE = ("1e400", "9" * 400, "9" * 5000)
 
 @pytest.mark.parametrize("number", LARGE)
 @pytest.mark.parametrize("after", ["", ',"y":"\xff"', f',"y":{"[" * 900}{"]" * 900}', ',"y":1e999'])
-def test_a_number_beyond_all_types_hides_no_kind(number: str, after: str) -> None:
+def test_number_overflow_error_names_the_kind(number: str, after: str) -> None:
     body = f'{{"kind":"Kite","apiVersion":"example.com/v1","x":{number}{after}}}'.encode("latin-1")
-    with pytest.raises(bodies.BodyError) as refused:
+    with pytest.raises(bodies.BodyError) as rejected:
         bodies.parse_object(Request("create", "example.com", "v1", "kites", body=body), V1_36, strict=True)
-    assert str(refused.value) == f"json: cannot unmarshal number {number} into Go value of type float64"
-    error = bodies.status_error(refused.value, Request("create", "", "v2", ""), "Kiln")
+    assert str(rejected.value) == f"json: cannot unmarshal number {number} into Go value of type float64"
+    error = bodies.status_error(rejected.value, Request("create", "", "v2", ""), "Kiln")
     assert str(error).startswith('Kite in version "v1" cannot be handled as a Kiln')
 
 
@@ -31,8 +31,8 @@ def test_a_number_beyond_all_types_hides_no_kind(number: str, after: str) -> Non
         (',"y":tru}', "invalid character '}' in literal true (expecting 'e')"),
     ],
 )
-def test_what_is_no_json_is_told_before_numbers_beyond_all_types(number: str, after: str, why: str) -> None:
+def test_syntax_errors_take_precedence_over_number_overflow(number: str, after: str, why: str) -> None:
     body = f'{{"kind":"Kite","apiVersion":"example.com/v1","x":{number}{after}'.encode()
-    with pytest.raises(bodies.BodyError) as refused:
+    with pytest.raises(bodies.BodyError) as rejected:
         bodies.parse_object(Request("create", "example.com", "v1", "kites", body=body), V1_36, strict=True)
-    assert str(refused.value) == f"couldn't get version/kind; json parse error: {why}"
+    assert str(rejected.value) == f"couldn't get version/kind; json parse error: {why}"

@@ -1,4 +1,4 @@
-"""Built-in kinds at the verbs."""
+"""The API verbs on built-in kinds."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ HOOKS = ("admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"
 STRATEGIC = "application/strategic-merge-patch+json"
 
 
-async def test_a_configmap_is_kept_and_changed_without_a_revision(api: Api) -> None:
+async def test_config_map_allows_unconditional_update(api: Api) -> None:
     created = await api.ask(
         "create", body={"metadata": {"name": "a"}, "data": {"k": "1"}}, of=CONFIG_MAPS, namespace="default"
     )
@@ -32,7 +32,7 @@ async def test_a_configmap_is_kept_and_changed_without_a_revision(api: Api) -> N
     assert (await api.ask("update", "b", {"metadata": {"name": "b"}}, of=CONFIG_MAPS, namespace="default")).code == 404
 
 
-async def test_a_change_of_nothing_leaves_the_revision(api: Api) -> None:
+async def test_no_op_update_keeps_resource_version(api: Api) -> None:
     metadata = {"name": "a", "finalizers": ["example.com/hold"], "labels": {"a": "b"}}
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"k": "v"}}
     created = await api.ask("create", body=body, of=CONFIG_MAPS, namespace="default")
@@ -42,7 +42,7 @@ async def test_a_change_of_nothing_leaves_the_revision(api: Api) -> None:
     assert (patched.code, patched.body) == (200, created.body)
 
 
-async def test_the_order_of_keys_is_no_change(api: Api) -> None:
+async def test_reordering_map_keys_is_a_no_op(api: Api) -> None:
     body = {"metadata": {"name": "a", "labels": {"b": "1", "a": "2"}}, "data": {"y": "1", "x": "2"}}
     version = (await api.ask("create", body=body, of=CONFIG_MAPS, namespace="default")).body["metadata"][
         "resourceVersion"
@@ -72,26 +72,26 @@ async def test_the_order_of_keys_is_no_change(api: Api) -> None:
         ),
     ],
 )
-async def test_another_kind_is_no_configmap(api: Api, api_version: str, kind: str, why: str) -> None:
-    answer = await api.ask(
+async def test_rejects_a_body_of_another_kind(api: Api, api_version: str, kind: str, why: str) -> None:
+    response = await api.ask(
         "create", body={"apiVersion": api_version, "kind": kind}, of=CONFIG_MAPS, namespace="default"
     )
-    assert (answer.code, answer.message) == (400, f'{kind} in version "v1" cannot be handled as a ConfigMap: {why}')
+    assert (response.code, response.message) == (400, f'{kind} in version "v1" cannot be handled as a ConfigMap: {why}')
 
 
-async def test_an_event_of_the_other_api_has_the_wrong_version(api: Api) -> None:
-    answer = await api.ask("create", body={"apiVersion": "v1", "kind": "Event"}, of=NEW_EVENTS, namespace="default")
-    assert (answer.code, answer.message) == (
+async def test_rejects_an_event_of_the_other_group(api: Api) -> None:
+    response = await api.ask("create", body={"apiVersion": "v1", "kind": "Event"}, of=NEW_EVENTS, namespace="default")
+    assert (response.code, response.message) == (
         400,
         "the API version in the data (v1) does not match the expected API version (events.k8s.io/v1)",
     )
 
 
-async def test_a_put_creates_a_lease_but_changes_none_without_its_revision(api: Api) -> None:
+async def test_lease_put_creates_but_needs_resource_version_to_update(api: Api) -> None:
     lease = {"metadata": {"name": "a"}, "spec": {"holderIdentity": "me"}}
     assert (await api.ask("update", "a", lease, of=LEASES, namespace="default")).code == 201
-    refused = await api.ask("update", "a", lease, of=LEASES, namespace="default")
-    assert refused.message == (
+    rejected = await api.ask("update", "a", lease, of=LEASES, namespace="default")
+    assert rejected.message == (
         'leases.coordination.k8s.io "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update'
     )
 
@@ -106,26 +106,26 @@ async def test_a_put_creates_a_lease_but_changes_none_without_its_revision(api: 
         (("apiextensions.k8s.io", "v1", "customresourcedefinitions"), "apiextensions.CustomResourceDefinitionList"),
     ],
 )
-async def test_a_list_is_no_object(api: Api, of: tuple[str, str, str], go_type: str) -> None:
+async def test_list_is_not_served_as_partial_object(api: Api, of: tuple[str, str, str], go_type: str) -> None:
     await api.define()
     namespace = "" if of[0] == "apiextensions.k8s.io" else "default"
-    answer = await api.ask("list", of=of, namespace=namespace, form=("PartialObjectMetadata", "v1"))
-    assert (answer.code, answer.message) == (
+    response = await api.ask("list", of=of, namespace=namespace, form=("PartialObjectMetadata", "v1"))
+    assert (response.code, response.message) == (
         406,
         f"you requested PartialObjectMetadata, but the requested object is a list (*{go_type})",
     )
 
 
-async def test_an_object_is_no_list(api: Api) -> None:
+async def test_object_is_not_served_as_partial_list(api: Api) -> None:
     await api.ask("create", body={"metadata": {"name": "a"}}, of=CONFIG_MAPS, namespace="default")
-    answer = await api.ask("get", "a", of=CONFIG_MAPS, namespace="default", form=("PartialObjectMetadataList", "v1"))
-    assert (answer.code, answer.message) == (
+    response = await api.ask("get", "a", of=CONFIG_MAPS, namespace="default", form=("PartialObjectMetadataList", "v1"))
+    assert (response.code, response.message) == (
         406,
         "you requested PartialObjectMetadataList, but the requested object is not a list (*core.ConfigMap)",
     )
 
 
-async def test_an_account_that_is_newly_limited_is_warned_of(api: Api) -> None:
+async def test_warns_once_about_enforce_mountable_secrets(api: Api) -> None:
     metadata = {"name": "robot", "annotations": {"kubernetes.io/enforce-mountable-secrets": "true"}}
     created = await api.ask("create", body={"metadata": metadata}, of=ACCOUNTS, namespace="default")
     [warning] = created.warnings
@@ -139,13 +139,13 @@ async def test_an_account_that_is_newly_limited_is_warned_of(api: Api) -> None:
     assert (changed.code, changed.warnings) == (200, [])
 
 
-async def test_a_deleted_service_account_is_shown(api: Api) -> None:
+async def test_delete_returns_the_service_account(api: Api) -> None:
     await api.ask("create", body={"metadata": {"name": "robot"}}, of=ACCOUNTS, namespace="default")
     gone = await api.ask("delete", "robot", of=ACCOUNTS, namespace="default")
     assert (gone.code, gone.body["kind"], gone.body["metadata"]["name"]) == (200, "ServiceAccount", "robot")
 
 
-async def test_an_event_is_seen_through_both_apis(api: Api) -> None:
+async def test_events_are_shared_by_both_groups(api: Api) -> None:
     event = {
         "metadata": {"name": "e"},
         "involvedObject": {"namespace": "default"},
@@ -155,8 +155,8 @@ async def test_an_event_is_seen_through_both_apis(api: Api) -> None:
     await api.ask("create", body=event, of=EVENTS, namespace="default")
     seen = await api.ask("get", "e", of=NEW_EVENTS, namespace="default")
     assert (seen.body["note"], seen.body["deprecatedSource"]) == ("it sank", {"component": "c"})
-    refused = await api.ask("patch", "e", {"note": "it floats"}, of=NEW_EVENTS, namespace="default", type=MERGE)
-    assert refused.message == 'Event "e" is invalid: message: Invalid value: "it floats": field is immutable'
+    rejected = await api.ask("patch", "e", {"note": "it floats"}, of=NEW_EVENTS, namespace="default", type=MERGE)
+    assert rejected.message == 'Event "e" is invalid: message: Invalid value: "it floats": field is immutable'
     changed = await api.ask("patch", "e", {"count": 2}, of=EVENTS, namespace="default", type=MERGE)
     assert changed.body["count"] == 2
 
@@ -170,27 +170,27 @@ async def test_an_event_is_seen_through_both_apis(api: Api) -> None:
         (NEW_EVENTS, "note", "field label not supported: note"),
     ],
 )
-async def test_fields_that_cannot_be_selected(api: Api, of: tuple[str, str, str], field: str, text: str) -> None:
-    answer = await api.ask("list", of=of, namespace="default", query=f"fieldSelector={field}%3Dx")
-    assert (answer.code, answer.message) == (400, text)
+async def test_rejects_unsupported_field_selectors(api: Api, of: tuple[str, str, str], field: str, text: str) -> None:
+    response = await api.ask("list", of=of, namespace="default", query=f"fieldSelector={field}%3Dx")
+    assert (response.code, response.message) == (400, text)
 
 
-async def test_secrets_are_selected_by_type(api: Api) -> None:
+async def test_selects_secrets_by_type(api: Api) -> None:
     for name, kind in (("a", "Opaque"), ("b", "example.com/mine")):
         await api.ask("create", body={"metadata": {"name": name}, "type": kind}, of=SECRETS, namespace="default")
     found = await api.ask("list", of=SECRETS, namespace="default", query="fieldSelector=type%3Dexample.com/mine")
     assert [item["metadata"]["name"] for item in found.body["items"]] == ["b"]
 
 
-async def test_webhooks_are_merged_by_name_and_counted(api: Api) -> None:
-    def webhook(name: str, **more: Any) -> dict[str, Any]:
+async def test_strategic_patch_merges_webhooks_by_name(api: Api) -> None:
+    def webhook(name: str, **options: Any) -> dict[str, Any]:
         client = {"url": "https://h.example.org/x"}
         return {
             "name": f"{name}.example.com",
             "clientConfig": client,
             "sideEffects": "None",
             "admissionReviewVersions": ["v1"],
-            **more,
+            **options,
         }
 
     created = await api.ask(
@@ -203,7 +203,7 @@ async def test_webhooks_are_merged_by_name_and_counted(api: Api) -> None:
     assert (seconds, changed.body["metadata"]["generation"]) == ({"one.example.com": 10, "two.example.com": 7}, 2)
 
 
-async def test_roles_are_there_from_the_start(api: Api) -> None:
+async def test_bootstrap_roles_exist(api: Api) -> None:
     admin = await api.ask("get", "cluster-admin", of=ROLES)
     assert admin.body["rules"] == [
         {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]},
@@ -224,16 +224,16 @@ async def test_roles_are_there_from_the_start(api: Api) -> None:
         ),
     ],
 )
-async def test_a_review_asks_one_question(api: Api, spec: dict[str, Any], text: str) -> None:
-    answer = await api.ask("create", body={"spec": spec}, of=REVIEWS)
-    assert (answer.code, answer.message) == (422, f'.authorization.k8s.io "" is invalid: {text}')
+async def test_access_review_needs_exactly_one_attribute_set(api: Api, spec: dict[str, Any], text: str) -> None:
+    response = await api.ask("create", body={"spec": spec}, of=REVIEWS)
+    assert (response.code, response.message) == (422, f'.authorization.k8s.io "" is invalid: {text}')
 
 
-async def test_a_review_is_answered_and_forgotten(api: Api) -> None:
+async def test_access_review_is_not_stored(api: Api) -> None:
     spec = {"resourceAttributes": {"verb": "get", "resource": "kites"}}
-    answer = await api.ask("create", body={"spec": spec}, of=REVIEWS)
-    assert answer.body["metadata"].pop("managedFields")
-    assert answer.body == {
+    response = await api.ask("create", body={"spec": spec}, of=REVIEWS)
+    assert response.body["metadata"].pop("managedFields")
+    assert response.body == {
         "kind": "SelfSubjectAccessReview",
         "apiVersion": "authorization.k8s.io/v1",
         "metadata": {},

@@ -1,4 +1,4 @@
-"""The metadata of built-in kinds: which finalizers they take, and how often a real server tells of what it finds."""
+"""Metadata validation of built-in kinds."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 
-from .conftest import MERGE, Api
+from tests.registry.conftest import MERGE, Api
 
 PLAIN_NAME: Final = "name is neither a standard finalizer name nor is it fully qualified"
 CORE_KINDS: Final = (
@@ -21,47 +21,47 @@ HOOKS: Final = ("admissionregistration.k8s.io", "v1", "validatingwebhookconfigur
 LEASES: Final = ("coordination.k8s.io", "v1", "leases")
 
 
-async def refused(api: Api, of: tuple[str, str, str], metadata: JsonObject) -> list[tuple[str, str]]:
-    """Create an object and change its metadata; the causes given against the change."""
+async def rejected(api: Api, of: tuple[str, str, str], metadata: JsonObject) -> list[tuple[str, str]]:
+    """Create an object, patch its metadata and return the causes of the rejection."""
     namespace = "" if of[2] in ("namespaces", HOOKS[2]) else "default"
     await api.ask("create", body={"metadata": {"name": "a"}}, of=of, namespace=namespace)
-    answer = await api.ask("patch", "a", {"metadata": metadata}, of=of, namespace=namespace, type=MERGE)
-    assert answer.code == 422
-    return [(cause["field"], cause["message"]) for cause in answer.body["details"]["causes"]]
+    response = await api.ask("patch", "a", {"metadata": metadata}, of=of, namespace=namespace, type=MERGE)
+    assert response.code == 422
+    return [(cause["field"], cause["message"]) for cause in response.body["details"]["causes"]]
 
 
 @pytest.mark.parametrize("of", CORE_KINDS)
-async def test_core_kinds_take_finalizers_that_are_known_or_have_a_domain(api: Api, of: tuple[str, str, str]) -> None:
+async def test_core_kinds_require_standard_or_qualified_finalizers(api: Api, of: tuple[str, str, str]) -> None:
     namespace = "" if of[2] == "namespaces" else "default"
     finalizers = ["orphan", "kubernetes", "example.com/hold", "hold"]
-    answer = await api.ask(
+    response = await api.ask(
         "create", body={"metadata": {"name": "b", "finalizers": finalizers}}, of=of, namespace=namespace
     )
-    assert answer.code == 422
-    assert [(cause["field"], cause["message"]) for cause in answer.body["details"]["causes"]] == [
+    assert response.code == 422
+    assert [(cause["field"], cause["message"]) for cause in response.body["details"]["causes"]] == [
         ("metadata.finalizers[3]", f'Invalid value: "hold": {PLAIN_NAME}')
     ]
     assert (
-        await refused(api, of, {"finalizers": finalizers})
+        await rejected(api, of, {"finalizers": finalizers})
         == [("metadata.finalizers[3]", f'Invalid value: "hold": {PLAIN_NAME}')] * 2
     )
 
 
-async def test_leases_take_any_finalizer(api: Api) -> None:
-    answer = await api.ask(
+async def test_leases_accept_unqualified_finalizers(api: Api) -> None:
+    response = await api.ask(
         "create", body={"metadata": {"name": "b", "finalizers": ["hold"]}}, of=LEASES, namespace="default"
     )
-    assert answer.code == 201
+    assert response.code == 201
 
 
 @pytest.mark.parametrize(
     ("of", "owners", "uids"), [(CORE_KINDS[0], 4, 2), (CORE_KINDS[3], 4, 2), (LEASES, 3, 2), (HOOKS, 3, 1)]
 )
-async def test_a_fault_is_told_as_often_as_it_is_looked_for(
+async def test_error_is_reported_once_per_check(
     api: Api, of: tuple[str, str, str], owners: int, uids: int
 ) -> None:
     owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": ""}
-    found = await refused(api, of, {"ownerReferences": [owner], "uid": "other"})
+    found = await rejected(api, of, {"ownerReferences": [owner], "uid": "other"})
     assert found.count(("metadata.ownerReferences.uid", 'Invalid value: "": must not be empty')) == owners
     assert [field for field, _ in found].count("metadata.uid") == uids
 
@@ -70,13 +70,13 @@ async def test_a_fault_is_told_as_often_as_it_is_looked_for(
     "plural",
     ["validatingwebhookconfigurations", "mutatingwebhookconfigurations", "validatingadmissionpolicybindings"],
 )
-async def test_an_update_of_what_admits_needs_the_version_it_is_based_on(api: Api, plural: str) -> None:
+async def test_admission_configuration_update_requires_resource_version(api: Api, plural: str) -> None:
     of = (HOOKS[0], "v1", plural)
     spec = {"spec": {"policyName": "p", "validationActions": ["Deny"]}} if plural.endswith("bindings") else {}
     created = await api.ask("create", body={"metadata": {"name": "a"}, **spec}, of=of)
     assert created.code == 201
-    answer = await api.ask("update", "a", {"metadata": {"name": "a"}, **spec}, of=of)
-    assert (answer.code, answer.message) == (
+    response = await api.ask("update", "a", {"metadata": {"name": "a"}, **spec}, of=of)
+    assert (response.code, response.message) == (
         422,
         f'{plural}.{of[0]} "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
     )

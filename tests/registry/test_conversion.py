@@ -1,4 +1,4 @@
-"""Objects between versions by a webhook: who waits for whom, and what is asked of the webhook."""
+"""Reading and writing custom resources through a conversion webhook."""
 
 from __future__ import annotations
 
@@ -65,15 +65,15 @@ async def api(webhook: FakeWebhook) -> AsyncIterator[Api]:
 
 
 async def make(api: Api, *names: str) -> None:
-    """Create objects in the version in which they are stored."""
+    """Create objects in the storage version."""
     for name in names:
-        answer = await api.ask(
+        response = await api.ask(
             "create", body=kiln(name, version="v1beta1", spec={"hostPort": f"{name}:1"}), version="v1beta1"
         )
-        assert answer.code == 201
+        assert response.code == 201
 
 
-async def test_reading_converts_once_for_every_reader_and_form(api, webhook):
+async def test_conversion_is_cached_across_readers_and_formats(api, webhook):
     await make(api, "a", "b")
     assert (await api.ask("get", "a")).body["spec"] == {"host": "a", "port": "1"}
     items = (await api.ask("list")).body["items"]
@@ -85,15 +85,15 @@ async def test_reading_converts_once_for_every_reader_and_form(api, webhook):
     assert webhook.converted == ["a", "b"]
 
 
-async def test_readers_of_one_list_at_once_convert_each_object_once(api, webhook):
+async def test_concurrent_lists_convert_each_object_once(api, webhook):
     await make(api, *(f"k{number:03}" for number in range(100)))
     lists = await asyncio.gather(*(api.ask("list") for _ in range(5)))
-    assert [len(answer.body["items"]) for answer in lists] == [100] * 5
+    assert [len(response.body["items"]) for response in lists] == [100] * 5
     assert len(webhook.converted) == len(set(webhook.converted)) == 100
     assert webhook.max_in_flight == 32
 
 
-async def test_batches(webhook):
+async def test_lists_are_converted_in_batches(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=40)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, *(f"k{number:03}" for number in range(100)))
@@ -101,7 +101,7 @@ async def test_batches(webhook):
     assert sorted(len(webhook.names(review)) for review in webhook.reviews) == [20, 40, 40]
 
 
-async def test_a_new_state_is_converted_anew(api, webhook):
+async def test_new_revision_is_converted_again(api, webhook):
     await make(api, "a")
     await api.ask("get", "a")
     await api.ask("patch", "a", {"spec": {"hostPort": "z:9"}}, version="v1beta1", type=MERGE)
@@ -109,7 +109,7 @@ async def test_a_new_state_is_converted_anew(api, webhook):
     assert webhook.converted == ["a", "a"]
 
 
-async def test_writing_converts_to_what_is_stored_and_back(api, webhook):
+async def test_write_converts_to_storage_version_and_back(api, webhook):
     created = await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))
     assert (created.code, created.body["spec"]) == (201, {"host": "a", "port": "1"})
     assert [review["request"]["desiredAPIVersion"] for review in webhook.reviews] == [
@@ -125,7 +125,7 @@ async def test_writing_converts_to_what_is_stored_and_back(api, webhook):
     assert (await api.ask("delete", "a")).code == 200
 
 
-async def test_what_the_version_does_not_have_is_pruned_from_what_a_webhook_gives(api, webhook):
+async def test_converted_objects_are_pruned(api, webhook):
     def change(review: Json) -> Json:
         for obj in review["response"]["convertedObjects"]:
             obj["spec"]["more"] = obj["more"] = 1
@@ -137,7 +137,7 @@ async def test_what_the_version_does_not_have_is_pruned_from_what_a_webhook_give
     assert "more" not in created.body
 
 
-async def test_a_hung_converter_delays_no_other(api, webhook):
+async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
     await make(api, "a", "b", "hung")
     webhook.held["hung"] = asyncio.Event()
     waiting = [asyncio.create_task(api.ask("get", "hung")), asyncio.create_task(api.ask("list"))]
@@ -149,11 +149,11 @@ async def test_a_hung_converter_delays_no_other(api, webhook):
     assert (await api.ask("patch", "hung", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)).code == 200
     assert not any(task.done() for task in (*waiting, watching))
     webhook.held["hung"].set()
-    assert [answer.code for answer in await asyncio.gather(*waiting)] == [200, 200]
+    assert [response.code for response in await asyncio.gather(*waiting)] == [200, 200]
     assert [event["object"]["metadata"]["name"] for event in await watching] == ["a", "b", "hung"]
 
 
-async def test_a_reader_who_leaves_takes_nobody_with_them(api, webhook):
+async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
     await make(api, "a")
     webhook.held["a"] = asyncio.Event()
     leaving, staying = (asyncio.create_task(api.ask("get", "a")) for _ in range(2))
@@ -164,16 +164,16 @@ async def test_a_reader_who_leaves_takes_nobody_with_them(api, webhook):
     assert webhook.converted == ["a"]
 
 
-def spoiled(review: Json) -> Json:
+def corrupt(review: Json) -> Json:
     names = [obj["metadata"]["name"] for obj in review["response"]["convertedObjects"]]
     if any(name.startswith("bad") for name in names):
         review["response"]["result"] = {"status": "Failed", "message": f"spoiled: {names[0]}"}
     return review
 
 
-async def test_one_bad_object_fails_its_list_alone(api, webhook):
+async def test_unconvertible_object_fails_only_requests_that_include_it(api, webhook):
     await make(api, "bad1", "bad2", "good")
-    webhook.change = spoiled
+    webhook.change = corrupt
     for _ in range(2):
         failed = await api.ask("list")
         assert failed.body == {
@@ -190,11 +190,11 @@ async def test_one_bad_object_fails_its_list_alone(api, webhook):
     assert len((await api.ask("list")).body["items"]) == 3
 
 
-async def test_a_bad_neighbour_in_a_call_concerns_its_reader_alone(webhook):
+async def test_failed_batch_is_retried_for_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, "bad", "good")
-        webhook.change = spoiled
+        webhook.change = corrupt
         webhook.held["good"] = asyncio.Event()
         listing = asyncio.create_task(api.ask("list"))
         await asyncio.sleep(0.01)
@@ -205,7 +205,7 @@ async def test_a_bad_neighbour_in_a_call_concerns_its_reader_alone(webhook):
         assert (await getting).code == 200
 
 
-async def test_what_another_reads_may_be_there_before_the_rest_of_a_call(webhook):
+async def test_batch_reuses_results_of_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.define(versions=VERSIONS, conversion=conversion())
         await make(api, "a", "b")
@@ -221,7 +221,7 @@ async def test_what_another_reads_may_be_there_before_the_rest_of_a_call(webhook
         assert webhook.converted == ["a", "b"]
 
 
-async def test_a_list_that_nobody_waits_for_any_more_begins_no_new_calls(api, webhook):
+async def test_cancelled_list_starts_no_more_calls(api, webhook):
     await make(api, *(f"k{number:03}" for number in range(100)))
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
@@ -236,7 +236,7 @@ async def test_a_list_that_nobody_waits_for_any_more_begins_no_new_calls(api, we
     assert len(webhook.converted) == 100
 
 
-async def test_a_webhook_is_sent_the_same_however_much_is_known_of_an_object(api, webhook):
+async def test_webhook_request_does_not_depend_on_caches(api, webhook):
     async def sent(*versions: Json) -> Json:
         changed = await api.ask(
             "patch", "kilns.example.com", {"spec": {"versions": versions}}, of=DEFINITIONS, type=MERGE
@@ -248,9 +248,9 @@ async def test_a_webhook_is_sent_the_same_however_much_is_known_of_an_object(api
     stored, other = VERSIONS
     await make(api, "a")
     first = await sent(stored, {**other, "selectableFields": []})
-    shown = (await api.ask("get", "a", version="v1beta1")).body
-    del shown["metadata"]["resourceVersion"]
-    assert first == shown
+    served = (await api.ask("get", "a", version="v1beta1")).body
+    del served["metadata"]["resourceVersion"]
+    assert first == served
     assert await sent({**stored, "selectableFields": []}, other) == first
     assert await sent(stored, other) == first
     filled = version("v1beta1", "hostPort", storage=True)
@@ -259,7 +259,7 @@ async def test_a_webhook_is_sent_the_same_however_much_is_known_of_an_object(api
     assert await sent(stored, other) == first
 
 
-async def test_selectors_look_at_the_labels_that_the_webhook_gives(api, webhook):
+async def test_selectors_use_converted_labels(api, webhook):
     def change(review: Json) -> Json:
         for obj in review["response"]["convertedObjects"]:
             obj["metadata"]["labels"] = {"converted": obj["metadata"]["name"]}
@@ -272,7 +272,7 @@ async def test_selectors_look_at_the_labels_that_the_webhook_gives(api, webhook)
     assert (await api.ask("list", query="labelSelector=converted", version="v1beta1")).body["items"] == []
 
 
-async def test_an_object_whose_answer_cannot_be_converted_is_stored(api, webhook):
+async def test_object_is_stored_even_if_response_conversion_fails(api, webhook):
     def change(review: Json) -> Json:
         if review["response"]["convertedObjects"][0]["apiVersion"] == "example.com/v1":
             review["response"]["result"] = {"status": "Failed", "message": "no way back"}
@@ -283,49 +283,49 @@ async def test_an_object_whose_answer_cannot_be_converted_is_stored(api, webhook
     assert (await api.ask("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:1"}
 
 
-async def test_a_dry_run_finds_out_that_a_name_is_taken_before_it_converts(api, webhook):
+async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
     await make(api, "bad")
-    webhook.change = spoiled
-    for query, told in (
+    webhook.change = corrupt
+    for query, reported in (
         ("dryRun=All", 'kilns.example.com "bad" already exists'),
         ("", FAILED.replace("v1beta1", "v1") + "spoiled: bad"),
     ):
-        assert (await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)).message == told
+        assert (await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)).message == reported
 
 
-async def test_an_apply_that_cannot_be_converted_stores_nothing(api, webhook):
+async def test_unconvertible_apply_stores_nothing(api, webhook):
     await make(api, "bad")
     before = (await api.ask("get", "bad", version="v1beta1")).body
-    webhook.change = spoiled
+    webhook.change = corrupt
     for version in ("v1", "v1beta1"):
         body = kiln("bad", version=version, metadata={"labels": {"a": "b"}})
-        answer = await api.ask("patch", "bad", body, version=version, type=APPLY, query="fieldManager=me")
-        assert answer.code == (500 if version == "v1" else 200)
+        response = await api.ask("patch", "bad", body, version=version, type=APPLY, query="fieldManager=me")
+        assert response.code == (500 if version == "v1" else 200)
         if version == "v1":
-            assert answer.message == FAILED + "spoiled: bad"
+            assert response.message == FAILED + "spoiled: bad"
             assert (await api.ask("get", "bad", version="v1beta1")).body == before
 
 
-async def test_owners_tell_the_version_in_which_they_wrote(api):
+async def test_managed_fields_record_the_request_version(api):
     for manager, version, spec in (("old", "v1beta1", {"hostPort": "a:1"}), ("new", "v1", {"host": "a", "port": "1"})):
         body = kiln("a", version=version, spec=spec)
-        answer = await api.ask("patch", "a", body, version=version, type=APPLY, query=f"fieldManager={manager}")
-        assert answer.code in {200, 201}, answer.body
-    entries = {one["manager"]: one for one in answer.body["metadata"]["managedFields"]}
+        response = await api.ask("patch", "a", body, version=version, type=APPLY, query=f"fieldManager={manager}")
+        assert response.code in {200, 201}, response.body
+    entries = {one["manager"]: one for one in response.body["metadata"]["managedFields"]}
     assert {name: (one["apiVersion"], [*one["fieldsV1"]["f:spec"]]) for name, one in entries.items()} == {
         "old": ("example.com/v1beta1", ["f:hostPort"]),
         "new": ("example.com/v1", ["f:host", "f:port"]),
     }
     body = kiln("a", spec={"host": "b", "port": "1"})
-    refused = await api.ask("patch", "a", body, type=APPLY, query="fieldManager=other")
-    assert refused.code == 409
-    assert {cause["field"] for cause in refused.body["details"]["causes"]} == {".spec.host", ".spec.hostPort"}
+    rejected = await api.ask("patch", "a", body, type=APPLY, query="fieldManager=other")
+    assert rejected.code == 409
+    assert {cause["field"] for cause in rejected.body["details"]["causes"]} == {".spec.host", ".spec.hostPort"}
 
 
-async def test_a_watch_waits_until_its_objects_can_be_converted(api, webhook, monkeypatch):
+async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
     monkeypatch.setattr("crdkit.registry.handlers.watch._RETRY_DELAYS", (0.001,))
     await make(api, "bad", "good")
-    webhook.change = spoiled
+    webhook.change = corrupt
     watching = asyncio.create_task(api.watch(count=2))
     while len(webhook.reviews) < 10:  # noqa: ASYNC110
         await asyncio.sleep(0.001)
@@ -334,7 +334,7 @@ async def test_a_watch_waits_until_its_objects_can_be_converted(api, webhook, mo
     assert [event["object"]["metadata"]["name"] for event in await watching] == ["bad", "good"]
 
 
-async def test_objects_of_a_version_that_is_gone_are_not_shown(api):
+async def test_objects_stored_in_a_removed_version_cannot_be_read(api):
     await make(api, "a")
     definition = (
         await api.ask("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
@@ -353,8 +353,8 @@ async def test_objects_of_a_version_that_is_gone_are_not_shown(api):
     ).message == "request to convert CR from an invalid group/version: example.com/v1beta1"
 
 
-async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_other_readers(tmp_path, monkeypatch):
-    """More readers wait for it than there may be connections to one webhook."""
+async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkeypatch):
+    """The waiting readers outnumber the webhook's connection limit."""
     monkeypatch.setattr(transport, "MAX_CONNECTIONS_PER_WEBHOOK", 20)
     authority, held = CertificateAuthority(), asyncio.Event()
 
@@ -362,7 +362,7 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
         await held.wait()
         return b""
 
-    async def answer(posted: ReceivedRequest) -> bytes:
+    async def response(posted: ReceivedRequest) -> bytes:
         return http_response(review_response(lambda review: review, posted.body))
 
     async def converts_by(running: WebhookServer, api: Api, plural: str, kind: str) -> None:
@@ -377,7 +377,7 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
             assert (await api.ask("create", body=obj, of=("example.com", "v1beta1", plural))).code == 201
 
     context = authority.issue(tmp_path)
-    async with webhook_server(hang, context) as hung, webhook_server(answer, context) as good:
+    async with webhook_server(hang, context) as hung, webhook_server(response, context) as good:
         caller = HttpCaller()
         async for api in serving(ConverterFactory(caller)):
             await converts_by(hung, api, "kilns", "Kiln")
@@ -407,10 +407,10 @@ async def test_a_hung_converter_over_https_delays_neither_its_neighbours_nor_oth
         await caller.close()
 
 
-async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
+async def test_concurrent_clients_convert_both_ways_over_https(tmp_path):
     authority = CertificateAuthority()
 
-    async def answer(posted: ReceivedRequest) -> bytes:
+    async def response(posted: ReceivedRequest) -> bytes:
         return http_response(review_response(lambda review: review, posted.body))
 
     async def client(api: Api, name: str) -> None:
@@ -424,7 +424,7 @@ async def test_thirty_two_clients_convert_both_ways_over_https(tmp_path):
             assert (await api.ask("get", host)).body["spec"] == {"host": host, "port": "2"}
             assert (await api.ask("list")).code == 200
 
-    async with webhook_server(answer, authority.issue(tmp_path)) as running:
+    async with webhook_server(response, authority.issue(tmp_path)) as running:
         caller = HttpCaller()
         async for api in serving(ConverterFactory(caller)):
             await api.define(

@@ -1,4 +1,4 @@
-"""Creating custom objects: what is refused, in which order, and what the server sets itself."""
+"""Creating custom resources."""
 
 from __future__ import annotations
 
@@ -6,17 +6,17 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 
-from .conftest import DEFINITIONS, GROUP, Api, definition, kiln
+from tests.registry.conftest import DEFINITIONS, GROUP, Api, definition, kiln
 
 
-async def test_a_created_object_has_what_the_server_sets(api: Api) -> None:
+async def test_sets_system_fields(api: Api) -> None:
     await api.define()
-    answer = await api.ask(
+    response = await api.ask(
         "create", body=kiln(metadata={"uid": "mine", "generation": 7}, spec={"heat": 900}, status={"phase": "Done"})
     )
-    metadata = answer.body.pop("metadata")
-    assert answer.code == 201
-    assert answer.body == {"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "spec": {"heat": 900}}
+    metadata = response.body.pop("metadata")
+    assert response.code == 201
+    assert response.body == {"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "spec": {"heat": 900}}
     assert metadata.pop("uid") != "mine"
     assert metadata.keys() == {
         "name",
@@ -29,44 +29,44 @@ async def test_a_created_object_has_what_the_server_sets(api: Api) -> None:
     assert metadata["generation"] == 1
 
 
-async def test_unknown_fields_are_told_and_dropped(api: Api) -> None:
+async def test_prunes_and_warns_about_unknown_fields(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body=kiln(spec={"heat": 1, "odd": 2}, junk=1))
-    assert answer.warnings == ['unknown field "junk"', 'unknown field "spec.odd"']
-    assert answer.body["spec"] == {"heat": 1}
+    response = await api.ask("create", body=kiln(spec={"heat": 1, "odd": 2}, junk=1))
+    assert response.warnings == ['unknown field "junk"', 'unknown field "spec.odd"']
+    assert response.body["spec"] == {"heat": 1}
 
 
-async def test_strict_validation_refuses_unknown_and_duplicate_fields(api: Api) -> None:
+async def test_strict_rejects_unknown_and_duplicate_fields(api: Api) -> None:
     await api.define()
     body = f'{{"apiVersion":"{GROUP}/v1","kind":"Kiln","metadata":{{"name":"a"}},"spec":{{"heat":1,"heat":2,"odd":3}}}}'.encode()
-    answer = await api.ask("create", body=body, query="fieldValidation=Strict")
-    assert answer.code == 400
-    assert answer.message == (
+    response = await api.ask("create", body=body, query="fieldValidation=Strict")
+    assert response.code == 400
+    assert response.message == (
         'Kiln in version "v1" cannot be handled as a Kiln: strict decoding error: duplicate field "spec.heat", unknown field "spec.odd"'
     )
 
 
-async def test_a_missing_namespace_is_told_before_what_is_wrong_with_the_object(api: Api) -> None:
+async def test_missing_namespace_precedes_validation(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body=kiln(spec={"heat": 9000}), namespace="nowhere")
-    assert (answer.code, answer.message) == (404, 'namespaces "nowhere" not found')
+    response = await api.ask("create", body=kiln(spec={"heat": 9000}), namespace="nowhere")
+    assert (response.code, response.message) == (404, 'namespaces "nowhere" not found')
 
 
-async def test_what_is_wrong_is_told_before_the_name_is_found_taken(api: Api) -> None:
+async def test_validation_precedes_already_exists(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln())
-    answer = await api.ask("create", body=kiln(spec={"heat": 9000}))
-    assert answer.code == 422
-    assert answer.causes == ["spec.heat: Invalid value: 9000: spec.heat in body should be less than or equal to 2000"]
+    response = await api.ask("create", body=kiln(spec={"heat": 9000}))
+    assert response.code == 422
+    assert response.causes == ["spec.heat: Invalid value: 9000: spec.heat in body should be less than or equal to 2000"]
     assert (await api.ask("create", body=kiln())).message == 'kilns.example.com "a" already exists'
 
 
-async def test_a_name_is_generated(api: Api) -> None:
+async def test_generates_a_name(api: Api) -> None:
     await api.define()
-    answer = await api.ask(
+    response = await api.ask(
         "create", body={"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "metadata": {"generateName": "k-"}}
     )
-    name = answer.body["metadata"]["name"]
+    name = response.body["metadata"]["name"]
     assert name.startswith("k-")
     assert len(name) == len("k-") + 5
 
@@ -74,25 +74,25 @@ async def test_a_name_is_generated(api: Api) -> None:
 @pytest.mark.parametrize(
     ("of", "body"), [((GROUP, "v1", "kilns"), kiln()), (("", "v1", "configmaps"), {"metadata": {"name": "a"}})]
 )
-async def test_a_dry_run_keeps_a_resource_version(api: Api, of: tuple[str, str, str], body: JsonObject) -> None:
+async def test_dry_run_echoes_resource_version(api: Api, of: tuple[str, str, str], body: JsonObject) -> None:
     await api.define()
     body = {**body, "metadata": {**body["metadata"], "resourceVersion": "5"}}
-    answers = [
+    responses = [
         await api.ask("create", body=body, of=of, namespace="default", query=query) for query in ("dryRun=All", "")
     ]
-    assert (answers[0].code, answers[0].body["metadata"]["resourceVersion"]) == (201, "5")
-    assert answers[1].message == "resourceVersion should not be set on objects to be created"
+    assert (responses[0].code, responses[0].body["metadata"]["resourceVersion"]) == (201, "5")
+    assert responses[1].message == "resourceVersion should not be set on objects to be created"
 
 
-async def test_a_dry_run_stores_nothing(api: Api) -> None:
+async def test_dry_run_stores_nothing(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body=kiln(), query="dryRun=All")
-    assert answer.code == 201
-    assert "resourceVersion" not in answer.body["metadata"]
+    response = await api.ask("create", body=kiln(), query="dryRun=All")
+    assert response.code == 201
+    assert "resourceVersion" not in response.body["metadata"]
     assert (await api.ask("get", "a")).code == 404
 
 
-async def test_defaults_of_the_status_show_in_the_answer(api: Api) -> None:
+async def test_response_includes_status_defaults(api: Api) -> None:
     schema = {
         "type": "object",
         "properties": {
@@ -100,50 +100,50 @@ async def test_defaults_of_the_status_show_in_the_answer(api: Api) -> None:
         },
     }
     await api.define(schema=schema)
-    answer = await api.ask("create", body=kiln(status={"phase": "Hot"}))
-    assert answer.body["status"] == {"phase": "Cold"}
+    response = await api.ask("create", body=kiln(status={"phase": "Hot"}))
+    assert response.body["status"] == {"phase": "Cold"}
     assert (await api.ask("get", "a")).body["status"] == {"phase": "Cold"}
 
 
-async def test_no_object_is_created_while_its_definition_goes(api: Api) -> None:
+async def test_rejects_create_while_crd_is_terminating(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
     await api.ask("delete", f"kilns.{GROUP}", of=DEFINITIONS)
-    answer = await api.ask("create", body=kiln("b"))
-    assert answer.code == 403
+    response = await api.ask("create", body=kiln("b"))
+    assert response.code == 403
     assert (
-        answer.message
+        response.message
         == 'kilns.example.com "b" is forbidden: create not allowed while custom resource definition is terminating'
     )
 
 
-async def test_an_object_of_another_kind_is_told_by_its_own(api: Api) -> None:
+async def test_wrong_kind_error_names_the_sent_kind(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body={**kiln("x"), "kind": "Oven"})
-    assert (answer.code, answer.message) == (
+    response = await api.ask("create", body={**kiln("x"), "kind": "Oven"})
+    assert (response.code, response.message) == (
         422,
         'Oven.example.com "x" is invalid: kind: Invalid value: "Oven": must be Kiln',
     )
 
 
-async def test_a_body_that_is_no_object_is_shown(api: Api) -> None:
+async def test_unrecognized_body_is_quoted(api: Api) -> None:
     await api.define()
-    answer = await api.ask("create", body=b'{"metadata":')
-    assert answer.message == (
+    response = await api.ask("create", body=b'{"metadata":')
+    assert response.message == (
         "the object provided is unrecognized (must be of type Kiln): "
         'couldn\'t get version/kind; json parse error: unexpected end of JSON input ({"metadata":)'
     )
 
 
-async def test_a_definition_that_is_invalid_is_refused(api: Api) -> None:
+async def test_rejects_invalid_crd(api: Api) -> None:
     broken = definition()
     broken["spec"]["scope"] = ""
-    answer = await api.ask("create", body=broken, of=DEFINITIONS)
-    assert (answer.code, answer.causes) == (422, ["spec.scope: Required value"])
+    response = await api.ask("create", body=broken, of=DEFINITIONS)
+    assert (response.code, response.causes) == (422, ["spec.scope: Required value"])
 
 
 @pytest.mark.parametrize("kind", [None, "application/apply-patch+yaml"])
-async def test_a_negative_zero_is_kept_as_it_is_read_again(api: Api, kind: str | None) -> None:
+async def test_negative_zero_is_stored_as_zero(api: Api, kind: str | None) -> None:
     await api.define(
         schema={
             "type": "object",

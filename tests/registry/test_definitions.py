@@ -1,10 +1,11 @@
-"""Definitions as objects of the registry: established before they are answered, conflicting, changed through their status."""
+"""CRDs as API objects: establishment, name conflicts, status and patches."""
 
 from __future__ import annotations
 
 import asyncio
 
 import pytest
+from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln
 
 from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
@@ -18,17 +19,15 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import Event, EventKind
 
-from .conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln
-
 APPLY = "application/apply-patch+yaml"
 STRATEGIC = "application/strategic-merge-patch+json"
 NAME = f"kilns.{GROUP}"
 STRATEGIC = "application/strategic-merge-patch+json"
 
 
-async def test_a_definition_is_served_when_it_is_answered(api: Api) -> None:
-    answer = await api.define()
-    assert answer.body["status"] == {
+async def test_crd_is_served_when_create_returns(api: Api) -> None:
+    response = await api.define()
+    assert response.body["status"] == {
         "conditions": None,
         "acceptedNames": {"plural": "", "kind": ""},
         "storedVersions": ["v1"],
@@ -36,7 +35,7 @@ async def test_a_definition_is_served_when_it_is_answered(api: Api) -> None:
     assert (await api.ask("list")).code == 200
 
 
-async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_written(
+async def test_cached_crd_equals_the_stored_one(
     api: Api, registry: Registry
 ) -> None:
     schema = {
@@ -52,20 +51,20 @@ async def test_what_is_settled_is_stored_and_remembered_as_if_all_of_it_were_wri
     await api.define(schema=schema, conversion={"strategy": "None", "webhook": None})
     resource = registry.crd_resource
     entry = registry.cache.get(f"{resource.info.prefix}{NAME}")
-    remembered, anew = resource.decode_shared(entry), decode_crd(json.decode(entry.value), V1_36)
-    assert remembered["spec"] is registry.crds.get(NAME).spec
-    assert json.encode(remembered) == json.encode(anew)
-    assert same(remembered, anew)
-    assert (await resource.encode(anew)).data == entry.value
-    assert [condition["type"] for condition in anew["status"]["conditions"]] == ["NamesAccepted", "Established"]
+    cached, decoded = resource.decode_shared(entry), decode_crd(json.decode(entry.value), V1_36)
+    assert cached["spec"] is registry.crds.get(NAME).spec
+    assert json.encode(cached) == json.encode(decoded)
+    assert same(cached, decoded)
+    assert (await resource.encode(decoded)).data == entry.value
+    assert [condition["type"] for condition in decoded["status"]["conditions"]] == ["NamesAccepted", "Established"]
 
 
-async def test_each_step_of_a_new_definition_is_a_change_of_its_own(api: Api, registry: Registry) -> None:
+async def test_each_establishment_step_is_a_revision(api: Api, registry: Registry) -> None:
     prefix = registry.crd_resource.info.prefix
     with registry.cache.watch(prefix) as subscription:
-        answer = await api.define()
+        response = await api.define()
         events = [(event.revision, json.decode(event.value)) for event in await subscription.next()]
-    first = int(answer.body["metadata"]["resourceVersion"])
+    first = int(response.body["metadata"]["resourceVersion"])
     assert [revision for revision, _ in events] == [first, first + 1, first + 2]
     states = [stored["status"]["conditions"] for _, stored in events]
     assert [states[0], *([condition["reason"] for condition in state] for state in states[1:])] == [
@@ -74,12 +73,12 @@ async def test_each_step_of_a_new_definition_is_a_change_of_its_own(api: Api, re
         ["NoConflicts", "InitialNamesAccepted"],
     ]
     assert [stored["status"]["acceptedNames"]["kind"] for _, stored in events] == ["", "Kiln", "Kiln"]
-    owners = [[entry["manager"] for entry in stored["metadata"]["managedFields"]] for _, stored in events]
-    assert owners[1:] == [["kube-apiserver", *owners[0]]] * 2
+    managers = [[entry["manager"] for entry in stored["metadata"]["managedFields"]] for _, stored in events]
+    assert managers[1:] == [["kube-apiserver", *managers[0]]] * 2
     assert {stored["metadata"]["generation"] for _, stored in events} == {1}
 
 
-async def test_of_definitions_made_at_once_one_gets_a_name(api: Api) -> None:
+async def test_concurrent_crds_cannot_share_a_name(api: Api) -> None:
     rivals = [f"{kind}ovens" for kind in "abc"]
     bodies = [definition(names={"plural": name, "kind": "Oven"}) for name in rivals]
     for name, body in zip(rivals, bodies, strict=True):
@@ -90,7 +89,7 @@ async def test_of_definitions_made_at_once_one_gets_a_name(api: Api) -> None:
     assert sorted(status["conditions"][0]["status"] for status in stored) == ["False", "False", "True"]
 
 
-async def test_names_that_are_freed_go_to_who_waits_for_them(api: Api) -> None:
+async def test_freed_names_go_to_a_waiting_crd(api: Api) -> None:
     await api.define()
     rival = definition()
     rival["metadata"]["name"] = f"ovens.{GROUP}"
@@ -102,7 +101,7 @@ async def test_names_that_are_freed_go_to_who_waits_for_them(api: Api) -> None:
     await api.until(200, "list", of=(GROUP, "v1", "ovens"), namespace="default")
 
 
-async def test_one_that_never_was_established_goes_by_the_same_steps(api: Api, registry: Registry) -> None:
+async def test_unestablished_crd_is_finalized_normally(api: Api, registry: Registry) -> None:
     await api.define()
     rival = definition()
     rival["metadata"]["name"] = f"ovens.{GROUP}"
@@ -117,7 +116,7 @@ async def test_one_that_never_was_established_goes_by_the_same_steps(api: Api, r
     assert told == ["InstanceDeletionPending", "InstanceDeletionInProgress"]
 
 
-async def test_one_established_by_hand_without_a_name_cannot_be_served(api: Api) -> None:
+async def test_established_crd_without_accepted_names_is_not_served(api: Api) -> None:
     await api.define()
     rival = definition()
     rival["metadata"]["name"] = f"ovens.{GROUP}"
@@ -131,22 +130,22 @@ async def test_one_established_by_hand_without_a_name_cannot_be_served(api: Api)
         }
     }
     await api.ask("patch", f"ovens.{GROUP}", by_hand, type=MERGE, subresource="status", of=DEFINITIONS)
-    answer = await api.ask("list", of=(GROUP, "v1", "ovens"), namespace="default")
-    assert (answer.code, answer.body["message"]) == (500, "Internal error occurred: error resolving resource")
+    response = await api.ask("list", of=(GROUP, "v1", "ovens"), namespace="default")
+    assert (response.code, response.body["message"]) == (500, "Internal error occurred: error resolving resource")
 
 
-async def test_definitions_are_listed_without_their_kind(api: Api) -> None:
+async def test_list_items_have_no_kind(api: Api) -> None:
     await api.define()
     listed = (await api.ask("list", of=DEFINITIONS)).body
     assert listed["kind"] == "CustomResourceDefinitionList"
     assert "kind" not in listed["items"][0]
 
 
-async def test_the_status_may_be_written_but_not_the_spec_beside_it(api: Api) -> None:
+async def test_status_update_ignores_spec(api: Api) -> None:
     await api.define()
     change = {"spec": {"scope": "Cluster"}, "status": {"storedVersions": ["v0", "v1"]}}
-    answer = await api.ask("patch", NAME, change, type=MERGE, subresource="status", of=DEFINITIONS)
-    assert (answer.body["spec"]["scope"], answer.body["status"]["storedVersions"]) == ("Namespaced", ["v0", "v1"])
+    response = await api.ask("patch", NAME, change, type=MERGE, subresource="status", of=DEFINITIONS)
+    assert (response.body["spec"]["scope"], response.body["status"]["storedVersions"]) == ("Namespaced", ["v0", "v1"])
 
 
 @pytest.mark.parametrize(
@@ -161,12 +160,12 @@ async def test_the_status_may_be_written_but_not_the_spec_beside_it(api: Api) ->
         ({"maxLength": 1.5}, "cannot convert float64 to int64"),
     ],
 )
-async def test_an_applied_definition_that_is_none(api: Api, field: JsonObject, told: str) -> None:
+async def test_rejects_undecodable_apply(api: Api, field: JsonObject, told: str) -> None:
     body = definition(schema={"type": "object", "properties": {"spec": field}})
-    answer = await api.ask("patch", NAME, body, type=APPLY, query="fieldManager=me", of=DEFINITIONS)
+    response = await api.ask("patch", NAME, body, type=APPLY, query="fieldManager=me", of=DEFINITIONS)
     kind = "apiextensions.k8s.io/v1, Kind=CustomResourceDefinition"
     where = f"failed to convert new object (/{NAME}; {kind}) to proper version: unable to convert unstructured object to {kind}"
-    assert (answer.code, answer.message) == (500, f"{where}: {told}")
+    assert (response.code, response.message) == (500, f"{where}: {told}")
 
 
 @pytest.mark.parametrize(
@@ -185,15 +184,15 @@ async def test_an_applied_definition_that_is_none(api: Api, field: JsonObject, t
         ({"b": 1, "names": {"a": 2}}, 'strict decoding error: unknown field "spec.b", unknown field "spec.names.a"'),
     ],
 )
-async def test_a_strategic_patch_is_told_of_as_a_map(api: Api, change: JsonObject, told: str) -> None:
+async def test_strategic_patch_error_shows_a_go_map(api: Api, change: JsonObject, told: str) -> None:
     await api.define()
-    answer = await api.ask(
+    response = await api.ask(
         "patch", NAME, {"spec": change}, type=STRATEGIC, query="fieldValidation=Strict", of=DEFINITIONS
     )
-    assert (answer.code, answer.message.rpartition('": ')[2]) == (422, told)
+    assert (response.code, response.message.rpartition('": ')[2]) == (422, told)
 
 
-async def test_a_strategic_patch_is_warned_of_without_the_keys_of_maps(api: Api) -> None:
+async def test_strategic_patch_warnings_omit_map_keys(api: Api) -> None:
     await api.define()
     schema = {
         "type": "object",
@@ -202,54 +201,53 @@ async def test_a_strategic_patch_is_warned_of_without_the_keys_of_maps(api: Api)
     change = {
         "spec": {"versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}
     }
-    answer = await api.ask("patch", NAME, change, type=STRATEGIC, of=DEFINITIONS)
-    assert answer.warnings == ['unknown field "spec.versions[0].schema.openAPIV3Schema.properties.properties.odd"']
+    response = await api.ask("patch", NAME, change, type=STRATEGIC, of=DEFINITIONS)
+    assert response.warnings == ['unknown field "spec.versions[0].schema.openAPIV3Schema.properties.properties.odd"']
 
 
-async def test_an_applied_object_that_is_not_there_must_name_a_number_as_its_version(api: Api) -> None:
+async def test_apply_create_rejects_a_malformed_resource_version(api: Api) -> None:
     await api.define()
     for version, code, told in (("abc", 500, 'strconv.ParseUint: parsing "abc": invalid syntax'), ("5", 201, "")):
         body = kiln("new", metadata={"resourceVersion": version})
-        answer = await api.ask("patch", "new", body, type=APPLY, query="fieldManager=me")
-        assert (answer.code, answer.body.get("message", "")) == (code, told)
+        response = await api.ask("patch", "new", body, type=APPLY, query="fieldManager=me")
+        assert (response.code, response.body.get("message", "")) == (code, told)
 
 
 @pytest.mark.parametrize(
     ("kube", "code", "told"),
     [(V1_36, 200, ""), (V1_33, 500, ".status.observedGeneration: field not declared in schema")],
 )
-async def test_the_generation_observed_can_be_applied_since_it_is_known(api: Api, code: int, told: str) -> None:
+async def test_observed_generation_depends_on_release(api: Api, code: int, told: str) -> None:
     await api.define()
     body = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
         "status": {"observedGeneration": 1},
     }
-    answer = await api.ask("patch", NAME, body, type=APPLY, query="fieldManager=me", of=DEFINITIONS)
+    response = await api.ask("patch", NAME, body, type=APPLY, query="fieldManager=me", of=DEFINITIONS)
     about = "failed to create typed patch object (/; apiextensions.k8s.io/v1, Kind=CustomResourceDefinition): "
-    assert (answer.code, answer.body.get("message", "")) == (code, told and about + told)
+    assert (response.code, response.body.get("message", "")) == (code, told and about + told)
 
 
-async def test_a_webhook_without_parts_is_forgotten(api: Api) -> None:
-    answer = await api.define(conversion={"strategy": "None", "webhook": {"conversionReviewVersions": []}})
-    assert answer.body["spec"]["conversion"] == {"strategy": "None"}
+async def test_empty_conversion_webhook_is_dropped(api: Api) -> None:
+    response = await api.define(conversion={"strategy": "None", "webhook": {"conversionReviewVersions": []}})
+    assert response.body["spec"]["conversion"] == {"strategy": "None"}
 
 
-async def test_rules_are_taken_without_remark_and_run(api: Api) -> None:
+async def test_rules_are_accepted_and_enforced(api: Api) -> None:
     schema = {
         "type": "object",
         "x-kubernetes-validations": [{"rule": "self.metadata.name != 'bad'", "message": "not so"}],
     }
-    answer = await api.define(schema=schema)
-    assert answer.warnings == []
-    refused = await api.ask("create", body=kiln("bad"))
-    assert refused.body["details"]["causes"] == [
+    response = await api.define(schema=schema)
+    assert response.warnings == []
+    rejected = await api.ask("create", body=kiln("bad"))
+    assert rejected.body["details"]["causes"] == [
         {"reason": "FieldValueInvalid", "message": "Invalid value: not so", "field": "<nil>"}
     ]
 
 
-async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None:
-    """A write is handled anew when the definition changed between validation and commit."""
+async def test_write_is_retried_when_the_crd_changes_before_commit(api: Api, registry: Registry) -> None:
     await api.define()
     resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
@@ -264,11 +262,11 @@ async def test_a_stale_server_cannot_write(api: Api, registry: Registry) -> None
         return await original(obj)
 
     resource.encode = encode  # type: ignore[method-assign, assignment]
-    answer = await api.ask("create", body=kiln(spec={"heat": 900}))
-    assert (answer.code, changed) == (422, [True])
+    response = await api.ask("create", body=kiln(spec={"heat": 900}))
+    assert (response.code, changed) == (422, [True])
 
 
-async def test_what_was_left_undone_is_taken_up_at_the_start() -> None:
+async def test_startup_establishes_pending_crds() -> None:
     driver = MemoryDriver()
     cache = Cache(driver)
     await cache.start()
@@ -285,7 +283,7 @@ async def test_what_was_left_undone_is_taken_up_at_the_start() -> None:
     await cache.close()
 
 
-async def test_a_message_of_a_newer_client_is_read_without_what_is_unknown() -> None:
+async def test_unknown_protobuf_fields_are_ignored() -> None:
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_33, controllers=False)
@@ -300,29 +298,29 @@ async def test_a_message_of_a_newer_client_is_read_without_what_is_unknown() -> 
     await cache.close()
 
 
-async def test_a_refused_patch_shows_the_definition_in_the_order_of_its_fields(api: Api) -> None:
+async def test_patch_error_uses_struct_field_order(api: Api) -> None:
     await api.define()
-    answer = await api.ask("patch", NAME, {"spec": {"scope": 5}}, type=MERGE, of=DEFINITIONS)
-    assert answer.code == 422
-    shown = answer.message.replace("\\", "")
+    response = await api.ask("patch", NAME, {"spec": {"scope": 5}}, type=MERGE, of=DEFINITIONS)
+    assert response.code == 422
+    served = response.message.replace("\\", "")
     assert (
         '{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"kilns.example.com","uid":"'
-        in shown
+        in served
     )
     operations = [{"op": "replace", "path": "/spec/scope", "value": 5}]
-    assert (await api.ask("patch", NAME, operations, type=JSON_PATCH, of=DEFINITIONS)).message == answer.message
+    assert (await api.ask("patch", NAME, operations, type=JSON_PATCH, of=DEFINITIONS)).message == response.message
 
 
 @pytest.mark.parametrize(
     ("patch", "how"), [({"kind": None}, MERGE), ({"kind": "Foo"}, STRATEGIC), ({"apiVersion": "x/y"}, STRATEGIC)]
 )
-async def test_a_definition_stays_one_and_keeps_its_owners(api: Api, patch: object, how: str) -> None:
+async def test_patch_keeps_kind_and_managed_fields(api: Api, patch: object, how: str) -> None:
     await api.define()
     before = (await api.ask("get", NAME, of=DEFINITIONS)).body
-    answer = await api.ask("patch", NAME, patch, type=how, of=DEFINITIONS)
-    assert (answer.code, answer.body["kind"], answer.body["apiVersion"]) == (
+    response = await api.ask("patch", NAME, patch, type=how, of=DEFINITIONS)
+    assert (response.code, response.body["kind"], response.body["apiVersion"]) == (
         200,
         "CustomResourceDefinition",
         "apiextensions.k8s.io/v1",
     )
-    assert answer.body["metadata"]["managedFields"] == before["metadata"]["managedFields"]
+    assert response.body["metadata"]["managedFields"] == before["metadata"]["managedFields"]

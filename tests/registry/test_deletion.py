@@ -1,4 +1,4 @@
-"""Deleting objects and definitions: at once, by finalizers, in collections, with what depends on them."""
+"""Deleting objects, collections and CRDs."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 
-from .conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
+from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
 
 NAME = f"kilns.{GROUP}"
 HOLD = {"finalizers": ["example.com/hold"]}
 
 
-async def test_an_object_without_finalizers_goes_at_once(api: Api) -> None:
+async def test_object_without_finalizers_is_removed(api: Api) -> None:
     await api.define()
     uid = (await api.ask("create", body=kiln())).body["metadata"]["uid"]
-    answer = await api.ask("delete", "a")
+    response = await api.ask("delete", "a")
     details = {"name": "a", "group": GROUP, "kind": "kilns", "uid": uid}
-    assert answer.body == {
+    assert response.body == {
         "kind": "Status",
         "apiVersion": "v1",
         "metadata": {},
@@ -29,26 +29,26 @@ async def test_an_object_without_finalizers_goes_at_once(api: Api) -> None:
     assert (await api.ask("get", "a")).code == 404
 
 
-async def test_what_is_said_of_a_table_is_read_after_the_deletion(api: Api) -> None:
+async def test_table_options_are_validated_after_deletion(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln())
-    answer = await api.ask("delete", "a", query="includeObject=Some", form=("Table", "v1"))
-    assert (answer.code, answer.message.partition(":")[0]) == (400, "Unable to convert to Table as requested")
+    response = await api.ask("delete", "a", query="includeObject=Some", form=("Table", "v1"))
+    assert (response.code, response.message.partition(":")[0]) == (400, "Unable to convert to Table as requested")
     assert (await api.ask("get", "a")).code == 404
 
 
-async def test_the_last_finalizer_holds_it(api: Api) -> None:
+async def test_object_is_removed_with_its_last_finalizer(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln(metadata=HOLD))
     marked = (await api.ask("delete", "a")).body["metadata"]
     assert (marked["generation"], marked["deletionGracePeriodSeconds"]) == (2, 0)
     assert (await api.ask("delete", "a")).body["metadata"] == marked
-    answer = await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)
-    assert "finalizers" not in answer.body["metadata"]
+    response = await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)
+    assert "finalizers" not in response.body["metadata"]
     assert (await api.ask("get", "a")).code == 404
 
 
-async def test_a_policy_is_kept_as_a_finalizer(api: Api) -> None:
+async def test_propagation_policy_becomes_a_finalizer(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln(metadata=HOLD))
     policies = ("Orphan", "Foreground", "Background")
@@ -59,21 +59,21 @@ async def test_a_policy_is_kept_as_a_finalizer(api: Api) -> None:
     assert kept == [["example.com/hold", "orphan"], ["example.com/hold", "foregroundDeletion"], ["example.com/hold"]]
 
 
-async def test_only_the_object_meant_is_deleted(api: Api) -> None:
+async def test_checks_preconditions(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln())
-    answer = await api.ask("delete", "a", {"preconditions": {"uid": "other"}})
-    assert answer.code == 409
-    assert answer.message.startswith(
+    response = await api.ask("delete", "a", {"preconditions": {"uid": "other"}})
+    assert response.code == 409
+    assert response.message.startswith(
         'Operation cannot be fulfilled on Kiln.example.com "a": the UID in the precondition (other)'
     )
 
 
 @pytest.mark.parametrize(("told", "version"), [({"apiVersion": "v1"}, "v1"), ({}, "meta.k8s.io/v1")])
-async def test_options_of_another_kind_are_refused(api: Api, told: JsonObject, version: str) -> None:
+async def test_rejects_options_of_another_kind(api: Api, told: JsonObject, version: str) -> None:
     await api.define()
-    answer = await api.ask("delete", "a", {"kind": "ConfigMap", **told})
-    assert (answer.code, answer.message) == (
+    response = await api.ask("delete", "a", {"kind": "ConfigMap", **told})
+    assert (response.code, response.message) == (
         400,
         (
             f'no kind "ConfigMap" is registered for version "{version}" in scheme '
@@ -82,37 +82,37 @@ async def test_options_of_another_kind_are_refused(api: Api, told: JsonObject, v
     )
 
 
-async def test_a_collection_is_answered_as_it_was(api: Api) -> None:
+async def test_delete_collection_returns_the_deleted_objects(api: Api) -> None:
     await api.define()
     for name in ("a", "b"):
         await api.ask("create", body=kiln(name, metadata={"labels": {"tier": name}}))
-    answer = await api.ask("deletecollection", query="labelSelector=tier%3Da")
-    assert [item["metadata"]["name"] for item in answer.body["items"]] == ["a"]
+    response = await api.ask("deletecollection", query="labelSelector=tier%3Da")
+    assert [item["metadata"]["name"] for item in response.body["items"]] == ["a"]
     assert [item["metadata"]["name"] for item in (await api.ask("list")).body["items"]] == ["b"]
 
 
-async def test_a_collection_of_a_version_is_that_very_one(api: Api) -> None:
+async def test_delete_collection_uses_exact_resource_version(api: Api) -> None:
     await api.define()
     version = (await api.ask("create", body=kiln())).body["metadata"]["resourceVersion"]
     await api.ask("create", body=kiln("late"))
     assert (await api.ask("deletecollection", query="resourceVersion=1")).code == 410
     for query in (f"resourceVersion={version}", "resourceVersion=0"):
-        answer = await api.ask("deletecollection", body={}, query=query)
-        assert [item["metadata"]["name"] for item in answer.body["items"]] == ["a" if version in query else "late"]
+        response = await api.ask("deletecollection", body={}, query=query)
+        assert [item["metadata"]["name"] for item in response.body["items"]] == ["a" if version in query else "late"]
 
 
-async def test_a_definition_takes_its_objects_with_it(api: Api) -> None:
+async def test_deleting_a_crd_deletes_its_objects(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln())
-    answer = await api.ask("delete", NAME, of=DEFINITIONS)
-    assert answer.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionPending"
+    response = await api.ask("delete", NAME, of=DEFINITIONS)
+    assert response.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionPending"
     await api.until(404, "get", NAME, of=DEFINITIONS)
     assert (await api.ask("get", "a")).body == "404 page not found\n"
     await api.define()
     assert (await api.ask("list")).body["items"] == []
 
 
-async def test_a_definition_waits_for_objects_that_are_held(api: Api) -> None:
+async def test_crd_deletion_waits_for_finalizers(api: Api) -> None:
     await api.define()
     await api.ask("create", body=kiln(metadata=HOLD))
     await api.ask("delete", NAME, of=DEFINITIONS)

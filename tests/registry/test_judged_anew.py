@@ -1,4 +1,4 @@
-"""What an object was found to be holds for the rules and the process that found it: after a restart or a change of them it is judged in full."""
+"""Stored objects are pruned, defaulted and validated by the current schema."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ async def running(store: Path) -> AsyncIterator[Api]:
 
 
 def inner(**properties: Json) -> Json:
-    """A schema with a part that the changes here do not touch."""
+    """Return a schema with a part that the patches do not touch."""
     of_spec = {
         "heat": {"type": "integer", "maximum": 2000},
         "inner": {"type": "object", "properties": {"kept": {"type": "string"}, **properties}},
@@ -48,16 +48,16 @@ def inner(**properties: Json) -> Json:
 
 BEFORE = inner(glaze={"type": "string"})
 AFTER = inner(mode={"type": "string", "default": "slow"})
-"""Of the untouched part a field is gone, and one has a default."""
+"""Removes one field of the untouched part and adds one with a default."""
 SPEC = {"heat": 1, "inner": {"kept": "a", "glaze": "b"}}
-AS_AFTER = {"kept": "a", "mode": "slow"}
+INNER_AFTER = {"kept": "a", "mode": "slow"}
 
 
 def versions(schema: Json) -> list[Json]:
     return [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]
 
 
-async def redefine(api: Api, schema: Json) -> None:
+async def replace_schema(api: Api, schema: Json) -> None:
     assert (
         await api.ask(
             "patch", "kilns.example.com", {"spec": {"versions": versions(schema)}}, of=DEFINITIONS, type=MERGE
@@ -66,13 +66,13 @@ async def redefine(api: Api, schema: Json) -> None:
 
 
 async def change(api: Api, heat: int) -> Json:
-    answer = await api.ask("patch", "a", {"spec": {"heat": heat}}, type=MERGE)
-    assert answer.code == 200, answer.body
-    return answer.body["spec"]
+    response = await api.ask("patch", "a", {"spec": {"heat": heat}}, type=MERGE)
+    assert response.code == 200, response.body
+    return response.body["spec"]
 
 
 async def use(api: Api) -> None:
-    """Have a sound object that was changed often."""
+    """Create and update an object, so that its serialization is cached."""
     await api.define(versions=versions(BEFORE))
     await api.ask("create", body=kiln(spec=SPEC))
     for heat in range(2):
@@ -85,47 +85,47 @@ def stored(api: Api) -> Json:
     return json.decode(entry.value)["spec"]
 
 
-async def judged_by_after(api: Api) -> None:
-    assert (await api.ask("get", "a")).body["spec"]["inner"] == AS_AFTER
-    assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
-    assert stored(api) == {"heat": 30, "inner": AS_AFTER}
-    refused = await api.ask("patch", "a", {"spec": {"heat": 2001}}, type=MERGE)
-    assert refused.causes == ["spec.heat: Invalid value: 2001: spec.heat in body should be less than or equal to 2000"]
+async def assert_new_schema_applies(api: Api) -> None:
+    assert (await api.ask("get", "a")).body["spec"]["inner"] == INNER_AFTER
+    assert await change(api, 30) == {"heat": 30, "inner": INNER_AFTER}
+    assert stored(api) == {"heat": 30, "inner": INNER_AFTER}
+    rejected = await api.ask("patch", "a", {"spec": {"heat": 2001}}, type=MERGE)
+    assert rejected.causes == ["spec.heat: Invalid value: 2001: spec.heat in body should be less than or equal to 2000"]
 
 
-async def test_an_object_is_judged_by_a_schema_that_has_changed(store: Path) -> None:
+async def test_changed_schema_applies_to_stored_objects(store: Path) -> None:
     async with running(store) as api:
         await use(api)
-        await redefine(api, AFTER)
-        await judged_by_after(api)
+        await replace_schema(api, AFTER)
+        await assert_new_schema_applies(api)
 
 
-async def test_an_object_is_judged_by_a_schema_that_changed_before_a_restart(store: Path) -> None:
+async def test_schema_change_survives_a_restart(store: Path) -> None:
     async with running(store) as api:
         await use(api)
-        await redefine(api, AFTER)
+        await replace_schema(api, AFTER)
     async with running(store) as api:
-        await judged_by_after(api)
+        await assert_new_schema_applies(api)
 
 
-async def test_a_schema_that_comes_back_finds_nothing_judged(store: Path) -> None:
+async def test_reverted_schema_applies_to_stored_objects(store: Path) -> None:
     async with running(store) as api:
         await use(api)
-        await redefine(api, AFTER)
+        await replace_schema(api, AFTER)
         await change(api, 30)
-        await redefine(api, BEFORE)
+        await replace_schema(api, BEFORE)
         assert (await api.ask("get", "a")).body["spec"] == {"heat": 30, "inner": {"kept": "a"}}
         for heat in range(2):
             assert await change(api, heat) == {"heat": heat, "inner": {"kept": "a"}}
-        await redefine(api, AFTER)
-        assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
+        await replace_schema(api, AFTER)
+        assert await change(api, 30) == {"heat": 30, "inner": INNER_AFTER}
 
 
-async def test_a_definition_made_anew_finds_nothing_judged(store: Path) -> None:
+async def test_recreated_crd_uses_its_new_schema(store: Path) -> None:
     async with running(store) as api:
         await use(api)
         await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
         await api.until(404, "get", "kilns.example.com", of=DEFINITIONS)
         await api.define(versions=versions(AFTER))
-        assert (await api.ask("create", body=kiln(spec=SPEC))).body["spec"]["inner"] == AS_AFTER
-        assert await change(api, 30) == {"heat": 30, "inner": AS_AFTER}
+        assert (await api.ask("create", body=kiln(spec=SPEC))).body["spec"]["inner"] == INNER_AFTER
+        assert await change(api, 30) == {"heat": 30, "inner": INNER_AFTER}

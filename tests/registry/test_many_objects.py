@@ -1,4 +1,4 @@
-"""How much is stored makes no difference to who asks for one object."""
+"""The cost of a request does not depend on the number of stored objects."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import ABSENT
 
-from .conftest import MERGE, Api, kiln
+from tests.registry.conftest import MERGE, Api, kiln
 
 FEW, MANY = 500, 10_000
 AT_ONCE, ROUNDS = 40, 7
 MOST = 1.3
-"""What grew with the number of objects would be some ten times higher; the rest is for the noise of busy machines."""
+"""Allows for noise. A cost that grows with the object count would be about ten times higher."""
 
 
 async def filled(count: int) -> Api:
-    """A registry with so many objects: all stored like one that was created."""
+    """Start a registry and store copies of one created object."""
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, V1_36, controllers=False)
@@ -55,7 +55,7 @@ async def page(api: Api, round_: int, number: int) -> int:
     return (await api.ask("list", query="limit=100")).code
 
 
-async def test_one_object_costs_the_same_among_few_and_many() -> None:
+async def test_request_cost_is_independent_of_object_count() -> None:
     few, many = await filled(FEW), await filled(MANY)
     for ask in (create, get, patch, page):
         ratios = [await seconds(ask, many, round_) / await seconds(ask, few, round_) for round_ in range(ROUNDS)]
@@ -66,7 +66,7 @@ async def test_one_object_costs_the_same_among_few_and_many() -> None:
 
 
 async def seconds(ask: Callable[[Api, int, int], Awaitable[int]], api: Api, round_: int) -> float:
-    """The processor's time, which others do not take from."""
+    """Measure CPU time, which other processes do not affect."""
     began = time.thread_time()
     for number in range(AT_ONCE):
         assert await ask(api, round_, number) in (200, 201)

@@ -1,4 +1,4 @@
-"""Who owns what, as objects tell of it after each verb."""
+"""managedFields after each verb."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ def entry(
     return {**found, "subresource": subresource} if subresource else found
 
 
-def owners(answer: Answer) -> Any:
-    """The managedFields of an answer, but for the times."""
-    assert answer.code in (200, 201), answer.body
+def managers(response: Answer) -> Any:
+    """Return a response's managedFields without timestamps."""
+    assert response.code in (200, 201), response.body
     return [
         {name: value for name, value in one.items() if name != "time"}
-        for one in answer.body["metadata"].get("managedFields", [])
+        for one in response.body["metadata"].get("managedFields", [])
     ]
 
 
@@ -42,30 +42,30 @@ async def apply(api: Api, who: str, body: Any, **more: Any) -> Answer:
 
 
 @pytest.fixture(autouse=True)
-async def _defined(api: Api) -> None:
+async def _crd_installed(api: Api) -> None:
     await api.define()
 
 
-async def test_a_creator_owns_all_and_lists_tell_it_too(api: Api) -> None:
+async def test_creator_owns_all_fields(api: Api) -> None:
     body = kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}})
     wanted = [entry("ann", {"f:metadata": {"f:labels": {".": {}, "f:a": {}}}, "f:spec": {".": {}, "f:heat": {}}})]
-    assert owners(await api.ask("create", body=body, query="fieldManager=ann")) == wanted
-    assert owners(await api.ask("get", "a")) == wanted
+    assert managers(await api.ask("create", body=body, query="fieldManager=ann")) == wanted
+    assert managers(await api.ask("get", "a")) == wanted
     listed = (await api.ask("list")).body["items"]
     assert [one["fieldsV1"] for one in listed[0]["metadata"]["managedFields"]] == [wanted[0]["fieldsV1"]]
 
 
 @pytest.mark.parametrize("given", [[], [{}], [{"manager": "bob", "operation": "Take"}]])
-async def test_owners_that_a_creator_gives_count_for_nothing(api: Api, given: Any) -> None:
+async def test_create_ignores_client_managed_fields(api: Api, given: Any) -> None:
     body = kiln(spec={"heat": 1}, metadata={"managedFields": given})
-    assert owners(await api.ask("create", body=body, query="fieldManager=ann")) == [
+    assert managers(await api.ask("create", body=body, query="fieldManager=ann")) == [
         entry("ann", {"f:spec": {".": {}, "f:heat": {}}})
     ]
 
 
-async def test_a_dry_run_tells_what_would_be_owned(api: Api) -> None:
-    answer = await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann&dryRun=All")
-    assert owners(answer) == [entry("ann", {"f:spec": {".": {}, "f:heat": {}}})]
+async def test_dry_run_returns_managed_fields(api: Api) -> None:
+    response = await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann&dryRun=All")
+    assert managers(response) == [entry("ann", {"f:spec": {".": {}, "f:heat": {}}})]
 
 
 @pytest.mark.parametrize(
@@ -73,68 +73,68 @@ async def test_a_dry_run_tells_what_would_be_owned(api: Api) -> None:
     [({"spec": {"heat": 2}}, MERGE), ([{"op": "replace", "path": "/spec/heat", "value": 2}], JSON_PATCH)],
     ids=["merge", "JSON"],
 )
-async def test_who_patches_a_field_takes_it(api: Api, patch: Any, kind: str) -> None:
+async def test_patch_takes_ownership(api: Api, patch: Any, kind: str) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    answer = await api.ask("patch", "a", patch, type=kind, query="fieldManager=bob")
-    assert owners(answer) == [entry("ann", {"f:spec": {}}), entry("bob", {"f:spec": {"f:heat": {}}})]
+    response = await api.ask("patch", "a", patch, type=kind, query="fieldManager=bob")
+    assert managers(response) == [entry("ann", {"f:spec": {}}), entry("bob", {"f:spec": {"f:heat": {}}})]
 
 
-async def test_an_update_that_changes_nothing_is_not_stored(api: Api) -> None:
+async def test_no_op_update_is_not_stored(api: Api) -> None:
     created = await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    answer = await api.ask("patch", "a", {"spec": {"heat": 1}}, type=MERGE, query="fieldManager=bob")
-    assert answer.body == created.body
+    response = await api.ask("patch", "a", {"spec": {"heat": 1}}, type=MERGE, query="fieldManager=bob")
+    assert response.body == created.body
 
 
 @pytest.mark.parametrize(("kube", "labels_are_told_of"), [(V1_33, True), (V1_36, False)])
-async def test_a_status_that_does_not_change_is_stored_only_if_owners_change(
+async def test_unchanged_status_is_stored_only_if_managed_fields_change(
     api: Api, labels_are_told_of: bool
 ) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}}))
     first = await api.ask("patch", "a", {"status": {"phase": "x"}}, type=MERGE, subresource="status")
     same = {**first.body, "spec": {"heat": 2}}
-    for answer in (
+    for response in (
         await api.ask("update", "a", same, subresource="status"),
         await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE, subresource="status"),
         await api.ask("patch", "a", [{"op": "remove", "path": "/spec/heat"}], type=JSON_PATCH, subresource="status"),
     ):
-        assert answer.body == first.body
+        assert response.body == first.body
     without_labels = await api.ask("patch", "a", {"metadata": {"labels": None}}, type=MERGE, subresource="status")
     assert (without_labels.body != first.body) is labels_are_told_of
 
 
-async def test_status_has_owners_of_its_own(api: Api) -> None:
+async def test_status_has_its_own_entries(api: Api) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    answer = await api.ask(
+    response = await api.ask(
         "patch", "a", {"status": {"phase": "x"}}, type=MERGE, query="fieldManager=ctl", subresource="status"
     )
-    assert owners(answer) == [
+    assert managers(response) == [
         entry("ann", {"f:spec": {".": {}, "f:heat": {}}}),
         entry("ctl", {"f:status": {".": {}, "f:phase": {}}}, subresource="status"),
     ]
 
 
-async def test_applying_creates_what_is_not_there(api: Api) -> None:
-    answer = await apply(api, "ann", kiln(spec={"heat": 1}))
-    assert answer.code == 201
-    assert owners(answer) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply")]
+async def test_apply_creates_a_missing_object(api: Api) -> None:
+    response = await apply(api, "ann", kiln(spec={"heat": 1}))
+    assert response.code == 201
+    assert managers(response) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply")]
 
 
-async def test_what_is_applied_without_metadata_names_nothing(api: Api) -> None:
-    answer = await api.ask("patch", "a", {**kiln(), "metadata": None}, type=APPLY, query="fieldManager=ann")
+async def test_apply_without_metadata_has_no_name(api: Api) -> None:
+    response = await api.ask("patch", "a", {**kiln(), "metadata": None}, type=APPLY, query="fieldManager=ann")
     message = "the name of the object (a based on URL) was undeterminable: name must be provided"
-    assert (answer.code, answer.body["message"]) == (400, message)
+    assert (response.code, response.body["message"]) == (400, message)
 
 
-async def test_applying_to_the_status_of_nothing_is_not_found(api: Api) -> None:
-    answer = await apply(api, "ann", kiln(status={"phase": "x"}), subresource="status")
-    assert answer.code == 404
+async def test_status_apply_does_not_create(api: Api) -> None:
+    response = await apply(api, "ann", kiln(status={"phase": "x"}), subresource="status")
+    assert response.code == 404
 
 
-async def test_what_is_applied_no_more_is_removed(api: Api) -> None:
+async def test_apply_removes_omitted_fields(api: Api) -> None:
     await apply(api, "ann", kiln(spec={"heat": 1, "glaze": "x"}))
-    answer = await apply(api, "ann", kiln(spec={"heat": 1}))
-    assert (answer.code, answer.body["spec"]) == (200, {"heat": 1})
-    assert owners(answer) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply")]
+    response = await apply(api, "ann", kiln(spec={"heat": 1}))
+    assert (response.code, response.body["spec"]) == (200, {"heat": 1})
+    assert managers(response) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply")]
 
 
 @pytest.mark.parametrize(
@@ -147,7 +147,7 @@ async def test_what_is_applied_no_more_is_removed(api: Api) -> None:
         {"deletionGracePeriodSeconds": 1.5},
     ],
 )
-async def test_metadata_that_the_server_itself_tells_may_be_applied_in_any_form(api: Api, metadata: Any) -> None:
+async def test_apply_ignores_system_metadata(api: Api, metadata: Any) -> None:
     made = await apply(api, "ann", kiln(spec={"heat": 1}, metadata=metadata))
     assert made.code == 201
     changed = await apply(api, "ann", kiln(spec={"heat": 2}, metadata=metadata))
@@ -156,19 +156,19 @@ async def test_metadata_that_the_server_itself_tells_may_be_applied_in_any_form(
     assert not {"deletionTimestamp", "deletionGracePeriodSeconds"} & changed.body["metadata"].keys()
 
 
-async def test_applying_the_same_again_is_not_stored(api: Api) -> None:
+async def test_repeated_apply_is_not_stored(api: Api) -> None:
     first = await apply(api, "ann", kiln(spec={"heat": 1}))
     assert (await apply(api, "ann", kiln(spec={"heat": 1}))).body == first.body
 
 
-async def test_a_conflict_tells_whose_field_it_is_and_force_takes_it(api: Api) -> None:
+async def test_conflict_names_the_manager_and_force_overrides(api: Api) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=upd")
-    refused = await apply(api, "ann", kiln(spec={"heat": 2}))
-    assert (refused.code, refused.message) == (
+    rejected = await apply(api, "ann", kiln(spec={"heat": 2}))
+    assert (rejected.code, rejected.message) == (
         409,
         f'Apply failed with 1 conflict: conflict with "upd" using {GROUP}/v1: .spec.heat',
     )
-    assert refused.body["details"] == {
+    assert rejected.body["details"] == {
         "causes": [
             {
                 "reason": "FieldManagerConflict",
@@ -178,10 +178,10 @@ async def test_a_conflict_tells_whose_field_it_is_and_force_takes_it(api: Api) -
         ]
     }
     forced = await apply(api, "ann", kiln(spec={"heat": 2}), query="force=true")
-    assert owners(forced) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply"), entry("upd", {"f:spec": {}})]
+    assert managers(forced) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply"), entry("upd", {"f:spec": {}})]
 
 
-async def test_what_is_wrong_with_an_applied_body(api: Api) -> None:
+async def test_rejects_malformed_apply_bodies(api: Api) -> None:
     body = json.dumps(kiln(spec={"odd": 1}))
     for text, code, message in (
         (
@@ -196,33 +196,33 @@ async def test_what_is_wrong_with_an_applied_body(api: Api) -> None:
             "error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal array into Go value of type map[string]interface {}",
         ),
     ):
-        answer = await api.ask("patch", "a", text.encode(), type=APPLY, query="fieldManager=ann")
-        assert (answer.code, answer.message) == (code, message)
+        response = await api.ask("patch", "a", text.encode(), type=APPLY, query="fieldManager=ann")
+        assert (response.code, response.message) == (code, message)
 
 
-async def test_a_key_given_twice_is_told_or_refused(api: Api) -> None:
+async def test_duplicate_keys_follow_field_validation(api: Api) -> None:
     text = json.dumps(kiln())[:-1].encode() + b', "spec": {"heat": 1, "heat": 2}}'
-    told = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann")
-    assert (told.code, told.warnings) == (201, ['line 1: key "heat" already set in map'])
-    refused = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
-    assert (refused.code, refused.message) == (
+    reported = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann")
+    assert (reported.code, reported.warnings) == (201, ['line 1: key "heat" already set in map'])
+    rejected = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
+    assert (rejected.code, rejected.message) == (
         400,
         'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 1: key "heat" already set in map',
     )
 
 
-async def test_owners_may_be_forgotten(api: Api) -> None:
+async def test_managed_fields_can_be_reset(api: Api) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    answer = await api.ask("patch", "a", {"metadata": {"managedFields": [{}]}}, type=MERGE)
-    assert owners(answer) == []
-    assert owners(await apply(api, "bob", kiln(spec={"heat": 1}))) == [
+    response = await api.ask("patch", "a", {"metadata": {"managedFields": [{}]}}, type=MERGE)
+    assert managers(response) == []
+    assert managers(await apply(api, "bob", kiln(spec={"heat": 1}))) == [
         entry("bob", {"f:spec": {"f:heat": {}}}, operation="Apply"),
         entry("before-first-apply", {"f:spec": {".": {}, "f:heat": {}}}),
     ]
 
 
-async def test_the_server_settles_the_names_of_definitions(api: Api) -> None:
-    found = owners(await api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS))
+async def test_apiserver_owns_crd_status(api: Api) -> None:
+    found = managers(await api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS))
     assert [(one["manager"], one["operation"], one.get("subresource")) for one in found] == [
         ("kube-apiserver", "Update", "status"),
         ("unknown", "Update", None),
@@ -231,43 +231,43 @@ async def test_the_server_settles_the_names_of_definitions(api: Api) -> None:
     assert found[1]["fieldsV1"].keys() == {"f:spec"}
 
 
-async def test_built_in_kinds_are_applied_too(api: Api) -> None:
+async def test_applies_builtin_kinds(api: Api) -> None:
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"x": "1"}}
     first = await apply(api, "ann", body, of=CONFIG_MAPS, namespace="default")
     assert first.code == 201
-    assert owners(first) == [entry("ann", {"f:data": {"f:x": {}}}, operation="Apply", version="v1")]
+    assert managers(first) == [entry("ann", {"f:data": {"f:x": {}}}, operation="Apply", version="v1")]
     assert (await apply(api, "ann", body, of=CONFIG_MAPS, namespace="default")).body == first.body
     forgotten = await api.ask(
         "patch", "a", {"metadata": {"managedFields": []}}, type=MERGE, of=CONFIG_MAPS, namespace="default"
     )
-    assert owners(forgotten) == []
+    assert managers(forgotten) == []
 
 
-async def test_namespaces_that_are_there_from_the_start_are_the_servers(api: Api) -> None:
+async def test_apiserver_owns_system_namespaces(api: Api) -> None:
     fields = {"f:metadata": {"f:labels": {".": {}, "f:kubernetes.io/metadata.name": {}}}}
-    found = owners(await api.ask("get", "default", of=("", "v1", "namespaces")))
+    found = managers(await api.ask("get", "default", of=("", "v1", "namespaces")))
     assert found == [entry("kube-apiserver", fields, version="v1")]
 
 
-async def test_a_definition_refused_for_its_empty_names_does_not_change_what_others_own(api: Api) -> None:
+async def test_rejected_crd_does_not_affect_later_managed_fields(api: Api) -> None:
     names = {"singular": "oven", "kind": "Oven", "listKind": "OvenList"}
     bad, good = definition(names={**names, "plural": ""}), definition(names={**names, "plural": "ovens"})
     good["metadata"]["name"] = f"ovens.{GROUP}"
     assert (await api.ask("create", body=bad, of=DEFINITIONS)).code == 422
-    (made,) = owners(await api.ask("create", body=good, of=DEFINITIONS, query="dryRun=All"))
+    (made,) = managers(await api.ask("create", body=good, of=DEFINITIONS, query="dryRun=All"))
     assert made["fieldsV1"]["f:spec"]["f:names"].keys() == {"f:kind", "f:listKind", "f:plural", "f:singular"}
 
 
 @pytest.mark.parametrize("more", [{}, {"labels": {"a": "b"}}])
-async def test_an_owner_reference_given_twice_is_changed_though_it_is_kept_once(api: Api, more: Any) -> None:
+async def test_duplicate_owner_reference_counts_as_a_change(api: Api, more: Any) -> None:
     reference = {"apiVersion": "v1", "kind": "A", "name": "a", "uid": "u"}
     await api.ask("create", body=kiln(metadata={"ownerReferences": [reference]}), query="fieldManager=ann")
     patch = {"metadata": {"ownerReferences": [reference, reference], **more}}
-    answer = await api.ask("patch", "a", patch, type=MERGE, query="fieldManager=bob")
-    assert answer.body["metadata"]["ownerReferences"] == [reference]
-    assert len(answer.warnings) == 1
+    response = await api.ask("patch", "a", patch, type=MERGE, query="fieldManager=bob")
+    assert response.body["metadata"]["ownerReferences"] == [reference]
+    assert len(response.warnings) == 1
     labels = {"f:labels": {".": {}, "f:a": {}}} if more else {}
-    assert owners(answer) == [
+    assert managers(response) == [
         entry("ann", {"f:metadata": {"f:ownerReferences": {}}}),
         entry("bob", {"f:metadata": {**labels, "f:ownerReferences": {'k:{"uid":"u"}': {}}}}),
     ]

@@ -1,4 +1,4 @@
-"""Who refers to the parameters of policies must be able to read them."""
+"""Authors of policies and bindings must be able to read their parameters."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def cluster(api: Api, authorizer: RecordingAuthorizer) -> Registry:
     return Registry(api.registry.cache, V1_36, access_control=AccessControl(authorizer))
 
 
-def test_a_kind_of_parameters_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
+def test_param_kind_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
     (found,) = authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
     why = f'user {PRINTED} must have "get" permission on all objects of the referenced paramKind (kind=ConfigMap, apiVersion=v1)'
     assert found.text(V1_36) == f"spec.paramKind: Forbidden: {why}"
@@ -70,7 +70,7 @@ def test_a_kind_of_parameters_must_be_readable(cluster: Registry, authorizer: Re
         (ALICE, {"paramKind": CONFIG_MAP}, {"paramKind": CONFIG_MAP}),
     ],
 )
-def test_mostly_nobody_is_asked(
+def test_skips_authorization_when_unnecessary(
     cluster: Registry, authorizer: RecordingAuthorizer, user: User, spec: Any, before: Any
 ) -> None:
     assert authorize_param_kind(cluster, user, spec, before or {}) == []
@@ -88,11 +88,11 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
             "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[JSONPatch{}]"}}],
         }
     body = {"apiVersion": f"{GROUP}/v1", "kind": kind, "metadata": {"name": "p"}, "spec": spec}
-    answer = await api.ask("create", body=body, of=(GROUP, "v1", plural))
-    assert answer.code == 201, answer.body
+    response = await api.ask("create", body=body, of=(GROUP, "v1", plural))
+    assert response.code == 201, response.body
 
 
-async def test_parameters_of_a_binding_must_be_readable(
+async def test_param_ref_must_be_readable(
     api: Api, cluster: Registry, authorizer: RecordingAuthorizer
 ) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
@@ -104,7 +104,7 @@ async def test_parameters_of_a_binding_must_be_readable(
     assert authorizer.actions == [("get", "", "configmaps", "n", "c"), ("list", "", "configmaps", "", "")]
 
 
-async def test_what_a_binding_refers_to_may_be_unknown(
+async def test_unknown_policy_or_kind_needs_wildcard_permission(
     api: Api, cluster: Registry, authorizer: RecordingAuthorizer
 ) -> None:
     await policy(
@@ -120,13 +120,13 @@ async def test_what_a_binding_refers_to_may_be_unknown(
     assert authorizer.actions == [("list", "*", "*", "", ""), ("list", "x.org", "*", "", "")]
 
 
-async def test_of_a_mutating_binding_it_is_told_the_wrong_way_round(api: Api, cluster: Registry) -> None:
+async def test_mutating_binding_message_swaps_user_and_verb(api: Api, cluster: Registry) -> None:
     await policy(api, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", CONFIG_MAP)
     (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY)
     assert found.detail == f'user get does not have "{PRINTED}" permission on the object referenced by paramRef'
 
 
-async def test_a_registry_refuses_what_may_not_be_read(api: Api) -> None:
+async def test_registry_rejects_unreadable_params(api: Api) -> None:
 
     registry = Registry(api.registry.cache, api.registry.kube, access_control=AccessControl(RecordingAuthorizer()))
     ref = {
@@ -140,28 +140,28 @@ async def test_a_registry_refuses_what_may_not_be_read(api: Api) -> None:
         "metadata": {"name": "b"},
         "spec": ref,
     }
-    place = (GROUP, "v1", "validatingadmissionpolicybindings")
-    answer = await Api(registry).ask("create", body=body, of=place)
-    assert (answer.code, answer.body["details"]["causes"][0]["reason"]) == (422, "FieldValueForbidden")
-    assert answer.causes[0].startswith("spec.paramRef: Forbidden: unable to get policy p to")
-    assert (await api.ask("create", body=body, of=place)).code == 201
+    resource_path = (GROUP, "v1", "validatingadmissionpolicybindings")
+    response = await Api(registry).ask("create", body=body, of=resource_path)
+    assert (response.code, response.body["details"]["causes"][0]["reason"]) == (422, "FieldValueForbidden")
+    assert response.causes[0].startswith("spec.paramRef: Forbidden: unable to get policy p to")
+    assert (await api.ask("create", body=body, of=resource_path)).code == 201
     label = {"metadata": {"labels": {"a": "b"}}}
-    answer = await Api(registry).ask("patch", "b", label, of=place, type="application/merge-patch+json")
-    assert answer.code == 422
+    response = await Api(registry).ask("patch", "b", label, of=resource_path, type="application/merge-patch+json")
+    assert response.code == 422
 
 
-async def test_a_told_status_is_checked(api: Api) -> None:
+async def test_policy_status_is_validated(api: Api) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
     status = {
         "typeChecking": {"expressionWarnings": [{"fieldRef": " ", "warning": ""}]},
         "conditions": [{"type": "Odd one", "status": "Perhaps", "reason": "", "message": ""}],
     }
-    place = (GROUP, "v1", "validatingadmissionpolicies")
-    answer = await api.ask(
-        "patch", "p", {"status": status}, of=place, type="application/merge-patch+json", subresource="status"
+    resource_path = (GROUP, "v1", "validatingadmissionpolicies")
+    response = await api.ask(
+        "patch", "p", {"status": status}, of=resource_path, type="application/merge-patch+json", subresource="status"
     )
-    assert answer.code == 422
-    assert [cause.partition(": ")[0] for cause in answer.causes] == [
+    assert response.code == 422
+    assert [cause.partition(": ")[0] for cause in response.causes] == [
         "status.typeChecking.expressionWarnings[0].warning",
         "status.typeChecking.expressionWarnings[0].fieldRef",
         "status.conditions[0].type",

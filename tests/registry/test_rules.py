@@ -1,4 +1,4 @@
-"""Rules of schemas, as part of writes."""
+"""CEL validation rules in the write pipeline."""
 
 from __future__ import annotations
 
@@ -35,63 +35,63 @@ COOL = {"rule": "!has(self.heat) || self.heat < 2000", "message": "too hot"}
 RISING = {"rule": "self.heat >= oldSelf.heat", "message": "never cooler"}
 
 
-async def test_a_definition_with_a_rule_that_does_not_compile_is_refused(api: Api) -> None:
-    answer = await api.ask("create", body=definition(schema=schema({"rule": "self.nope"})), of=DEFINITIONS)
-    (cause,) = answer.causes
-    assert answer.code == 422
+async def test_rejects_crd_with_uncompilable_rule(api: Api) -> None:
+    response = await api.ask("create", body=definition(schema=schema({"rule": "self.nope"})), of=DEFINITIONS)
+    (cause,) = response.causes
+    assert response.code == 422
     assert cause.startswith(
         "spec.validation.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "
     )
     assert "undefined field 'nope'" in cause
 
 
-async def test_rules_hold_for_new_and_changed_objects(api: Api) -> None:
+async def test_rules_apply_to_creates_and_updates(api: Api) -> None:
     await api.define(schema=schema(COOL, RISING))
     assert (await api.ask("create", body=kiln(spec={"heat": 3000}))).causes == ["spec: Invalid value: too hot"]
     assert (await api.ask("create", body=kiln(spec={"heat": 100}))).code == 201
-    answer = await api.ask("patch", "a", {"spec": {"heat": 90}}, type=MERGE)
-    assert (answer.code, answer.causes) == (422, ["spec: Invalid value: never cooler"])
+    response = await api.ask("patch", "a", {"spec": {"heat": 90}}, type=MERGE)
+    assert (response.code, response.causes) == (422, ["spec: Invalid value: never cooler"])
     assert (await api.ask("patch", "a", {"spec": {"heat": 110}}, type=MERGE)).code == 200
 
 
-async def test_rules_hold_for_a_status(api: Api) -> None:
+async def test_rules_apply_to_status(api: Api) -> None:
     await api.define(schema=schema(COOL))
     await api.ask("create", body=kiln(spec={}))
-    answer = await api.ask("patch", "a", {"status": {"phase": "lost"}}, type=MERGE, subresource="status")
-    assert answer.causes == ["status.phase: Invalid value: \"lost\": failed rule: self != 'lost'"]
+    response = await api.ask("patch", "a", {"status": {"phase": "lost"}}, type=MERGE, subresource="status")
+    assert response.causes == ["status.phase: Invalid value: \"lost\": failed rule: self != 'lost'"]
 
 
-async def test_what_an_update_may_keep_is_told_as_a_warning(api: Api) -> None:
+async def test_ratcheted_errors_become_warnings(api: Api) -> None:
     await api.define(schema=schema())
     await api.ask("create", body=kiln(spec={"heats": [1, 2]}, status={}))
     changed = definition(schema=schema(**{"x-kubernetes-validations": [{"rule": "self.size() < 2"}]}))
     stored = (await api.ask("get", "kilns.example.com", of=DEFINITIONS)).body
     changed["metadata"]["resourceVersion"] = stored["metadata"]["resourceVersion"]
     assert (await api.ask("update", "kilns.example.com", changed, of=DEFINITIONS)).code == 200
-    answer = await api.ask("patch", "a", {"spec": {"glaze": "red"}}, type=MERGE)
-    assert (answer.code, answer.warnings) == (200, ["spec.heats: Invalid value: failed rule: self.size() < 2"])
+    response = await api.ask("patch", "a", {"spec": {"glaze": "red"}}, type=MERGE)
+    assert (response.code, response.warnings) == (200, ["spec.heats: Invalid value: failed rule: self.size() < 2"])
 
 
-async def test_objects_of_wrong_types_are_not_held_to_rules(api: Api) -> None:
+async def test_type_errors_skip_rules(api: Api) -> None:
     await api.define(schema=schema(COOL))
-    answer = await api.ask("create", body=kiln(spec={"heat": "warm"}))
-    assert answer.causes[-1] == (
+    response = await api.ask("create", body=kiln(spec={"heat": "warm"}))
+    assert response.causes[-1] == (
         "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid;"
         " correct the existing errors to complete validation"
     )
 
 
-async def test_rules_that_take_long_do_not_hold_up_others(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await api.define(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
     await api.ask("create", body=kiln("first", spec={"heats": [1]}))
     offloaded = []
     offload = context.run_by_size
 
-    async def noted(*arguments: Any) -> Any:
+    async def recording(*arguments: Any) -> Any:
         offloaded.append(arguments[1].__name__)
         return await offload(*arguments)
 
-    monkeypatch.setattr(context, "run_by_size", noted)
+    monkeypatch.setattr(context, "run_by_size", recording)
     assert (await api.ask("create", body=kiln("small", spec={"heats": [1] * 10}))).code == 201
     assert offloaded == []
     large = asyncio.create_task(api.ask("create", body=kiln("large", spec={"heats": [1] * 300})))

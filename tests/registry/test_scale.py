@@ -1,4 +1,4 @@
-"""The scale subresource."""
+"""The /scale subresource of custom resources."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from .conftest import MERGE, Api, kiln
+from tests.registry.conftest import MERGE, Api, kiln
 
 PATHS = {"specReplicasPath": ".spec.pots", "statusReplicasPath": ".status.pots", "labelSelectorPath": ".status.chooser"}
 
@@ -29,31 +29,31 @@ async def scaled(api: Api) -> Api:
     return api
 
 
-async def test_counts_are_read_where_the_definition_says(scaled: Api) -> None:
+async def test_reads_replicas_from_crd_paths(scaled: Api) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     scale = (await scaled.ask("get", "a", subresource="scale")).body
     assert (scale["apiVersion"], scale["kind"]) == ("autoscaling/v1", "Scale")
     assert (scale["spec"], scale["status"]) == ({"replicas": 3}, {"replicas": 0})
 
 
-async def test_a_count_is_written_there(scaled: Api) -> None:
+async def test_writes_desired_replicas(scaled: Api) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     await scaled.ask("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")
     kept = (await scaled.ask("get", "a")).body
     assert (kept["spec"], kept["metadata"]["generation"]) == ({"pots": 5}, 2)
 
 
-async def test_a_negative_count_is_refused_on_every_path(scaled: Api) -> None:
+async def test_rejects_negative_replicas_on_every_endpoint(scaled: Api) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     wrong = [".spec.pots: Invalid value: -1: should be a non-negative integer"]
     assert (await scaled.ask("patch", "a", {"spec": {"replicas": -1}}, type=MERGE, subresource="scale")).causes == wrong
     assert (await scaled.ask("create", body=kiln("b", spec={"pots": -1}))).causes == wrong
 
 
-async def test_an_object_without_a_count_has_no_scale(scaled: Api) -> None:
+async def test_missing_replicas_field_is_an_error(scaled: Api) -> None:
     await scaled.ask("create", body=kiln())
-    answer = await scaled.ask("get", "a", subresource="scale")
-    assert (answer.code, answer.message) == (
+    response = await scaled.ask("get", "a", subresource="scale")
+    assert (response.code, response.message) == (
         500,
         'Internal error occurred: the spec replicas field ".spec.pots" does not exist',
     )
@@ -62,11 +62,11 @@ async def test_an_object_without_a_count_has_no_scale(scaled: Api) -> None:
 @pytest.mark.parametrize(
     "body", [b"", b"[]", b'{"kind": 5}', b'{"spec": {"replicas": "x"}}', b'{"kind": "Scale", "apiVersion": "a/b/c"}']
 )
-async def test_whatever_is_wrong_with_a_scale_is_told_alike(scaled: Api, body: bytes) -> None:
+async def test_all_decode_errors_share_one_message(scaled: Api, body: bytes) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
-    answer = await scaled.ask("update", "a", body, subresource="scale")
-    assert answer.code == 400
-    assert answer.message.startswith("no kind is registered for the type v1.Scale in scheme ")
+    response = await scaled.ask("update", "a", body, subresource="scale")
+    assert response.code == 400
+    assert response.message.startswith("no kind is registered for the type v1.Scale in scheme ")
 
 
 @pytest.mark.parametrize(
@@ -84,18 +84,18 @@ async def test_whatever_is_wrong_with_a_scale_is_told_alike(scaled: Api, body: b
         ({"spec": []}, "json: cannot unmarshal array into Go struct field Scale.spec of type v1.ScaleSpec"),
     ],
 )
-async def test_a_patched_scale_is_one_still_and_told_in_the_order_of_its_fields(
+async def test_patch_errors_use_struct_field_order(
     scaled: Api, patch: object, why: str
 ) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
-    answer = await scaled.ask("patch", "a", patch, type=MERGE, subresource="scale")
-    assert (answer.code, answer.message.endswith(f": {why}")) == (422, True)
-    assert '\\"metadata\\":{\\"name\\":\\"a\\",\\"namespace\\":\\"default\\",\\"uid\\"' in answer.message
-    assert '{\\"apiVersion\\":' in answer.message
+    response = await scaled.ask("patch", "a", patch, type=MERGE, subresource="scale")
+    assert (response.code, response.message.endswith(f": {why}")) == (422, True)
+    assert '\\"metadata\\":{\\"name\\":\\"a\\",\\"namespace\\":\\"default\\",\\"uid\\"' in response.message
+    assert '{\\"apiVersion\\":' in response.message
 
 
 @pytest.mark.parametrize("field", ["apiVersion", "kind"])
-async def test_a_scale_need_not_tell_what_it_is(scaled: Api, field: str) -> None:
+async def test_scale_may_omit_its_kind(scaled: Api, field: str) -> None:
     await scaled.ask("create", body=kiln(spec={"pots": 3}))
     assert (
         await scaled.ask("patch", "a", {field: None, "spec": {"replicas": 5}}, type=MERGE, subresource="scale")

@@ -1,4 +1,4 @@
-"""Two servers' registries on one etcd behave as one."""
+"""Two registries on one etcd behave as one."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ NAMESPACES = ("", "v1", "namespaces")
 
 
 class Shared(Api):
-    """Asks as the server does: with a cache that has caught up."""
+    """Lets the cache catch up before each request, as the server does."""
 
-    async def ask(self, *asked: object, **more: object) -> object:
+    async def ask(self, *asked: object, **options: object) -> object:
         await self.registry.cache.catch_up()
-        return await super().ask(*asked, **more)
+        return await super().ask(*asked, **options)
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ async def apis(etcd: Etcd, request: pytest.FixtureRequest) -> AsyncIterator[list
         await registry.cache.close()
 
 
-async def test_a_definition_made_by_one_is_served_by_the_other(apis: list[Shared]) -> None:
+async def test_crd_created_on_one_server_is_served_by_the_other(apis: list[Shared]) -> None:
     here, there = apis
     await here.define()
     assert (await there.ask("create", body=kiln(spec={"heat": 1}))).code == 201
@@ -54,8 +54,8 @@ async def test_a_definition_made_by_one_is_served_by_the_other(apis: list[Shared
     assert (await here.ask("create", body=kiln())).code == 409
 
 
-async def test_definitions_with_the_same_names_are_settled_alike(apis: list[Shared]) -> None:
-    """Both servers look after names at once, which does no harm: one definition has them, the other is told."""
+async def test_name_conflicts_resolve_consistently(apis: list[Shared]) -> None:
+    """Both servers run the naming controller, yet only one CRD gets the names."""
     twin = definition()
     twin["metadata"]["name"] = "ovens.example.com"
     twin["spec"]["names"] = {"plural": "ovens", "singular": "oven", "kind": "Kiln", "listKind": "KilnList"}
@@ -69,29 +69,29 @@ async def test_definitions_with_the_same_names_are_settled_alike(apis: list[Shar
     assert states[0].count("Kiln") == 1
 
 
-async def test_patches_through_both_servers_all_count(apis: list[Shared]) -> None:
+async def test_concurrent_patches_are_all_applied(apis: list[Shared]) -> None:
     await apis[0].define(schema={"type": "object", "x-kubernetes-preserve-unknown-fields": True})
     await apis[0].ask("create", body=kiln())
 
     async def patch(api: Shared, number: int) -> None:
-        answer = await api.ask("patch", "a", {"spec": {f"f{number}": number}}, type=MERGE)
-        assert answer.code == 200
+        response = await api.ask("patch", "a", {"spec": {f"f{number}": number}}, type=MERGE)
+        assert response.code == 200
 
     await asyncio.gather(*(patch(apis[number % 2], number) for number in range(40)))
     for api in apis:
         assert (await api.ask("get", "a")).body["spec"] == {f"f{number}": number for number in range(40)}
 
 
-async def test_a_definition_deleted_through_one_server_leaves_nothing_that_the_other_writes(apis: list[Shared]) -> None:
+async def test_crd_deletion_leaves_no_concurrently_created_objects(apis: list[Shared]) -> None:
     here, there = apis
     await here.define()
     codes: list[int] = []
 
     async def write(worker: int) -> None:
         for number in range(1_000):
-            answer = await there.ask("create", body=kiln(f"k{worker}-{number}"))
-            codes.append(answer.code)
-            if answer.code == 404:
+            response = await there.ask("create", body=kiln(f"k{worker}-{number}"))
+            codes.append(response.code)
+            if response.code == 404:
                 return
 
     workers = [asyncio.create_task(write(worker)) for worker in range(4)]
@@ -106,16 +106,16 @@ async def test_a_definition_deleted_through_one_server_leaves_nothing_that_the_o
         assert api.registry.cache.list("/registry/example.com/").entries == []
 
 
-async def test_a_namespace_deleted_through_one_server_takes_nothing_that_the_other_creates(apis: list[Shared]) -> None:
+async def test_terminating_namespace_rejects_creates_on_the_other_server(apis: list[Shared]) -> None:
     here, there = apis
     await here.define()
     await here.ask("create", body={"metadata": {"name": "gone"}}, of=NAMESPACES)
     deletion = asyncio.create_task(here.ask("delete", "gone", of=NAMESPACES))
-    answers = await asyncio.gather(
+    responses = await asyncio.gather(
         *(there.ask("create", body=kiln(f"k{number}"), namespace="gone") for number in range(30))
     )
     await deletion
     marked = (await here.ask("get", "gone", of=NAMESPACES)).body["metadata"]["resourceVersion"]
-    for answer in answers:
-        assert answer.code == 403 or int(answer.body["metadata"]["resourceVersion"]) < int(marked)
+    for response in responses:
+        assert response.code == 403 or int(response.body["metadata"]["resourceVersion"]) < int(marked)
     assert (await there.ask("create", body=kiln("late"), namespace="gone")).code == 403

@@ -1,4 +1,4 @@
-"""A change of an object known to be sound comes out as one of an object of which nothing is known: in full, to the owners and their times."""
+"""Random writes give the same responses whether stored bytes are reused or decoded again."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ Json = Any
 KEY = f"/registry/{GROUP}/kilns/default/a"
 STEPS = 80
 APPLY = "application/apply-patch+yaml"
-TEXT = {"type": "string", "maxLength": 3}
+STRING = {"type": "string", "maxLength": 3}
 SHELF = {
     "type": "object",
     "properties": {
-        "name": TEXT,
-        "side": {**TEXT, "default": "L"},
+        "name": STRING,
+        "side": {**STRING, "default": "L"},
         "pots": {"type": "integer", "default": 1, "maximum": 5},
     },
     "required": ["name"],
@@ -39,7 +39,7 @@ SPEC = {
     "required": ["heat"],
     "properties": {
         "heat": {"type": "integer", "maximum": 9, "default": 1},
-        "glaze": {"type": "object", "properties": {"a": TEXT, "b": {**TEXT, "default": "x"}}},
+        "glaze": {"type": "object", "properties": {"a": STRING, "b": {**STRING, "default": "x"}}},
         "shelves": {
             "type": "array",
             "items": SHELF,
@@ -48,14 +48,14 @@ SPEC = {
             "x-kubernetes-list-map-keys": ["name", "side"],
             RULES: [{"rule": "self.all(s, s.pots < 5 || s.name != 'a')"}],
         },
-        "marks": {"type": "array", "items": TEXT, "maxItems": 9, "x-kubernetes-list-type": "set"},
+        "marks": {"type": "array", "items": STRING, "maxItems": 9, "x-kubernetes-list-type": "set"},
         "notes": {
             "type": "object",
             "maxProperties": 9,
-            "additionalProperties": {**TEXT, RULES: [{"rule": "self != 'c' || self == oldSelf"}]},
+            "additionalProperties": {**STRING, RULES: [{"rule": "self != 'c' || self == oldSelf"}]},
         },
         "free": {"type": "object", "x-kubernetes-preserve-unknown-fields": True},
-        "pair": {"type": "object", "properties": {"a": TEXT, "b": {**TEXT, "default": "x"}}, "maxProperties": 2},
+        "pair": {"type": "object", "properties": {"a": STRING, "b": {**STRING, "default": "x"}}, "maxProperties": 2},
         "closed": {"type": "object"},
         "any": {"x-kubernetes-preserve-unknown-fields": True},
     },
@@ -63,15 +63,15 @@ SPEC = {
 STATUS = {
     "type": "object",
     RULES: [{"rule": "!has(self.phase) || self.phase != 'z' || oldSelf.phase != 'x'"}],
-    "properties": {"phase": TEXT, "replicas": {"type": "integer"}, "shelves": SPEC["properties"]["shelves"]},  # type: ignore[index]
+    "properties": {"phase": STRING, "replicas": {"type": "integer"}, "shelves": SPEC["properties"]["shelves"]},  # type: ignore[index]
 }
-OF_BOTH = [{"rule": "!has(self.status) || !has(self.status.phase) || self.status.phase != 'y' || self.spec.heat != 9"}]
+ROOT_RULES = [{"rule": "!has(self.status) || !has(self.status.phase) || self.status.phase != 'y' || self.spec.heat != 9"}]
 SUBRESOURCES = {"status": {}, "scale": {"specReplicasPath": ".spec.heat", "statusReplicasPath": ".status.replicas"}}
 
 
 @pytest.fixture
 async def kilns(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[list[Api]]:
-    """Two registries that agree about times and UIDs."""
+    """Start two registries with fixed timestamps and UIDs."""
     monkeypatch.setattr("crdkit.meta.uids.new_uid", lambda: "00000000-0000-0000-0000-000000000000")
     monkeypatch.setattr("crdkit.meta.time.now", lambda: "2026-01-01T00:00:00Z")
     version = {
@@ -80,23 +80,23 @@ async def kilns(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[list[Api]]:
         "storage": True,
         "subresources": SUBRESOURCES,
         "schema": {
-            "openAPIV3Schema": {"type": "object", "properties": {"spec": SPEC, "status": STATUS}, RULES: OF_BOTH}
+            "openAPIV3Schema": {"type": "object", "properties": {"spec": SPEC, "status": STATUS}, RULES: ROOT_RULES}
         },
     }
     async with two_running(V1_36, version) as apis:
         yield apis
 
 
-def any_shelves(dice: random.Random) -> Json:
+def random_shelves(dice: random.Random) -> Json:
     names = dice.sample("abcd", dice.randint(0, 3))
     return [{"name": name, **dice.choice(({}, {"pots": dice.randint(0, 6)}, {"side": "R"}))} for name in names]
 
 
-def any_spec(dice: random.Random) -> Json:
+def random_spec(dice: random.Random) -> Json:
     fields = {
         "heat": dice.choice((0, 1, 1.0, 5, 10, None, "x", True)),
         "glaze": dice.choice((None, {}, {"a": "y"}, {"a": None, "b": "z"}, {"b": "long"}, {"c": 1})),
-        "shelves": any_shelves(dice),
+        "shelves": random_shelves(dice),
         "marks": dice.choice(([], ["a"], ["b", "a"], ["a", "a"], None)),
         "notes": dice.choice(({"a": "b"}, {"a": None}, {"b": "c"}, {}, {"d": 1})),
         "free": dice.choice(({"a": {"b": [1, {"c": None}]}}, {"a": {"d": 1}}, {"a": True}, {"a": 1})),
@@ -107,7 +107,7 @@ def any_spec(dice: random.Random) -> Json:
     return {name: fields[name] for name in dice.sample(list(fields), dice.choice((1, 1, 1, 2, 3)))}
 
 
-def any_metadata(dice: random.Random) -> Json:
+def random_metadata(dice: random.Random) -> Json:
     return dice.choice(
         (
             {"labels": {"a": dice.choice(("b", "c", None, "bad value"))}},
@@ -122,16 +122,16 @@ def any_metadata(dice: random.Random) -> Json:
     )
 
 
-def any_change(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Json]]:
-    """The verb, the body, and what else there is to a request."""
+def random_write(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Json]]:
+    """Return the verb, body and options of a random write."""
     subresource = dice.choice(("", "", "status"))
     part = "status" if subresource else "spec"
     content = (
-        {"phase": dice.choice("xyz"), "replicas": 1, "shelves": any_shelves(dice)} if subresource else any_spec(dice)
+        {"phase": dice.choice("xyz"), "replicas": 1, "shelves": random_shelves(dice)} if subresource else random_spec(dice)
     )
     body: Json = {part: content}
     if dice.random() < 0.3:
-        body["metadata"] = any_metadata(dice)
+        body["metadata"] = random_metadata(dice)
     kind = dice.choice((MERGE, MERGE, JSON_PATCH, APPLY, APPLY, "PUT"))
     query = f"fieldManager={dice.choice(('ann', 'bob'))}"
     if kind == "PUT":
@@ -162,7 +162,7 @@ def any_change(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, Jso
 
 
 @pytest.mark.parametrize("seed", range(3))
-async def test_what_is_known_of_an_object_changes_no_answer(
+async def test_serialization_cache_does_not_change_responses(
     kilns: list[Api], seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     dice = random.Random(seed)
@@ -175,17 +175,17 @@ async def test_what_is_known_of_an_object_changes_no_answer(
         )
         read = await cold.ask("get", "a")
         if read.code == 404:
-            verb, name, body, more = "create", "", kiln(spec={"heat": 1, "shelves": any_shelves(dice)}), {}
+            verb, name, body, options = "create", "", kiln(spec={"heat": 1, "shelves": random_shelves(dice)}), {}
         else:
             name = "a"
-            verb, body, more = any_change(dice, read.body)
+            verb, body, options = random_write(dice, read.body)
         resource.serializations.forget(KEY)
-        answers = [await api.ask(verb, name, body, **dict(more)) for api in kilns]
-        assert answers[0] == answers[1], (step, verb, body, more)
+        responses = [await api.ask(verb, name, body, **dict(options)) for api in kilns]
+        assert responses[0] == responses[1], (step, verb, body, options)
         assert cold.registry.cache.get(KEY) == hot.registry.cache.get(KEY)
 
 
-async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: list[Api]) -> None:
+async def test_nulls_and_unknown_fields_are_dropped_from_responses(kilns: list[Api]) -> None:
     spec = {"heat": 1, "notes": {"a": "b", "c": "d"}, "pair": {"a": "y", "b": "z"}}
     null: dict[str, Any] = {"op": "add", "path": "/spec/notes/a", "value": None}
     cold = kilns[0].registry.crds.resource(GROUP, "v1", "kilns")
@@ -207,12 +207,12 @@ async def test_nulls_and_defaults_in_maps_are_told_as_what_they_come_to(kilns: l
         ),
         ("get", None, {}),
     ]
-    for verb, body, more in requests:
+    for verb, body, options in requests:
         cold.serializations.forget(KEY)
-        answers = [await api.ask(verb, "" if verb == "create" else "a", body, **more) for api in kilns]
-        assert answers[0].code in (200, 201)
-        for answer in answers:
-            for entry in answer.body["metadata"]["managedFields"]:
+        responses = [await api.ask(verb, "" if verb == "create" else "a", body, **options) for api in kilns]
+        assert responses[0].code in (200, 201)
+        for response in responses:
+            for entry in response.body["metadata"]["managedFields"]:
                 del entry["time"]
-        assert answers[0].body == answers[1].body, verb
-    assert answers[1].body["spec"] == {"heat": 1, "notes": {"c": "d"}, "pair": {"a": "y", "b": "x"}}
+        assert responses[0].body == responses[1].body, verb
+    assert responses[1].body["spec"] == {"heat": 1, "notes": {"c": "d"}, "pair": {"a": "y", "b": "x"}}

@@ -1,4 +1,4 @@
-"""Objects seen through several versions of their definition, converted by their apiVersion alone."""
+"""Custom resources with several versions and no conversion webhook."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from .conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
+from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
 
 
 def version(name: str, *, storage: bool = False, **properties: Any) -> dict[str, Any]:
@@ -14,32 +14,32 @@ def version(name: str, *, storage: bool = False, **properties: Any) -> dict[str,
     return {"name": name, "served": True, "storage": storage, "schema": {"openAPIV3Schema": schema}}
 
 
-TEXT = {"type": "string"}
+STRING = {"type": "string"}
 
 
-async def test_each_version_shows_the_fields_it_knows(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, both=TEXT, one=TEXT), version("v2", both=TEXT, two=TEXT)])
+async def test_each_version_prunes_by_its_schema(api: Api) -> None:
+    await api.define(versions=[version("v1", storage=True, both=STRING, one=STRING), version("v2", both=STRING, two=STRING)])
     await api.ask("create", body=kiln(spec={"both": "x", "one": "y"}))
     seen = (await api.ask("get", "a", version="v2")).body
     assert (seen["apiVersion"], seen["spec"]) == (f"{GROUP}/v2", {"both": "x"})
 
 
-async def test_a_field_that_the_stored_version_does_not_know_is_gone_at_once(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT)])
-    answer = await api.ask("create", body=kiln(version="v2", spec={"both": "x", "two": "y"}), version="v2")
-    assert answer.body["spec"] == {"both": "x"}
+async def test_storage_version_prunes_on_write(api: Api) -> None:
+    await api.define(versions=[version("v1", storage=True, both=STRING), version("v2", both=STRING, two=STRING)])
+    response = await api.ask("create", body=kiln(version="v2", spec={"both": "x", "two": "y"}), version="v2")
+    assert response.body["spec"] == {"both": "x"}
 
 
-async def test_a_body_is_of_the_version_of_its_path(api: Api) -> None:
+async def test_body_must_match_url_version(api: Api) -> None:
     await api.define(versions=[version("v1", storage=True), version("v2")])
-    answer = await api.ask("create", body=kiln(version="v2"))
+    response = await api.ask("create", body=kiln(version="v2"))
     assert (
-        answer.message
+        response.message
         == "the API version in the data (example.com/v2) does not match the expected API version (example.com/v1)"
     )
 
 
-async def test_an_update_moves_an_object_to_the_new_storage_version(api: Api) -> None:
+async def test_update_migrates_to_new_storage_version(api: Api) -> None:
     await api.define(versions=[version("v1", storage=True), version("v2")])
     before = (await api.ask("create", body=kiln())).body["metadata"]
     switched = {"spec": {"versions": [version("v1"), version("v2", storage=True)]}}
@@ -49,33 +49,33 @@ async def test_an_update_moves_an_object_to_the_new_storage_version(api: Api) ->
     assert after["generation"] == before["generation"]
 
 
-async def test_a_default_shows_once_what_was_carried_over_from_another_version_is_stored(api: Api) -> None:
+async def test_migrated_object_gets_storage_version_defaults(api: Api) -> None:
     def versions(stored: str) -> list[dict[str, Any]]:
-        one = {**version("v1", storage=stored == "v1", heat={**TEXT, "default": "low"}), "subresources": {"status": {}}}
+        one = {**version("v1", storage=stored == "v1", heat={**STRING, "default": "low"}), "subresources": {"status": {}}}
         return [one, version("v2", storage=stored == "v2")]
 
     await api.define(versions=versions("v2"))
     await api.ask("create", body=kiln(version="v2", spec={}), version="v2")
     await api.ask("patch", f"kilns.{GROUP}", {"spec": {"versions": versions("v1")}}, type=MERGE, of=DEFINITIONS)
-    answer = await api.ask("patch", "a", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, subresource="status")
-    assert (answer.code, answer.body["spec"]) == (200, {"heat": "low"})
-    assert (await api.ask("get", "a")).body == answer.body
+    response = await api.ask("patch", "a", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, subresource="status")
+    assert (response.code, response.body["spec"]) == (200, {"heat": "low"})
+    assert (await api.ask("get", "a")).body == response.body
 
 
-async def test_a_field_that_leaves_the_schema_comes_back_with_it(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, heat=TEXT)])
+async def test_pruned_field_returns_when_schema_restores_it(api: Api) -> None:
+    await api.define(versions=[version("v1", storage=True, heat=STRING)])
     await api.ask("create", body=kiln(spec={"heat": "high"}))
-    for properties, shown in (({}, {}), ({"heat": TEXT}, {"heat": "high"})):
+    for properties, served in (({}, {}), ({"heat": STRING}, {"heat": "high"})):
         changed = {"spec": {"versions": [version("v1", storage=True, **properties)]}}
         await api.ask("patch", f"kilns.{GROUP}", changed, type=MERGE, of=DEFINITIONS)
-        assert (await api.ask("get", "a")).body["spec"] == shown
-        assert (await api.ask("list")).body["items"][0]["spec"] == shown
+        assert (await api.ask("get", "a")).body["spec"] == served
+        assert (await api.ask("list")).body["items"][0]["spec"] == served
 
 
-async def test_a_default_that_is_new_shows_but_is_not_stored(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, heat=TEXT)])
+async def test_new_default_is_served_but_not_stored(api: Api) -> None:
+    await api.define(versions=[version("v1", storage=True, heat=STRING)])
     created = (await api.ask("create", body=kiln(spec={}))).body
-    changed = {"spec": {"versions": [version("v1", storage=True, heat={**TEXT, "default": "low"})]}}
+    changed = {"spec": {"versions": [version("v1", storage=True, heat={**STRING, "default": "low"})]}}
     await api.ask("patch", f"kilns.{GROUP}", changed, type=MERGE, of=DEFINITIONS)
     read = (await api.ask("get", "a")).body
     assert (read["spec"], read["metadata"]) == ({"heat": "low"}, created["metadata"])
@@ -84,15 +84,15 @@ async def test_a_default_that_is_new_shows_but_is_not_stored(api: Api) -> None:
     assert stored["generation"] == 1
 
 
-async def test_a_version_that_is_not_served_is_not_there(api: Api) -> None:
+async def test_unserved_version_is_not_found(api: Api) -> None:
     await api.define(versions=[version("v1", storage=True), {**version("v2"), "served": False}])
     assert (await api.ask("list", version="v2")).body == "404 page not found\n"
 
 
-async def test_a_deprecated_version_warns(api: Api) -> None:
+async def test_deprecated_version_warns(api: Api) -> None:
     await api.define(versions=[version("v1", storage=True), {**version("v1beta1"), "deprecated": True}])
-    answer = await api.ask("get", "a", version="v1beta1")
-    assert (answer.code, answer.warnings) == (404, [f"{GROUP}/v1beta1 Kiln is deprecated; use {GROUP}/v1 Kiln"])
+    response = await api.ask("get", "a", version="v1beta1")
+    assert (response.code, response.warnings) == (404, [f"{GROUP}/v1beta1 Kiln is deprecated; use {GROUP}/v1 Kiln"])
 
 
 APPLY = "application/apply-patch+yaml"
@@ -108,18 +108,18 @@ LABELS = {"labels": {"a": "b"}}
         (kiln(version="v2") | {"metadata": {"name": "a", **LABELS}}, APPLY),
     ],
 )
-async def test_a_default_of_the_version_alone_is_a_change_of_what_is_patched(api: Api, patch: Any, kind: str) -> None:
+async def test_request_version_default_makes_a_patch_a_change(api: Api, patch: Any, kind: str) -> None:
     await api.define(
-        versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})]
+        versions=[version("v1", storage=True, both=STRING), version("v2", both=STRING, two=STRING | {"default": "x"})]
     )
     await api.ask("create", body=kiln(spec={"both": "y"}))
     patched = (await api.ask("patch", "a", version="v2", body=patch, type=kind, query="fieldManager=me")).body
     assert (patched["spec"], patched["metadata"]["generation"]) == ({"both": "y"}, 2)
 
 
-async def test_applying_what_is_there_fills_nothing_in(api: Api) -> None:
+async def test_no_op_apply_adds_no_defaults(api: Api) -> None:
     await api.define(
-        versions=[version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})]
+        versions=[version("v1", storage=True, both=STRING), version("v2", both=STRING, two=STRING | {"default": "x"})]
     )
     await api.ask("create", body=kiln(spec={"both": "y"}))
     body = kiln(version="v2", spec={"both": "y"})
@@ -127,8 +127,8 @@ async def test_applying_what_is_there_fills_nothing_in(api: Api) -> None:
     assert applied["metadata"]["generation"] == 1
 
 
-async def test_a_patch_of_the_status_that_names_another_version_leaves_the_rest(api: Api) -> None:
-    versions = [version("v1", storage=True, both=TEXT), version("v2", both=TEXT, two=TEXT | {"default": "x"})]
+async def test_status_patch_with_another_version_keeps_other_fields(api: Api) -> None:
+    versions = [version("v1", storage=True, both=STRING), version("v2", both=STRING, two=STRING | {"default": "x"})]
     await api.define(versions=[{**one, "subresources": {"status": {}}} for one in versions])
     await api.ask("create", body=kiln(spec={"both": "y"}))
     body = {"apiVersion": f"{GROUP}/v2"}

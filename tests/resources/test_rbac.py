@@ -1,4 +1,4 @@
-"""Roles and bindings, and label selectors."""
+"""Roles, bindings and label selectors."""
 
 from __future__ import annotations
 
@@ -38,24 +38,24 @@ ROLE_REF = {"apiGroup": GROUP, "kind": "Role", "name": "r"}
         ),
     ],
 )
-def test_rules(rule: dict[str, Any], expected: list[str]) -> None:
+def test_rule_validation(rule: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("Role", {"rules": [rule]}) == expected
 
 
-def test_cluster_roles_may_be_about_paths() -> None:
+def test_cluster_roles_allow_non_resource_urls() -> None:
     assert create_errors("ClusterRole", {"rules": [{"verbs": ["get"], "nonResourceURLs": ["/a"]}]}) == []
 
 
-def test_empty_lists_are_as_if_not_given() -> None:
+def test_empty_rules_become_null() -> None:
     assert decoded("Role", {"rules": []})["rules"] is None
 
 
-def test_aggregation_needs_selectors() -> None:
-    told = "aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil"
-    assert create_errors("ClusterRole", {"aggregationRule": {}}) == [told]
+def test_aggregation_requires_selectors() -> None:
+    reported = "aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil"
+    assert create_errors("ClusterRole", {"aggregationRule": {}}) == [reported]
 
 
-def test_bindings_are_of_this_group() -> None:
+def test_bindings_default_the_api_group() -> None:
     found = decoded(
         "RoleBinding",
         {"subjects": [{"kind": "User", "name": "a"}], "roleRef": {"kind": "Role", "name": "r"}},
@@ -80,11 +80,11 @@ def test_bindings_are_of_this_group() -> None:
         ),
     ],
 )
-def test_subjects(subject: dict[str, str], expected: list[str]) -> None:
+def test_subject_validation(subject: dict[str, str], expected: list[str]) -> None:
     assert create_errors("RoleBinding", {"subjects": [subject], "roleRef": ROLE_REF}) == expected
 
 
-def test_cluster_role_bindings_need_cluster_roles_and_namespaces() -> None:
+def test_cluster_role_bindings_require_cluster_roles_and_namespaces() -> None:
     obj = {"subjects": [{"kind": "ServiceAccount", "name": "a"}], "roleRef": ROLE_REF}
     assert create_errors("ClusterRoleBinding", obj) == [
         'roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"',
@@ -99,10 +99,10 @@ def test_cluster_role_bindings_need_cluster_roles_and_namespaces() -> None:
         (V1_33, f'rbac.RoleRef{{APIGroup:"{GROUP}", Kind:"Role", Name:"other"}}'),
     ],
 )
-def test_a_binding_keeps_its_role(kube: KubeVersion, shown: str) -> None:
+def test_role_ref_is_immutable(kube: KubeVersion, shown: str) -> None:
     new = {"roleRef": {**ROLE_REF, "name": "other"}}
-    told = update_errors("RoleBinding", {"roleRef": ROLE_REF}, new, kube)
-    assert told == [f"roleRef: Invalid value: {shown}: cannot change roleRef"]
+    reported = update_errors("RoleBinding", {"roleRef": ROLE_REF}, new, kube)
+    assert reported == [f"roleRef: Invalid value: {shown}: cannot change roleRef"]
 
 
 @pytest.mark.parametrize(
@@ -125,7 +125,7 @@ def test_a_binding_keeps_its_role(kube: KubeVersion, shown: str) -> None:
         ),
     ],
 )
-def test_label_selectors(requirement: dict[str, Any], expected: list[str]) -> None:
+def test_label_selector_validation(requirement: dict[str, Any], expected: list[str]) -> None:
     assert [
         error.text() for error in label_selectors.check({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
     ] == expected
@@ -144,5 +144,5 @@ def test_label_selectors(requirement: dict[str, Any], expected: list[str]) -> No
         ({"matchExpressions": [{"key": "b", "operator": "DoesNotExist"}]}, True),
     ],
 )
-def test_what_selectors_choose(selector: dict[str, Any], chosen: bool) -> None:
+def test_label_selector_matching(selector: dict[str, Any], chosen: bool) -> None:
     assert label_selectors.chooses(selector, {"a": "1"}) is chosen

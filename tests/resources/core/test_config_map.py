@@ -41,11 +41,11 @@ def encoded(text: str) -> str:
         ),
     ],
 )
-def test_keys_and_size(obj: dict[str, Any], expected: list[str]) -> None:
+def test_validates_keys_and_size(obj: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("ConfigMap", obj) == expected
 
 
-def test_null_is_empty() -> None:
+def test_null_binary_data_is_empty() -> None:
     assert decoded("ConfigMap", {"data": {"a": None}, "binaryData": {"b": None}})["binaryData"] == {"b": ""}
 
 
@@ -58,11 +58,11 @@ def test_null_is_empty() -> None:
         ({"binaryData": {"b": "eA=="}}, [f"immutable: {IMMUTABLE}", f"data: {IMMUTABLE}", f"binaryData: {IMMUTABLE}"]),
     ],
 )
-def test_what_is_immutable_stays(new: dict[str, Any], expected: list[str]) -> None:
+def test_immutable_data_cannot_change(new: dict[str, Any], expected: list[str]) -> None:
     assert update_errors("ConfigMap", {"data": {"k": "v"}, "immutable": True}, new) == expected
 
 
-def test_text_in_a_secret_becomes_data() -> None:
+def test_string_data_is_merged_into_data() -> None:
     found = decoded("Secret", {"data": {"a": encoded("old"), "b": encoded("b")}, "stringData": {"a": "new"}})
     assert found == {
         "kind": "Secret",
@@ -109,10 +109,10 @@ def test_text_in_a_secret_becomes_data() -> None:
         ),
     ],
 )
-def test_known_types_have_their_keys(kind: str, data: dict[str, str], expected: list[str]) -> None:
+def test_secret_types_require_their_keys(kind: str, data: dict[str, str], expected: list[str]) -> None:
     assert create_errors("Secret", {"type": kind, "data": data}) == expected
 
 
-def test_the_type_of_a_secret_stays() -> None:
+def test_secret_type_is_immutable() -> None:
     old = {"type": "example.com/mine"}
     assert update_errors("Secret", old, {}) == ['type: Invalid value: "Opaque": field is immutable']

@@ -1,4 +1,4 @@
-"""Events in both of their APIs, and leases."""
+"""Events in both API groups, and Leases."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def stored(**fields: Any) -> dict[str, Any]:
     return STRATEGY.to_storage(decoded(KIND, {**NEW, **fields}))
 
 
-def test_an_event_is_stored_under_the_names_of_core() -> None:
+def test_event_is_stored_with_core_field_names() -> None:
     event = stored(note="it sank", deprecatedCount=3)
     assert event == {
         "kind": "Event",
@@ -64,7 +64,7 @@ def test_an_event_is_stored_under_the_names_of_core() -> None:
         ({"eventTime": None}, ["eventTime: Required value"]),
     ],
 )
-def test_a_new_event_is_judged_strictly(fields: dict[str, Any], expected: list[str]) -> None:
+def test_events_group_validates_strictly(fields: dict[str, Any], expected: list[str]) -> None:
     assert create_errors(KIND, {**NEW, **fields}) == expected
 
 
@@ -81,7 +81,7 @@ def test_a_new_event_is_judged_strictly(fields: dict[str, Any], expected: list[s
         ),
     ],
 )
-def test_any_event_is_judged_by_core(fields: dict[str, Any], expected: list[str]) -> None:
+def test_core_validation(fields: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("v1/Event", stored(**fields)) == expected
 
 
@@ -95,7 +95,7 @@ def test_any_event_is_judged_by_core(fields: dict[str, Any], expected: list[str]
         ),
     ],
 )
-def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:
+def test_only_the_series_is_mutable(kube: KubeVersion, shown: str) -> None:
     changed = stored(regarding={"namespace": "ns", "name": "x"}, reason="Other")
     assert update_errors(KIND, NEW, STRATEGY.from_storage(changed), kube) == [
         f"involvedObject: Invalid value: {shown}: field is immutable",
@@ -117,5 +117,5 @@ def test_all_but_the_series_stays(kube: KubeVersion, shown: str) -> None:
         ),
     ],
 )
-def test_leases(spec: dict[str, Any], expected: list[str]) -> None:
+def test_lease_validation(spec: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("Lease", {"spec": spec}) == expected

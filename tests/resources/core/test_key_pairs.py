@@ -1,4 +1,4 @@
-"""What is said of certificates and keys that are no pair."""
+"""Warnings for TLS Secrets whose certificate and key are unusable."""
 
 from __future__ import annotations
 
@@ -61,11 +61,11 @@ OTHER: Final = b"-----BEGIN OTHER-----\neA==\n-----END OTHER-----\n"
         (CERTIFICATE, OTHER.replace(b"OTHER", b"RSA PRIVATE KEY"), "tls: failed to parse private key"),
     ],
 )
-def test_a_pair_is_told_from_what_is_none(cert: bytes, key: bytes, fault: str | None) -> None:
+def test_key_pair_errors(cert: bytes, key: bytes, fault: str | None) -> None:
     assert key_pairs.fault(cert, key) == fault
 
 
-def test_a_secret_of_another_type_may_hold_anything() -> None:
+def test_only_tls_secrets_are_checked() -> None:
     data = {key: base64.b64encode(b"x").decode() for key in ("tls.crt", "tls.key")}
     assert list(resource_of("Secret").strategy.warnings({"type": "Opaque", "data": data}, None)) == []
     assert list(resource_of("Secret").strategy.warnings({"type": "kubernetes.io/tls", "data": data}, None)) == [
