@@ -161,7 +161,9 @@ async def test_null_status_equals_absent_status(api: Api) -> None:
     ],
 )
 async def test_managed_fields_cannot_be_applied(api: Api, given: Any, code: int, message: str) -> None:
-    response = await api.ask("patch", "a", kiln(metadata={"managedFields": given}), type=APPLY, query="fieldManager=ann")
+    response = await api.ask(
+        "patch", "a", kiln(metadata={"managedFields": given}), type=APPLY, query="fieldManager=ann"
+    )
     assert (response.code, response.message.endswith(message)) == (code, True), response.message
 
 

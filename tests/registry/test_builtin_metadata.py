@@ -7,7 +7,6 @@ from typing import Final
 import pytest
 
 from crdkit.meta.types import JsonObject
-
 from tests.registry.conftest import MERGE, Api
 
 PLAIN_NAME: Final = "name is neither a standard finalizer name nor is it fully qualified"
@@ -57,9 +56,7 @@ async def test_leases_accept_unqualified_finalizers(api: Api) -> None:
 @pytest.mark.parametrize(
     ("of", "owners", "uids"), [(CORE_KINDS[0], 4, 2), (CORE_KINDS[3], 4, 2), (LEASES, 3, 2), (HOOKS, 3, 1)]
 )
-async def test_error_is_reported_once_per_check(
-    api: Api, of: tuple[str, str, str], owners: int, uids: int
-) -> None:
+async def test_error_is_reported_once_per_check(api: Api, of: tuple[str, str, str], owners: int, uids: int) -> None:
     owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": ""}
     found = await rejected(api, of, {"ownerReferences": [owner], "uid": "other"})
     assert found.count(("metadata.ownerReferences.uid", 'Invalid value: "": must not be empty')) == owners

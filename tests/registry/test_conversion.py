@@ -290,7 +290,9 @@ async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
         ("dryRun=All", 'kilns.example.com "bad" already exists'),
         ("", FAILED.replace("v1beta1", "v1") + "spoiled: bad"),
     ):
-        assert (await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)).message == reported
+        assert (
+            await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)
+        ).message == reported
 
 
 async def test_unconvertible_apply_stores_nothing(api, webhook):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.types import JsonObject
-
 from tests.registry.conftest import DEFINITIONS, GROUP, Api, definition, kiln
 
 

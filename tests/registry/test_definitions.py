@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 
 import pytest
-from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln
 
 from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
@@ -18,6 +17,7 @@ from crdkit.scheme.protobuf import envelope
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import Event, EventKind
+from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln
 
 APPLY = "application/apply-patch+yaml"
 STRATEGIC = "application/strategic-merge-patch+json"
@@ -35,9 +35,7 @@ async def test_crd_is_served_when_create_returns(api: Api) -> None:
     assert (await api.ask("list")).code == 200
 
 
-async def test_cached_crd_equals_the_stored_one(
-    api: Api, registry: Registry
-) -> None:
+async def test_cached_crd_equals_the_stored_one(api: Api, registry: Registry) -> None:
     schema = {
         "type": "object",
         "properties": {

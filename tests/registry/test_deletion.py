@@ -7,7 +7,6 @@ import asyncio
 import pytest
 
 from crdkit.meta.types import JsonObject
-
 from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
 
 NAME = f"kilns.{GROUP}"

@@ -12,7 +12,6 @@ from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from crdkit.storage.types import ABSENT
-
 from tests.registry.conftest import MERGE, Api, kiln
 
 FEW, MANY = 500, 10_000

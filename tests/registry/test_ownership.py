@@ -86,9 +86,7 @@ async def test_no_op_update_is_not_stored(api: Api) -> None:
 
 
 @pytest.mark.parametrize(("kube", "labels_are_told_of"), [(V1_33, True), (V1_36, False)])
-async def test_unchanged_status_is_stored_only_if_managed_fields_change(
-    api: Api, labels_are_told_of: bool
-) -> None:
+async def test_unchanged_status_is_stored_only_if_managed_fields_change(api: Api, labels_are_told_of: bool) -> None:
     await api.ask("create", body=kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}}))
     first = await api.ask("patch", "a", {"status": {"phase": "x"}}, type=MERGE, subresource="status")
     same = {**first.body, "spec": {"heat": 2}}
@@ -178,7 +176,10 @@ async def test_conflict_names_the_manager_and_force_overrides(api: Api) -> None:
         ]
     }
     forced = await apply(api, "ann", kiln(spec={"heat": 2}), query="force=true")
-    assert managers(forced) == [entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply"), entry("upd", {"f:spec": {}})]
+    assert managers(forced) == [
+        entry("ann", {"f:spec": {"f:heat": {}}}, operation="Apply"),
+        entry("upd", {"f:spec": {}}),
+    ]
 
 
 async def test_rejects_malformed_apply_bodies(api: Api) -> None:

@@ -92,9 +92,7 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
     assert response.code == 201, response.body
 
 
-async def test_param_ref_must_be_readable(
-    api: Api, cluster: Registry, authorizer: RecordingAuthorizer
-) -> None:
+async def test_param_ref_must_be_readable(api: Api, cluster: Registry, authorizer: RecordingAuthorizer) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
     named = {"policyName": "p", "paramRef": {"name": "c", "namespace": "n"}}
     (found,) = authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)

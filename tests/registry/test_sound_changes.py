@@ -65,7 +65,9 @@ STATUS = {
     RULES: [{"rule": "!has(self.phase) || self.phase != 'z' || oldSelf.phase != 'x'"}],
     "properties": {"phase": STRING, "replicas": {"type": "integer"}, "shelves": SPEC["properties"]["shelves"]},  # type: ignore[index]
 }
-ROOT_RULES = [{"rule": "!has(self.status) || !has(self.status.phase) || self.status.phase != 'y' || self.spec.heat != 9"}]
+ROOT_RULES = [
+    {"rule": "!has(self.status) || !has(self.status.phase) || self.status.phase != 'y' || self.spec.heat != 9"}
+]
 SUBRESOURCES = {"status": {}, "scale": {"specReplicasPath": ".spec.heat", "statusReplicasPath": ".status.replicas"}}
 
 
@@ -127,7 +129,9 @@ def random_write(dice: random.Random, now: Json) -> tuple[str, Json, dict[str, J
     subresource = dice.choice(("", "", "status"))
     part = "status" if subresource else "spec"
     content = (
-        {"phase": dice.choice("xyz"), "replicas": 1, "shelves": random_shelves(dice)} if subresource else random_spec(dice)
+        {"phase": dice.choice("xyz"), "replicas": 1, "shelves": random_shelves(dice)}
+        if subresource
+        else random_spec(dice)
     )
     body: Json = {part: content}
     if dice.random() < 0.3:

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33
-
 from tests.registry.conftest import GROUP, JSON_PATCH, MERGE, Answer, Api, kiln
 
 

@@ -18,7 +18,9 @@ STRING = {"type": "string"}
 
 
 async def test_each_version_prunes_by_its_schema(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True, both=STRING, one=STRING), version("v2", both=STRING, two=STRING)])
+    await api.define(
+        versions=[version("v1", storage=True, both=STRING, one=STRING), version("v2", both=STRING, two=STRING)]
+    )
     await api.ask("create", body=kiln(spec={"both": "x", "one": "y"}))
     seen = (await api.ask("get", "a", version="v2")).body
     assert (seen["apiVersion"], seen["spec"]) == (f"{GROUP}/v2", {"both": "x"})
@@ -51,7 +53,10 @@ async def test_update_migrates_to_new_storage_version(api: Api) -> None:
 
 async def test_migrated_object_gets_storage_version_defaults(api: Api) -> None:
     def versions(stored: str) -> list[dict[str, Any]]:
-        one = {**version("v1", storage=stored == "v1", heat={**STRING, "default": "low"}), "subresources": {"status": {}}}
+        one = {
+            **version("v1", storage=stored == "v1", heat={**STRING, "default": "low"}),
+            "subresources": {"status": {}},
+        }
         return [one, version("v2", storage=stored == "v2")]
 
     await api.define(versions=versions("v2"))
