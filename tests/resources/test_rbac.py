@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.builtin import label_selectors
+from crdkit.meta import structured_selectors
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.resources.helpers import create_errors, decoded, update_errors
@@ -127,7 +127,7 @@ def test_role_ref_is_immutable(kube: KubeVersion, shown: str) -> None:
 )
 def test_label_selector_validation(requirement: dict[str, Any], expected: list[str]) -> None:
     assert [
-        error.text() for error in label_selectors.check({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
+        error.text() for error in structured_selectors.validate({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
     ] == expected
 
 
@@ -145,4 +145,4 @@ def test_label_selector_validation(requirement: dict[str, Any], expected: list[s
     ],
 )
 def test_label_selector_matching(selector: dict[str, Any], chosen: bool) -> None:
-    assert label_selectors.chooses(selector, {"a": "1"}) is chosen
+    assert structured_selectors.chooses(selector, {"a": "1"}) is chosen

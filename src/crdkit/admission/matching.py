@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.namespaces import Namespaces
-from crdkit.builtin.label_selectors import chooses
+from crdkit.meta.structured_selectors import chooses
 from crdkit.meta.types import JsonObject
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
-from crdkit.builtin.label_selectors import chooses
+from crdkit.meta.structured_selectors import chooses
 from crdkit.meta.types import JsonObject
 
 

@@ -62,7 +62,7 @@ OTHER: Final = b"-----BEGIN OTHER-----\neA==\n-----END OTHER-----\n"
     ],
 )
 def test_key_pair_errors(cert: bytes, key: bytes, fault: str | None) -> None:
-    assert key_pairs.fault(cert, key) == fault
+    assert key_pairs.key_pair_error(cert, key) == fault
 
 
 def test_only_tls_secrets_are_checked() -> None:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.builtin import label_selectors
-from crdkit.meta import errors, names
+from crdkit.meta import errors, names, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
@@ -58,7 +57,7 @@ def _validate_param_ref(param: JsonObject, path: FieldPath, kube: KubeVersion) -
     if name and selector is not None:
         yield errors.forbidden(path / "name", exclusive)
     if selector is not None:
-        yield from label_selectors.check(selector, path / "selector", kube)
+        yield from structured_selectors.validate(selector, path / "selector", kube)
         if name:
             yield errors.forbidden(path / "selector", exclusive)
     if not name and selector is None:

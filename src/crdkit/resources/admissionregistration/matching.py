@@ -6,9 +6,8 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from crdkit.builtin import label_selectors
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names
+from crdkit.meta import errors, names, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -116,7 +115,7 @@ def validate_match_resources(criteria: JsonObject, path: FieldPath, kube: KubeVe
     """Validate a policy's matchConstraints or a binding's matchResources."""
     yield from validate_enum(criteria["matchPolicy"], MATCH_POLICIES, path / "matchPolicy")
     for field in ("namespaceSelector", "objectSelector"):
-        yield from label_selectors.check(criteria[field], path / field, kube)
+        yield from structured_selectors.validate(criteria[field], path / field, kube)
     for field in ("resourceRules", "excludeResourceRules"):
         for index, rule in enumerate(criteria.get(field) or ()):
             yield from _validate_named_rule(rule, (path / field).index(index))

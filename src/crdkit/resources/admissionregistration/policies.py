@@ -13,7 +13,7 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
-from crdkit.resources.builtin.conditions import check_conditions
+from crdkit.resources.builtin.conditions import validate_conditions
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
 _PATCH_FIELDS: Final[Mapping[str, str]] = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}
@@ -202,7 +202,7 @@ def validate_status(status: JsonObject, kube: KubeVersion) -> Iterator[FieldErro
             yield errors.required(item_path / "warning")
         if not warning["fieldRef"].strip():
             yield errors.required(item_path / "fieldRef")
-    yield from check_conditions(status.get("conditions") or [], path / "conditions", kube)
+    yield from validate_conditions(status.get("conditions") or [], path / "conditions", kube)
 
 
 def validate_mutating_policy(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from crdkit.builtin import label_selectors
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names, webhook_validation
+from crdkit.meta import errors, names, structured_selectors, webhook_validation
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
@@ -75,7 +74,7 @@ class _Options:
                 item
                 for webhook in webhooks
                 for field in ("namespaceSelector", "objectSelector")
-                for item in label_selectors.check(webhook[field], ROOT, kube)
+                for item in structured_selectors.validate(webhook[field], ROOT, kube)
             ),
             same_conditions=_conditions(new) == conditions,
             expressions=frozenset(condition["expression"] for item in conditions for condition in item),
@@ -123,7 +122,9 @@ def _validate_webhook(
             path / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
         )
     for field in ("namespaceSelector", "objectSelector"):
-        yield from label_selectors.check(webhook[field], path / field, kube, lax=options.allow_invalid_selectors)
+        yield from structured_selectors.validate(
+            webhook[field], path / field, kube, allow_invalid_values=options.allow_invalid_selectors
+        )
     yield from matching.validate_enum(
         webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, path / "reinvocationPolicy"
     )

@@ -23,7 +23,7 @@ _REASON_FORM: Final = (
 )
 
 
-def check_conditions(conditions: list[JsonObject], at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def validate_conditions(conditions: list[JsonObject], at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """apimachinery's rules for ``metav1.Condition``."""
     seen: set[str] = set()
     for position, condition in enumerate(conditions):

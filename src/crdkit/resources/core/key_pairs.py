@@ -13,7 +13,7 @@ _NO_PEM: Final = "tls: failed to find any PEM data in {} input"
 _SKIPPED: Final = "input after skipping PEM blocks of the following types"
 
 
-def fault(certificate: bytes, key: bytes) -> str | None:
+def key_pair_error(certificate: bytes, key: bytes) -> str | None:
     """Why a certificate and a private key in PEM are no pair; None if they are one."""
     certificates, skipped = _chosen(certificate, lambda kind: kind == _CERTIFICATE)
     if not certificates:

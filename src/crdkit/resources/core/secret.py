@@ -65,7 +65,7 @@ class SecretStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if new["type"] == _TLS:
             certificate, key = (base64.b64decode(new["data"][name]) for name in _TLS_KEYS)
-            if message := key_pairs.fault(certificate, key):
+            if message := key_pairs.key_pair_error(certificate, key):
                 yield message
 
     @override

@@ -8,9 +8,8 @@ from typing_extensions import override
 
 from crdkit.auth.attributes import ResourceAttributes
 from crdkit.auth.escalation import EscalationChecker
-from crdkit.builtin import label_selectors
 from crdkit.gocompat import fmt
-from crdkit.meta import errors
+from crdkit.meta import errors, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
@@ -70,4 +69,4 @@ class ClusterRoleStrategy(RoleStrategy):
         if not selectors:
             yield errors.required(path, "at least one clusterRoleSelector required if aggregationRule is non-nil")
         for index, selector in enumerate(selectors):
-            yield from label_selectors.check(selector, path.index(index), self.kube)
+            yield from structured_selectors.validate(selector, path.index(index), self.kube)

@@ -16,7 +16,7 @@ from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.table import NAME, Table
-from crdkit.resources.builtin.conditions import check_conditions
+from crdkit.resources.builtin.conditions import validate_conditions
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 RUNNING: Final = "Running"
@@ -57,7 +57,7 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
         conditions, version = new["status"].get("conditions"), new["status"].get("resourceVersion", "")
         if version and not _RESOURCE_VERSION.fullmatch(version):
             yield errors.invalid("status.resourceVersion", version, f"resource version is not well formed: {version}")
-        yield from check_conditions(conditions or [], _CONDITIONS, self.kube)
+        yield from validate_conditions(conditions or [], _CONDITIONS, self.kube)
         if old["status"].get("resourceVersion", "") not in ("", version):
             yield errors.invalid("status.resourceVersion", version, "field is immutable")
         for message in _contradictions(new, old):

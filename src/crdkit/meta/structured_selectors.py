@@ -11,15 +11,19 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
 
-def check(selector: JsonObject, at: FieldPath, kube: KubeVersion, *, lax: bool = False) -> Iterator[FieldError]:
+def validate(
+    selector: JsonObject, at: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
+) -> Iterator[FieldError]:
     """What is wrong with a selector. ``lax`` accepts values that no label can have."""
     for key, value in (selector.get("matchLabels") or {}).items():
         place = at / "matchLabels"
         yield from (errors.invalid(place, key, message) for message in names.label_key(key, kube))
-        if not lax:
+        if not allow_invalid_values:
             yield from (errors.invalid(place, value, message) for message in names.label_value(value, kube))
     for index, requirement in enumerate(selector.get("matchExpressions") or ()):
-        yield from _check_requirement(requirement, (at / "matchExpressions").index(index), kube, lax=lax)
+        yield from _check_requirement(
+            requirement, (at / "matchExpressions").index(index), kube, lax=allow_invalid_values
+        )
 
 
 def _check_requirement(requirement: JsonObject, at: FieldPath, kube: KubeVersion, *, lax: bool) -> Iterator[FieldError]:
