@@ -145,4 +145,4 @@ def test_label_selector_validation(requirement: dict[str, Any], expected: list[s
     ],
 )
 def test_label_selector_matching(selector: dict[str, Any], chosen: bool) -> None:
-    assert structured_selectors.chooses(selector, {"a": "1"}) is chosen
+    assert structured_selectors.matches(selector, {"a": "1"}) is chosen

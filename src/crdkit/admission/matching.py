@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.namespaces import Namespaces
-from crdkit.meta.structured_selectors import chooses
+from crdkit.meta import structured_selectors
 from crdkit.meta.types import JsonObject
 
 
@@ -82,12 +82,12 @@ def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: N
     """Evaluate objectSelector against the new and the old object, then namespaceSelector."""
     selector = criteria["objectSelector"]
     objects = (obj for obj in (attributes.obj, attributes.old) if obj is not None)
-    if not _is_empty(selector) and not any(chooses(selector, _labels(obj)) for obj in objects):
+    if not _is_empty(selector) and not any(structured_selectors.matches(selector, _labels(obj)) for obj in objects):
         return False
     selector = criteria["namespaceSelector"]
     if _is_empty(selector) or not (attributes.namespace or attributes.is_namespace_resource):
         return True
-    return chooses(selector, namespaces.labels(attributes))
+    return structured_selectors.matches(selector, namespaces.labels(attributes))
 
 
 def _is_empty(selector: JsonObject) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
-from crdkit.meta.structured_selectors import chooses
+from crdkit.meta import structured_selectors
 from crdkit.meta.types import JsonObject
 
 
@@ -80,4 +80,8 @@ async def _select(resource: ParamResource, ref: JsonObject, namespace: str) -> S
         param = await resource.get(namespace, name)
         return () if param is None else (param,)
     selector = ref.get("selector") or {}
-    return [obj for obj in await resource.list(namespace) if chooses(selector, obj["metadata"].get("labels") or {})]
+    return [
+        obj
+        for obj in await resource.list(namespace)
+        if structured_selectors.matches(selector, obj["metadata"].get("labels") or {})
+    ]

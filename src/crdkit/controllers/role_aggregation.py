@@ -27,7 +27,7 @@ async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> li
     """Return the distinct rules of the other roles that ``role`` selects, ordered by selector and then by role."""
     rules: dict[bytes, JsonObject] = {}
     async for selector, other in time_sliced(product(role["aggregationRule"].get("clusterRoleSelectors") or (), roles)):
-        if other is not role and structured_selectors.chooses(selector, other["metadata"].get("labels") or {}):
+        if other is not role and structured_selectors.matches(selector, other["metadata"].get("labels") or {}):
             async for rule in time_sliced(other.get("rules") or ()):
                 rules.setdefault(json.encode(rule, sort=True), rule)
     return list(rules.values())

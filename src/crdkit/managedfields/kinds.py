@@ -12,7 +12,7 @@ from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.versions import ConversionFailed
+from crdkit.managedfields.versions import ConversionFailed, Versions
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -102,15 +102,17 @@ def builtin(
     subresource: str = "",
     reset: Iterable[str] = (),
     empty: JsonObject | None = None,
+    versions: Versions | None = None,
 ) -> FieldManager:
     """Return the field manager for a built-in kind or one of its subresources.
 
     ``reset`` names the top-level fields that the endpoint ignores; ``empty`` is the JSON of the kind's Go zero value.
+    ``versions`` is needed only for a kind that is served in several versions.
     """
     return FieldManager(
         api_version=kind.api_version,
         kind=kind.kind,
-        versions=SingleVersion(type_converter.from_builtin(kind.openapi_name, kube)),
+        versions=versions or SingleVersion(type_converter.from_builtin(kind.openapi_name, kube)),
         kube=kube,
         subresource=subresource,
         reset={kind.api_version: _top_level(reset)},

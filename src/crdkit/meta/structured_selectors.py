@@ -1,8 +1,9 @@
-"""Label selectors as they stand in objects (apimachinery's meta/v1 validation), and what they choose."""
+"""Label selectors in their object form, with ``matchLabels`` and ``matchExpressions`` (meta/v1 LabelSelector)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import Final
 
 from crdkit.meta import errors, names
 from crdkit.meta.errors import FieldError
@@ -10,52 +11,59 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
+_FORMATS: Final = {"In": "{} in ({})", "NotIn": "{} notin ({})", "Exists": "{}", "DoesNotExist": "!{}"}
+
 
 def validate(
-    selector: JsonObject, at: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
+    selector: JsonObject, path: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
 ) -> Iterator[FieldError]:
-    """What is wrong with a selector. ``lax`` accepts values that no label can have."""
-    for key, value in (selector.get("matchLabels") or {}).items():
-        place = at / "matchLabels"
-        yield from (errors.invalid(place, key, message) for message in names.label_key(key, kube))
+    """Validate a decoded selector. ``allow_invalid_values`` accepts values that no label can have."""
+
+    def validate_value(value: str, value_path: FieldPath) -> Iterator[FieldError]:
         if not allow_invalid_values:
-            yield from (errors.invalid(place, value, message) for message in names.label_value(value, kube))
+            yield from (errors.invalid(value_path, value, message) for message in names.label_value(value, kube))
+
+    for key, value in (selector.get("matchLabels") or {}).items():
+        yield from (errors.invalid(path / "matchLabels", key, message) for message in names.label_key(key, kube))
+        yield from validate_value(value, path / "matchLabels")
     for index, requirement in enumerate(selector.get("matchExpressions") or ()):
-        yield from _check_requirement(
-            requirement, (at / "matchExpressions").index(index), kube, lax=allow_invalid_values
-        )
+        item_path, key = (path / "matchExpressions").index(index), requirement["key"]
+        yield from validate_operator(requirement, item_path)
+        yield from (errors.invalid(item_path / "key", key, message) for message in names.label_key(key, kube))
+        for position, value in enumerate(requirement.get("values") or ()):
+            yield from validate_value(value, (item_path / "values").index(position))
 
 
-def _check_requirement(requirement: JsonObject, at: FieldPath, kube: KubeVersion, *, lax: bool) -> Iterator[FieldError]:
-    operator, values = requirement["operator"], requirement.get("values") or ()
+def validate_operator(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    """Validate that a requirement's operator is known, and that it has values if and only if it needs them."""
+    operator, values = requirement["operator"], requirement.get("values")
     if operator in ("In", "NotIn"):
         if not values:
-            yield errors.required(at / "values", "must be specified when `operator` is 'In' or 'NotIn'")
-    elif operator in ("Exists", "DoesNotExist"):
-        if values:
-            yield errors.forbidden(at / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
-    else:
-        yield errors.invalid(at / "operator", operator, "not a valid selector operator")
-    key = requirement["key"]
-    yield from (errors.invalid(at / "key", key, message) for message in names.label_key(key, kube))
-    if not lax:
-        for index, value in enumerate(values):
-            place = (at / "values").index(index)
-            yield from (errors.invalid(place, value, message) for message in names.label_value(value, kube))
+            yield errors.required(path / "values", "must be specified when `operator` is 'In' or 'NotIn'")
+    elif operator not in ("Exists", "DoesNotExist"):
+        yield errors.invalid(path / "operator", operator, "not a valid selector operator")
+    elif values:
+        yield errors.forbidden(path / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
 
 
-def chooses(selector: JsonObject, labels: Mapping[str, str]) -> bool:
-    """Whether a valid selector chooses what has these labels; an empty one chooses all."""
+def matches(selector: JsonObject, labels: Mapping[str, str]) -> bool:
+    """Return whether a valid selector matches a set of labels. An empty selector matches everything."""
     if any(labels.get(key) != value for key, value in (selector.get("matchLabels") or {}).items()):
         return False
-    return all(_holds(requirement, labels) for requirement in selector.get("matchExpressions") or ())
+    return all(_requirement_matches(requirement, labels) for requirement in selector.get("matchExpressions") or ())
 
 
-def _holds(requirement: JsonObject, labels: Mapping[str, str]) -> bool:
+def to_string(selector: JsonObject) -> str:
+    """Format a valid selector in query syntax, sorted by key: ``app=shop,tier in (a,b)``."""
+    terms = [(key, f"{key}={value}") for key, value in (selector.get("matchLabels") or {}).items()]
+    for requirement in selector.get("matchExpressions") or ():
+        key, values = requirement["key"], ",".join(sorted(requirement.get("values") or ()))
+        terms.append((key, _FORMATS.get(requirement["operator"], "<error>").format(key, values)))
+    return ",".join(term for _, term in sorted(terms, key=lambda item: item[0]))
+
+
+def _requirement_matches(requirement: JsonObject, labels: Mapping[str, str]) -> bool:
     key, operator = requirement["key"], requirement["operator"]
-    if operator == "Exists":
-        return key in labels
-    if operator == "DoesNotExist":
-        return key not in labels
-    among = key in labels and labels[key] in (requirement.get("values") or ())
-    return among if operator == "In" else not among
+    if operator in ("Exists", "DoesNotExist"):
+        return (key in labels) == (operator == "Exists")
+    return (labels.get(key) in (requirement.get("values") or ())) == (operator == "In")

@@ -27,7 +27,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.registry import metadata
 from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.encoding.codec import ObjectDecodeError
+from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, type_of
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Endpoint
 
@@ -171,15 +171,20 @@ class _EndpointTarget(Target):
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint
-        self.requested = self._in_version(endpoint.resource.info.version)
+        self.requested = self._in_version(endpoint.resource.info.api_version)
         self.equivalents = [self._in_version(name) for name in endpoint.resource.served_versions(endpoint.subresource)]
         self.becomes_unstructured = endpoint.has_own_kind and not endpoint.resource.info.typed
 
-    def _in_version(self, version: str) -> EquivalentResource:
-        info, codec = self._endpoint.resource.info, self._endpoint.codec
-        group, _, own_version = codec.api_version.rpartition("/")
-        kind = GroupVersionKind(group, own_version if self._endpoint.has_own_kind else version, codec.kind)
-        return EquivalentResource(GroupVersionResource(info.group, version, info.plural), kind)
+    def _in_version(self, api_version: str) -> EquivalentResource:
+        endpoint = self._endpoint
+        group, _, version = api_version.rpartition("/")
+        resource = GroupVersionResource(group, version, endpoint.resource.info.plural)
+        if endpoint.has_own_kind:
+            group, _, version = endpoint.codec.api_version.rpartition("/")
+        return EquivalentResource(resource, GroupVersionKind(group, version, endpoint.codec.kind))
+
+    def _codec(self, api_version: str) -> Codec:
+        return self._endpoint.resource.codec_for_version(api_version) or self._endpoint.codec
 
     @override
     async def convert(self, obj: JsonObject, kind: GroupVersionKind) -> JsonObject:
@@ -195,13 +200,13 @@ class _EndpointTarget(Target):
     @override
     def apply_defaults(self, obj: JsonObject) -> JsonObject:
         try:
-            return self._endpoint.codec.default_mutated(obj)
+            return self._codec(type_of(obj)[1]).default_mutated(obj)
         except ObjectDecodeError as error:
             raise internal_error(str(error)) from error
 
     @override
     def merge_type(self, kind: GroupVersionKind) -> Type | None:
-        return self._endpoint.codec.merge_type(kind.api_version)
+        return self._codec(kind.api_version).merge_type(kind.api_version)
 
 
 def _revert_invalid_managed_fields(obj: JsonObject, original: Json, warnings: list[str]) -> None:

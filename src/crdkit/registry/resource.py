@@ -8,7 +8,6 @@ from collections.abc import Awaitable, Coroutine, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, Final
 
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
 from crdkit.meta.offload import is_large, run_coroutine_in_thread
 from crdkit.meta.status import bad_request
@@ -80,13 +79,17 @@ class Resource(ABC):
     async def encode(self, obj: JsonObject) -> Encoded:
         """Convert an object to the storage version and encode it. ``obj`` is not modified."""
 
+    @abstractmethod
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Convert an object to another version without pruning or defaulting it. Raises `ConversionFailed`."""
-        raise ConversionFailed(f"request to convert from an unknown version: {obj.get('apiVersion', '')}")
 
+    @abstractmethod
     def served_versions(self, subresource: str) -> Sequence[str]:
-        """Return the versions that serve a subresource (or the resource itself) and that `convert` supports."""
-        return (self.info.version,)
+        """Return the apiVersions that serve the same objects through a subresource or the resource itself."""
+
+    def codec_for_version(self, api_version: str) -> Codec | None:
+        """Return the codec of another served version, if this version's codecs cannot handle its objects."""
+        return None
 
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:
         """Return whether `decode` would leave the pipeline's result as it is. May return false negatives."""

@@ -7,6 +7,8 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
+from crdkit.registry.encoding.patch_types import APPLY_PATCH
+from tests.registry.conftest import Api
 from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
 
 KIND = "events.k8s.io/v1/Event"
@@ -119,3 +121,26 @@ def test_only_the_series_is_mutable(kube: KubeVersion, shown: str) -> None:
 )
 def test_lease_validation(spec: dict[str, Any], expected: list[str]) -> None:
     assert create_errors("Lease", {"spec": spec}) == expected
+
+
+@pytest.mark.parametrize(("kind", "field"), [("v1/Event", "reportingComponent"), (KIND, "reportingController")])
+def test_missing_controller_is_named_as_in_the_request_version(kind: str, field: str) -> None:
+    assert f"{field}: Required value" in create_errors(kind, {"eventTime": NEW["eventTime"]})
+
+
+async def test_managed_fields_span_both_groups(api: Api) -> None:
+    event = NEW | {"metadata": {"name": "a"}, "regarding": {}, "note": "original"}
+    await api.ask(
+        "create", body=event, of=("events.k8s.io", "v1", "events"), namespace="default", query="fieldManager=first"
+    )
+    config = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": "a"}, "message": "changed"}
+    response = await api.ask(
+        "patch",
+        "a",
+        config,
+        of=("", "v1", "events"),
+        namespace="default",
+        type=APPLY_PATCH,
+        query="fieldManager=second",
+    )
+    assert response.message.endswith('conflict with "first" using events.k8s.io/v1: .note')

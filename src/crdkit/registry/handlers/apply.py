@@ -55,7 +55,8 @@ def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[
     """Default a merged view. Like kube-apiserver, leave it alone if the apply changed only managedFields."""
     if live is not None:
         if deep_equal(without_managed_fields(merged), without_managed_fields(live)):
-            return merged, AppliedValues()
+            # The strategies and admission plugins of built-in kinds modify nested values in place.
+            return deep_copy(merged) if codec.type_name else merged, AppliedValues()
         managed_fields = merged["metadata"].get("managedFields")
         merged = deep_copy(without_managed_fields(merged))  # Defaulting must not modify the old object.
         metadata.set_managed_fields(merged, managed_fields)

@@ -13,7 +13,7 @@ from crdkit.registry.resource import Endpoint
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
 }
-"""Each ``module:Class`` of this package, in calling order, and its endpoints: ``jobs.batch``, ``pods/status``, ``*``."""
+"""Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 
 
 class AdmissionPlugins:

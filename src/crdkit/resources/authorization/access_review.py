@@ -11,7 +11,7 @@ from crdkit.auth.access_control import AccessControl
 from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
 from crdkit.auth.user import User
 from crdkit.gocompat import fmt
-from crdkit.meta import errors
+from crdkit.meta import errors, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
@@ -103,20 +103,10 @@ def _validate_selector(selector: JsonObject, path: FieldPath) -> Iterator[FieldE
             path / "requirements", f"when {path} is specified, requirements or rawSelector is required"
         )
     for index, requirement in enumerate(requirements):
-        yield from _validate_requirement(requirement, (path / "requirements").index(index))
-
-
-def _validate_requirement(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    operator, values = requirement["operator"], requirement.get("values")
-    if not requirement["key"]:
-        yield errors.required(path / "key", "must be specified")
-    if operator in ("In", "NotIn"):
-        if not values:
-            yield errors.required(path / "values", "must be specified when `operator` is 'In' or 'NotIn'")
-    elif operator not in ("Exists", "DoesNotExist"):
-        yield errors.invalid(path / "operator", operator, "not a valid selector operator")
-    elif values:
-        yield errors.forbidden(path / "values", "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
+        item_path = (path / "requirements").index(index)
+        if not requirement["key"]:
+            yield errors.required(item_path / "key", "must be specified")
+        yield from structured_selectors.validate_operator(requirement, item_path)
 
 
 def _validate_empty_metadata(metadata: JsonObject) -> Iterator[FieldError]:

@@ -10,6 +10,7 @@ from crdkit.managedfields import kinds as field_managers
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
+from crdkit.managedfields.versions import Versions
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
@@ -36,6 +37,7 @@ class BuiltinCodec(Codec):
         subresource: str = "",
         reset_fields: Sequence[str] = (),
         set_defaults: Callable[[JsonObject], None] = lambda _: None,
+        versions: Versions | None = None,
     ) -> None:
         self.kind, self.api_version, self.type_name = kind.kind, kind.api_version, kind.type_name
         self.go_type = f"{internal_package(kind.group)}.{kind.kind}"
@@ -44,6 +46,7 @@ class BuiltinCodec(Codec):
         self._subresource = subresource
         self._reset_fields = reset_fields
         self._set_defaults = set_defaults
+        self._versions = versions
 
     @override
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
@@ -79,7 +82,12 @@ class BuiltinCodec(Codec):
     def create_field_manager(self) -> FieldManager:
         empty = normalize(self.type_name, {}, kube=self.kube)
         return field_managers.builtin(
-            self._builtin_kind, self.kube, subresource=self._subresource, reset=self._reset_fields, empty=empty
+            self._builtin_kind,
+            self.kube,
+            subresource=self._subresource,
+            reset=self._reset_fields,
+            empty=empty,
+            versions=self._versions,
         )
 
     @override

@@ -1,4 +1,4 @@
-"""Conditions in the status of built-in kinds."""
+"""Validation of the status conditions of built-in kinds."""
 
 from __future__ import annotations
 
@@ -16,39 +16,41 @@ _STATES: Final = ("True", "False", "Unknown")
 _REASON_LIMIT: Final = 1024
 _MESSAGE_LIMIT: Final = 32 * 1024
 _REASON: Final = re.compile(r"[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?")
-_REASON_FORM: Final = (
-    "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must"
-    " end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB',"
-    " regex used for validation is '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')"
+_INVALID_REASON: Final = (
+    "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric "
+    "characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or "
+    "'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is "
+    "'[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')"
 )
 
 
-def validate_conditions(conditions: list[JsonObject], at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """apimachinery's rules for ``metav1.Condition``."""
+def validate_conditions(conditions: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a list of ``metav1.Condition``."""
     seen: set[str] = set()
     for position, condition in enumerate(conditions):
-        below = at.index(position)
+        item_path = path.index(position)
         if condition["type"] in seen:
-            yield errors.duplicate(below / "type", condition["type"])
+            yield errors.duplicate(item_path / "type", condition["type"])
         seen.add(condition["type"])
-        yield from _check_condition(condition, below, kube)
+        yield from _validate_condition(condition, item_path, kube)
 
 
-def _check_condition(condition: JsonObject, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_condition(condition: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     yield from (
-        errors.invalid(at / "type", condition["type"], fault) for fault in names.label_key(condition["type"], kube)
+        errors.invalid(path / "type", condition["type"], message)
+        for message in names.label_key(condition["type"], kube)
     )
     if condition["status"] not in _STATES:
-        yield errors.not_supported(at / "status", condition["status"], sorted(_STATES))
+        yield errors.not_supported(path / "status", condition["status"], sorted(_STATES))
     if (generation := condition.get("observedGeneration", 0)) < 0:
-        yield errors.invalid(at / "observedGeneration", generation, "must be greater than or equal to zero")
+        yield errors.invalid(path / "observedGeneration", generation, "must be greater than or equal to zero")
     if condition.get("lastTransitionTime") is None:
-        yield errors.required(at / "lastTransitionTime")
+        yield errors.required(path / "lastTransitionTime")
     if not (reason := condition["reason"]):
-        yield errors.required(at / "reason")
+        yield errors.required(path / "reason")
     elif not _REASON.fullmatch(reason):
-        yield errors.invalid(at / "reason", reason, _REASON_FORM)
+        yield errors.invalid(path / "reason", reason, _INVALID_REASON)
     if len(reason) > _REASON_LIMIT:
-        yield errors.too_long(at / "reason", _REASON_LIMIT, kube)
+        yield errors.too_long(path / "reason", _REASON_LIMIT, kube)
     if len(condition["message"]) > _MESSAGE_LIMIT:
-        yield errors.too_long(at / "message", _MESSAGE_LIMIT, kube)
+        yield errors.too_long(path / "message", _MESSAGE_LIMIT, kube)

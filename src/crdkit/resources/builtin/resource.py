@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
 from typing_extensions import override
 
 from crdkit.gocompat import json
+from crdkit.managedfields import type_converter
+from crdkit.managedfields.typed.schema import Type
+from crdkit.managedfields.versions import ConversionFailed, Versions
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.codec import Codec
@@ -21,6 +24,7 @@ from crdkit.resources.builtin.codec import BuiltinCodec, internal_package
 from crdkit.resources.builtin.scale import BuiltinScaleEndpoint
 from crdkit.resources.builtin.strategies import strategy_class
 from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
+from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import BuiltinKind, Subresource, all_kinds
 
@@ -31,10 +35,9 @@ class BuiltinResource(Resource):
     patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion) -> None:
+        self._versions = {row.api_version: row for row in all_kinds(kube) if row.kind == kind.kind}
         # Where kube-apiserver stores a version that it does not serve, we store the served one, which it can read too.
-        self._stored_kind = next(
-            (row for row in all_kinds(kube) if row.kind == kind.kind and row.api_version == kind.stored_as), kind
-        )
+        self._stored_kind = self._versions.get(kind.stored_as, kind)
         super().__init__(
             ResourceInfo(
                 kube=kube,
@@ -68,6 +71,25 @@ class BuiltinResource(Resource):
         content = normalize(self._stored_kind.type_name, stored | {"metadata": {}}, kube=self.info.kube)
         return self.serializations.encode(content | {"metadata": stored["metadata"]})
 
+    @cached_property
+    def _other_versions(self) -> dict[str, BuiltinResource]:
+        others = self._versions.keys() - {self.info.api_version}
+        return {api_version: BuiltinResource(self._versions[api_version], self.info.kube) for api_version in others}
+
+    @override
+    def served_versions(self, subresource: str) -> Sequence[str]:
+        return list(self._versions)
+
+    @override
+    def codec_for_version(self, api_version: str) -> Codec | None:
+        other = self._other_versions.get(api_version)
+        return other.main.codec if other else None
+
+    @override
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        source, target = (self._other_versions.get(name, self).strategy for name in (obj["apiVersion"], api_version))
+        return target.from_storage(source.to_storage(obj)) | {"apiVersion": api_version}
+
     @override
     def create_endpoints(self) -> Iterator[Endpoint]:
         strategy, actions = self.strategy, self.strategy.actions()
@@ -87,9 +109,37 @@ class BuiltinResource(Resource):
 
     def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:
         """Create the codec of an endpoint that accepts the resource's own kind."""
-        return BuiltinCodec(self.builtin_kind, self.info.kube, subresource, reset_fields, self.strategy.set_defaults)
+        return BuiltinCodec(
+            self.builtin_kind,
+            self.info.kube,
+            subresource,
+            reset_fields,
+            self.strategy.set_defaults,
+            _ManagedFieldsVersions(self, self._versions),
+        )
 
     def _own_kind_codec(self, subresource: Subresource) -> Codec:
         group, _, version = (subresource.api_version or self.info.api_version).rpartition("/")
         kind = replace(self.builtin_kind, group=group, version=version, kind=subresource.kind or self.info.kind)
         return BuiltinCodec(kind, self.info.kube, subresource.name)
+
+
+class _ManagedFieldsVersions(Versions):
+    """Lets managedFields follow the managers that used another version of a built-in kind."""
+
+    def __init__(self, resource: Resource, kinds: Mapping[str, BuiltinKind]) -> None:
+        self._resource, self._kinds = resource, kinds
+
+    @override
+    def merge_type(self, api_version: str) -> Type:
+        return type_converter.from_builtin(self._kinds[api_version].openapi_name, self._resource.info.kube)
+
+    @override
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject | None:
+        if api_version not in self._kinds:
+            return None
+        try:  # The result of an apply has not been decoded yet.
+            obj = normalize(self._kinds[obj["apiVersion"]].type_name, obj, kube=self._resource.info.kube)
+        except DecodeError as error:
+            raise ConversionFailed(str(error)) from error
+        return await self._resource.convert(obj, api_version)

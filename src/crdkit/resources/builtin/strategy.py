@@ -10,7 +10,7 @@ from typing_extensions import override
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.user import User
-from crdkit.meta import names, objectmeta
+from crdkit.meta import names, objectmeta, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
@@ -28,7 +28,7 @@ from crdkit.scheme.kinds import BuiltinKind
 
 
 class MetadataRules(NamedTuple):
-    """The metadata checks that a kind runs besides the registry's. Clients see an error once per check that finds it."""
+    """The metadata checks that a kind runs besides the registry's. Each check reports its errors separately."""
 
     update_checks: bool = True
     """Whether an update's metadata is compared with the old metadata."""
@@ -98,7 +98,7 @@ class BuiltinStrategy(Strategy):
 
     def scale_selector(self, obj: JsonObject) -> str:
         """Return the label selector string that /scale reports."""
-        return ""
+        return structured_selectors.to_string(obj["spec"].get("selector") or {})
 
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
         """Return the strategies of the subresources that update the object. /status has a default."""

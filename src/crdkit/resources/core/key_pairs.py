@@ -1,4 +1,4 @@
-"""Certificates and their keys, as Go's crypto/tls pairs them."""
+"""Checks a certificate against its private key, with the messages of Go's ``tls.X509KeyPair``."""
 
 from __future__ import annotations
 
@@ -14,28 +14,26 @@ _SKIPPED: Final = "input after skipping PEM blocks of the following types"
 
 
 def key_pair_error(certificate: bytes, key: bytes) -> str | None:
-    """Why a certificate and a private key in PEM are no pair; None if they are one."""
-    certificates, skipped = _chosen(certificate, lambda kind: kind == _CERTIFICATE)
+    """Return the reason why a PEM certificate and private key do not form a pair, or None if they do."""
+    certificates, skipped = _select_blocks(certificate, lambda kind: kind == _CERTIFICATE)
     if not certificates:
         return _no_certificate(skipped)
-    keys, skipped = _chosen(key, lambda kind: kind == _KEY or kind.endswith(f" {_KEY}"))
+    keys, skipped = _select_blocks(key, lambda kind: kind == _KEY or kind.endswith(f" {_KEY}"))
     return _mismatch(certificates[0], keys[0]) if keys else _no_key(skipped)
 
 
-def _chosen(data: bytes, wanted: Callable[[str], bool]) -> tuple[list[bytes], list[str]]:
-    """What blocks of the types wanted hold, and the other types."""
-    found = [block for block in pem.blocks(data) if block.body is not None]
-    return [block.body for block in found if block.body is not None and wanted(block.type)], [
-        b.type for b in found if not wanted(b.type)
-    ]
+def _select_blocks(data: bytes, is_wanted: Callable[[str], bool]) -> tuple[list[bytes], list[str]]:
+    """Return the contents of the PEM blocks of the wanted types, and the types of the other blocks."""
+    blocks = [(block.type, block.body) for block in pem.blocks(data) if block.body is not None]
+    return [body for kind, body in blocks if is_wanted(kind)], [kind for kind, _ in blocks if not is_wanted(kind)]
 
 
 def _no_certificate(skipped: list[str]) -> str:
     if not skipped:
         return _NO_PEM.format("certificate")
     if len(skipped) == 1 and skipped[0].endswith(_KEY):
-        found = "tls: failed to find certificate PEM data in certificate input, but did find a private key"
-        return f"{found}; PEM inputs may have been switched"
+        message = "tls: failed to find certificate PEM data in certificate input, but did find a private key"
+        return f"{message}; PEM inputs may have been switched"
     return f'tls: failed to find "{_CERTIFICATE}" PEM block in certificate {_SKIPPED}: [{" ".join(skipped)}]'
 
 
@@ -48,18 +46,18 @@ def _no_key(skipped: list[str]) -> str:
 
 
 def _mismatch(certificate: bytes, key: bytes) -> str | None:
-    from cryptography import x509  # noqa: PLC0415 (it takes long to load, and few secrets are pairs)
-    from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415 (likewise)
-    from cryptography.hazmat.primitives import serialization  # noqa: PLC0415 (likewise)
+    from cryptography import x509  # noqa: PLC0415 (slow to import)
+    from cryptography.exceptions import UnsupportedAlgorithm  # noqa: PLC0415
+    from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
 
     try:
         public = x509.load_der_x509_certificate(certificate).public_key()
     except (ValueError, UnsupportedAlgorithm):
         return "x509: malformed certificate"
     try:
-        own = serialization.load_der_private_key(key, password=None).public_key()
+        derived = serialization.load_der_private_key(key, password=None).public_key()
     except (ValueError, TypeError, UnsupportedAlgorithm):
         return "tls: failed to parse private key"
-    if type(own) is not type(public):
+    if type(derived) is not type(public):
         return "tls: private key type does not match public key type"
-    return None if own == public else "tls: private key does not match public key"
+    return None if derived == public else "tls: private key does not match public key"

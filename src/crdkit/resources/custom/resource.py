@@ -66,7 +66,7 @@ class CustomResource(Resource):
     @override
     def served_versions(self, subresource: str) -> Sequence[str]:
         return [
-            version.name
+            version.api_version
             for version in self.crd.served_versions
             if not subresource or (version.has_status if subresource == "status" else version.scale is not None)
         ]

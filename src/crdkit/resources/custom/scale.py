@@ -83,7 +83,7 @@ class CustomScaleEndpoint(ScaleEndpoint):
 
 
 class _ScaleCodec(Codec):
-    """Decodes Scales. After an admission patch a Scale is unstructured, with sorted keys, until it is converted back."""
+    """Decodes Scales. An admission patch leaves one unstructured, with sorted keys, until it is converted back."""
 
     kind = "Scale"
     api_version = "autoscaling/v1"
