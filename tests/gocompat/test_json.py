@@ -1,4 +1,4 @@
-"""Decoding and encoding as Go does, held to a slow reader and to texts whose answers are known."""
+"""JSON decoding and encoding."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ VALUES = st.recursive(
 
 
 def same(left: Any, right: Any) -> bool:
-    """Equal, and integers are integers: 1 and 1.0 differ."""
+    """Compare values, distinguishing 1 from 1.0."""
     return repr(left) == repr(right)
 
 
 @given(VALUES, st.sampled_from([None, 1]), st.booleans())
-def test_every_way_of_reading_agrees_with_the_slow_one(value: Any, indent: int | None, ascii_only: bool) -> None:
+def test_decoders_agree_with_the_scanner(value: Any, indent: int | None, ascii_only: bool) -> None:
     text = stdlib.dumps(value, indent=indent, ensure_ascii=ascii_only)
     slow, duplicates = json_scanner.scan(text)
     assert duplicates == []
@@ -41,7 +41,7 @@ def test_every_way_of_reading_agrees_with_the_slow_one(value: Any, indent: int |
     st.binary(max_size=40)
     | st.text(st.sampled_from('{}[]",:0123456789.eE-+truefalsn\\u \n'), max_size=30).map(str.encode)
 )
-def test_any_bytes_are_read_alike_or_refused_with_the_same_words(data: bytes) -> None:
+def test_decoders_agree_on_arbitrary_bytes(data: bytes) -> None:
     def outcome(read: Any) -> str:
         try:
             return repr(read())
@@ -54,7 +54,7 @@ def test_any_bytes_are_read_alike_or_refused_with_the_same_words(data: bytes) ->
 
 
 @given(VALUES)
-def test_what_is_written_reads_back_as_the_same_numbers(value: Any) -> None:
+def test_numbers_round_trip(value: Any) -> None:
     again = json.decode(json.encode(json.decode(stdlib.dumps(value).encode())))
     assert stdlib.loads(stdlib.dumps(again)) == json.decode(json.encode(again))
 
@@ -89,10 +89,10 @@ def test_what_is_written_reads_back_as_the_same_numbers(value: Any) -> None:
         (b"[" * 1_025, "exceeded max depth"),
     ],
 )
-def test_broken_text_is_told_in_the_words_of_go(text: bytes, message: str) -> None:
-    with pytest.raises(json.JsonError) as told:
+def test_syntax_error_messages(text: bytes, message: str) -> None:
+    with pytest.raises(json.JsonError) as raised:
         json.decode(text)
-    assert str(told.value) == message
+    assert str(raised.value) == message
 
 
 @pytest.mark.parametrize(
@@ -109,11 +109,11 @@ def test_broken_text_is_told_in_the_words_of_go(text: bytes, message: str) -> No
         (b'"\\udc00\\ud83d\\ude00"', "\ufffd\U0001f600"),
     ],
 )
-def test_values_read_as_in_go(text: bytes, value: Any) -> None:
+def test_decoded_values(text: bytes, value: Any) -> None:
     assert same(json.decode(text), value)
 
 
-def test_duplicates_are_told_in_order_once_and_the_last_one_wins() -> None:
+def test_duplicates_are_reported_once_and_the_last_wins() -> None:
     value, duplicates = json.decode_strict(b'{"a":1,"l":[{"x":1,"x":2,"x":3}],"a":{"b":1}}')
     assert value == {"a": {"b": 1}, "l": [{"x": 3}]}
     assert duplicates == ['duplicate field "l[0].x"', 'duplicate field "a"']
@@ -128,16 +128,16 @@ def test_duplicates_are_told_in_order_once_and_the_last_one_wins() -> None:
         ("1.0, 1e5", b'"1.0, 1e5"'),
     ],
 )
-def test_numbers_are_written_as_go_writes_them(value: Any, text: bytes) -> None:
+def test_number_encoding(value: Any, text: bytes) -> None:
     assert json.encode(value) == text
 
 
-def test_as_many_levels_as_may_be_are_read_and_written() -> None:
+def test_maximum_depth_round_trips() -> None:
     text = b"[" * MAX_DEPTH + b"]" * MAX_DEPTH
     assert json.encode(json.decode(text)) == text
 
 
-def test_a_value_that_nests_deeper_is_not_written() -> None:
+def test_excessive_depth_is_not_encoded() -> None:
     deepest = json.decode(b"[" * MAX_DEPTH + b"]" * MAX_DEPTH)
     with pytest.raises(TooDeep, match="nests deeper than 1024 levels"):
         json.encode([deepest])
@@ -151,7 +151,7 @@ _SEPARATORS = st.sampled_from([(",", ":"), (", ", ": "), (" , ", " : "), (",\n\t
 
 
 def _escaped(text: str, escapes: set[str]) -> str:
-    """The text of a string, in which some characters are told by their numbers."""
+    """Encode a string, using Unicode escapes for the given characters."""
     return (
         '"'
         + "".join(
@@ -168,10 +168,10 @@ def _escaped(text: str, escapes: set[str]) -> str:
     st.sets(st.sampled_from([":", '"', "\\", "<", "a"])),
     st.sampled_from(["", "\n", " \n"]),
 )
-def test_fields_given_twice_are_told_in_whatever_form_they_are_written(
+def test_duplicates_are_found_despite_escapes_and_whitespace(
     objects: list[dict[str, Any]], separators: tuple[str, str], escapes: set[str], end: str
 ) -> None:
-    """Each object's fields follow those of the one before, in the same object."""
+    """The fields of all objects are concatenated into one."""
     comma, colon = separators
     fields = [
         _escaped(name, escapes) + colon + (_escaped(value, escapes) if isinstance(value, str) else stdlib.dumps(value))
@@ -180,8 +180,8 @@ def test_fields_given_twice_are_told_in_whatever_form_they_are_written(
     ]
     text = '{"l":[{' + comma.join(fields) + "}]}" + end
     value, duplicates = json.decode_strict(text.encode())
-    slow, told = json_scanner.scan(text)
-    assert duplicates == told
+    slow, expected = json_scanner.scan(text)
+    assert duplicates == expected
     assert same(value, slow)
 
 
@@ -189,7 +189,7 @@ def test_fields_given_twice_are_told_in_whatever_form_they_are_written(
     "digits", ["9223372036854775808", "18446744073709551615", "9" * 19, "1" + "0" * 19, "-" + "9" * 19, "9" * 30]
 )
 @pytest.mark.parametrize("shift", range(5))
-def test_long_numbers_are_found_wherever_they_stand(digits: str, shift: int) -> None:
+def test_large_integers_are_found_at_any_offset(digits: str, shift: int) -> None:
     text = f'{{"{"x" * shift}":[{digits},"2026-01-31T12:00:00Z"]}}'
     assert same(json.decode(text.encode()), json_scanner.scan(text)[0])
     assert same(json.decode_strict(text.encode()), json_scanner.scan(text))
@@ -204,7 +204,7 @@ def test_long_numbers_are_found_wherever_they_stand(digits: str, shift: int) -> 
         (b'{"-0":10}', b'{"-0":10}'),
     ],
 )
-def test_negative_zeros_lose_their_sign_when_they_are_read_again(text: bytes, read: bytes) -> None:
+def test_unsigned_zeros(text: bytes, read: bytes) -> None:
     assert json.unsigned_zeros(text) == read
 
 

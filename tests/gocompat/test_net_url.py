@@ -25,12 +25,12 @@ from crdkit.gocompat import net_url
         ("http://h/p#a b", "http://h/p#a%20b"),
     ],
 )
-def test_how_it_is_written(text: str, written: str) -> None:
+def test_formatting(text: str, written: str) -> None:
     assert str(net_url.parse(text)) == written
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("", "empty url"),
         ("relative", "invalid URI for request"),
@@ -48,14 +48,14 @@ def test_how_it_is_written(text: str, written: str) -> None:
         ("http://a[b@h/", "net/url: invalid userinfo"),
     ],
 )
-def test_what_is_no_absolute_url(text: str, why: str) -> None:
-    with pytest.raises(net_url.UrlError) as refused:
+def test_invalid_request_uris(text: str, reason: str) -> None:
+    with pytest.raises(net_url.UrlError) as raised:
         net_url.parse_request_uri(text)
     quoted = text.replace("\x01", "\\x01")
-    assert str(refused.value) == f'parse "{quoted}": {why}'
+    assert str(raised.value) == f'parse "{quoted}": {reason}'
 
 
-def test_a_fragment_is_only_part_of_what_is_no_request() -> None:
+def test_request_uri_has_no_fragment() -> None:
     assert net_url.parse("http://h/a#b").fragment == "b"
     assert net_url.parse_request_uri("http://h/a#b").path == "/a#b"
 
@@ -66,15 +66,15 @@ def test_a_host_had_colons_before_go_1_26() -> None:
     assert net_url.parse("postgres://h:80,i:90/").port == "90"
 
 
-def test_the_parts_of_a_host() -> None:
+def test_hostname_and_port() -> None:
     url = net_url.parse("http://[::1]:8080/")
     assert (url.host, url.hostname, url.port) == ("[::1]:8080", "::1", "8080")
 
 
-def test_the_values_of_a_query() -> None:
+def test_query_values() -> None:
     url = net_url.parse("/?a=1&b=x+y%21&a=2&c&;d=1&%zz=1&&e=%ff")
     assert url.query_values() == {"a": ["1", "2"], "b": ["x y!"], "c": [""], "e": ["\ufffd"]}
 
 
-def test_a_query_of_too_many_parameters_has_none() -> None:
+def test_query_with_too_many_parameters_is_ignored() -> None:
     assert net_url.parse("/?" + "a&" * 10_000).query_values() == {}

@@ -22,7 +22,7 @@ def test_addresses(text: str, address: ParsedAddress) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("bad", "unable to parse IP"),
         ("%eth0", "missing IPv6 address"),
@@ -48,14 +48,14 @@ def test_addresses(text: str, address: ParsedAddress) -> None:
         ),
     ],
 )
-def test_what_is_no_address(text: str, why: str) -> None:
-    with pytest.raises(AddressError) as refused:
+def test_invalid_addresses(text: str, reason: str) -> None:
+    with pytest.raises(AddressError) as raised:
         parse_address(text)
-    assert str(refused.value) == f'ParseAddr("{text}"): {why}'
+    assert str(raised.value) == f'ParseAddr("{text}"): {reason}'
 
 
 @pytest.mark.parametrize(
-    ("text", "why"),
+    ("text", "reason"),
     [
         ("1.2.3.4", "no '/'"),
         ("x/8", 'ParseAddr("x"): unable to parse IP'),
@@ -66,7 +66,7 @@ def test_what_is_no_address(text: str, why: str) -> None:
         ("1.2.3.4/33", "prefix length out of range"),
     ],
 )
-def test_what_is_no_network(text: str, why: str) -> None:
-    with pytest.raises(AddressError) as refused:
+def test_invalid_prefixes(text: str, reason: str) -> None:
+    with pytest.raises(AddressError) as raised:
         parse_prefix(text)
-    assert str(refused.value) == f'netip.ParsePrefix("{text}"): {why}'
+    assert str(raised.value) == f'netip.ParsePrefix("{text}"): {reason}'

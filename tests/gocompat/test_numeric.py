@@ -1,10 +1,10 @@
-"""Numbers of any length are read in time, and those beyond 64 bits stay so."""
+"""Parsing of very long numbers."""
 
 from __future__ import annotations
 
 import pytest
 
-from crdkit.gocompat import json, numeric, yaml, yaml_writer
+from crdkit.gocompat import json, numeric, yaml, yaml_scalars, yaml_writer
 from crdkit.meta import label_selectors
 from crdkit.meta.version import V1_36
 from crdkit.patch import json_patch
@@ -17,13 +17,13 @@ ZEROS = "0" * 5000
     "text", ["0", "-0", "+7", "007", "-9223372036854775808", "18446744073709551615", "9" * 40, f"-{'1' * 39}"]
 )
 @pytest.mark.parametrize("zeros", ["", "0" * 60])
-def test_numbers_are_read(text: str, zeros: str) -> None:
+def test_parse_decimal(text: str, zeros: str) -> None:
     sign = text[0] if text[0] in "+-" else ""
     assert numeric.parse_decimal(sign + zeros + text.removeprefix(sign)) == int(text)
 
 
 @pytest.mark.parametrize("digits", ["1" + "0" * 40, LONG])
-def test_longer_ones_are_beyond_64_bits(digits: str) -> None:
+def test_huge_numbers_stay_out_of_range(digits: str) -> None:
     assert numeric.parse_decimal(digits) >= 2**64
     assert numeric.parse_decimal(f"+{digits}") >= 2**64
     assert numeric.parse_decimal(f"-{digits}") < -(2**64)
@@ -42,8 +42,8 @@ def test_longer_ones_are_beyond_64_bits(digits: str) -> None:
         (f"0{'7' * 30}", float("7" * 30)),
     ],
 )
-def test_numbers_beyond_64_bits_are_floats_or_texts_in_yaml(text: str, value: object) -> None:
-    assert yaml.resolve(text) == value
+def test_huge_yaml_numbers_become_floats_or_strings(text: str, value: object) -> None:
+    assert yaml_scalars.resolve(text) == value
 
 
 def test_long_numbers_in_keys_are_written() -> None:
@@ -59,7 +59,7 @@ def test_long_numbers_select_nothing() -> None:
 
 
 @pytest.mark.parametrize(
-    ("token", "why"),
+    ("token", "reason"),
     [
         (LONG, "value out of range"),
         (f"-{LONG}", "value out of range"),
@@ -67,14 +67,14 @@ def test_long_numbers_select_nothing() -> None:
         ("\u0663", "invalid syntax"),
     ],
 )
-def test_an_index_is_a_number_as_go_reads_it(token: str, why: str) -> None:
+def test_invalid_json_patch_index(token: str, reason: str) -> None:
     with pytest.raises(json_patch.PatchFailed) as failed:
         json_patch.apply_patch({"l": [1]}, [{"op": "add", "path": f"/l/{token}", "value": 1}])
-    assert why in str(failed.value)
+    assert reason in str(failed.value)
 
 
-def test_a_text_with_a_number_too_large_is_json() -> None:
-    with pytest.raises(json.NumberError) as told:
+def test_overflow_error_carries_the_document() -> None:
+    with pytest.raises(json.NumberError) as raised:
         json.decode(b'{"a":[-1e400,1,9e999]}')
-    assert told.value.value == {"a": [float("-inf"), 1, float("inf")]}
-    assert "number -1e400 into" in str(told.value)
+    assert raised.value.value == {"a": [float("-inf"), 1, float("inf")]}
+    assert "number -1e400 into" in str(raised.value)

@@ -6,7 +6,7 @@ from crdkit.gocompat.regexp import compile_error
 
 
 @pytest.mark.parametrize(
-    ("pattern", "fault"),
+    ("pattern", "problem"),
     [
         ("(", "missing closing ): `(`"),
         ("ab)", "unexpected ): `ab)`"),
@@ -28,14 +28,14 @@ from crdkit.gocompat.regexp import compile_error
         ("(" * 1200 + ")" * 1200, f"expression nests too deeply: `{'(' * 1200 + ')' * 1200}`"),
     ],
 )
-def test_what_go_refuses(pattern: str, fault: str) -> None:
-    assert compile_error(pattern) == f"error parsing regexp: {fault}"
+def test_invalid_patterns(pattern: str, problem: str) -> None:
+    assert compile_error(pattern) == f"error parsing regexp: {problem}"
 
 
 @pytest.mark.parametrize(
     "pattern", ["", "^a$", "(?P<n>a)(?P<n>b)", r"\Q\C\E", r"^\p{L}{1,1000}$", "(?i:a)", r"[\d-]", "[(]" * 1200]
 )
-def test_what_go_takes(pattern: str) -> None:
+def test_valid_patterns(pattern: str) -> None:
     assert compile_error(pattern) == ""
 
 

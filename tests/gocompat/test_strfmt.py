@@ -9,13 +9,13 @@ def test_base64_is_padded() -> None:
     assert not is_base64("")
 
 
-def test_uuids_may_go_without_dashes() -> None:
+def test_uuid_dashes_are_optional() -> None:
     assert is_uuid("123E4567-e89b-12d3-a456-426614174000")
     assert is_uuid("123e4567e89b12d3a456426614174000")
     assert not is_uuid("123e4567")
 
 
-def test_days_are_those_of_the_calendar() -> None:
+def test_leap_days() -> None:
     assert is_date("2024-02-29")
     assert not is_date("2023-02-29")
 

@@ -1,4 +1,4 @@
-"""YAML as Kubernetes' library reads it."""
+"""YAML decoding."""
 
 from __future__ import annotations
 
@@ -66,33 +66,34 @@ def test_scalars(text: str, value: Any) -> None:
     assert repr(yaml.decode(text.encode())[0]["a"]) == repr(value)
 
 
-def test_keys_are_text() -> None:
+def test_keys_become_strings() -> None:
     assert yaml.decode(b"on: 1\n2: 2\n1.5: 4\n")[0] == {"true": 1, "2": 2, "1.5": 4}
 
 
 @pytest.mark.parametrize(
-    ("value", "shown"), [("d", '"d"'), ("3", "3"), ("", "<nil>"), ("{a: 1}", 'map[interface {}]interface {}{"a":1}')]
+    ("value", "formatted"),
+    [("d", '"d"'), ("3", "3"), ("", "<nil>"), ("{a: 1}", 'map[interface {}]interface {}{"a":1}')],
 )
-def test_null_is_no_key(value: str, shown: str) -> None:
-    with pytest.raises(yaml.YamlError) as refused:
+def test_null_key_is_rejected(value: str, formatted: str) -> None:
+    with pytest.raises(yaml.YamlError) as raised:
         yaml.decode(f"a:\n  ~: {value}\n".encode())
-    assert str(refused.value) == f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {shown}"
+    assert str(raised.value) == f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {formatted}"
 
 
-def test_what_is_merged_in_gives_way() -> None:
+def test_later_key_overrides_a_merged_one() -> None:
     value, duplicates = yaml.decode(b"x: &a {k: 1, z: 2}\nb:\n  <<: *a\n  k: 3\n")
     assert value["b"] == {"k": 3, "z": 2}
     assert duplicates == ['line 4: key "k" already set in map']
 
 
-def test_a_key_that_is_there_twice_is_told_as_what_it_stands_for() -> None:
+def test_duplicate_key_is_reported_by_its_resolved_value() -> None:
     assert yaml.decode(b"n: 1\nno: 2\n5: 3\n5: 4\n")[1] == [
         "line 2: key false already set in map",
         "line 4: key 5 already set in map",
     ]
 
 
-def test_the_first_document_counts() -> None:
+def test_only_the_first_document_is_decoded() -> None:
     assert yaml.decode(b"---\na: 1\n---\na: 2\n") == ({"a": 1}, [])
 
 
@@ -111,22 +112,22 @@ def test_the_first_document_counts() -> None:
         ("a: &a [*a]", "yaml: anchor 'a' value contains itself"),
     ],
 )
-def test_broken_text_is_told(text: str, message: str) -> None:
-    with pytest.raises(yaml.YamlError) as told:
+def test_error_messages(text: str, message: str) -> None:
+    with pytest.raises(yaml.YamlError) as raised:
         yaml.decode(text.encode())
-    assert str(told.value) == message
+    assert str(raised.value) == message
 
 
-def test_aliases_do_not_multiply_without_bound() -> None:
+def test_nested_aliases_are_limited() -> None:
     lines = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
     lines += [f"a{level}: &a{level} [{', '.join([f'*a{level - 1}'] * 10)}]" for level in range(1, 9)]
-    with pytest.raises(yaml.YamlError) as told:
+    with pytest.raises(yaml.YamlError) as raised:
         yaml.decode("\n".join(lines).encode())
-    assert str(told.value) == "yaml: document contains excessive aliasing"
+    assert str(raised.value) == "yaml: document contains excessive aliasing"
 
 
 @pytest.mark.parametrize("anchor", ["", "x: &a 1\n"])
-def test_a_text_nested_deeper_than_can_be_read_is_told(anchor: str) -> None:
+def test_depth_is_limited(anchor: str) -> None:
     with pytest.raises(yaml.YamlError, match="yaml: exceeded max depth"):
         yaml.decode(f"{anchor}y: {'[' * 1200}{']' * 1200}".encode())
 
@@ -140,7 +141,7 @@ WRITERS: list[Callable[[Any], str]] = [
 
 
 @given(st.dictionaries(st.text(), JSON_VALUES), st.sampled_from(WRITERS), st.sampled_from(["", "\n"]))
-def test_json_reads_as_the_yaml_that_it_is(value: Any, write: Callable[[Any], str], end: str) -> None:
+def test_json_decodes_the_same_with_either_parser(value: Any, write: Callable[[Any], str], end: str) -> None:
     data = (write(value) + end).encode(errors="surrogatepass")
     assert outcome(yaml.decode, data) == outcome(yaml.read, data)
 
@@ -167,7 +168,7 @@ def test_json_reads_as_the_yaml_that_it_is(value: Any, write: Callable[[Any], st
         '{"a":[]}'.replace("[]", "[" * 1000 + "]" * 1000),
     ],
 )
-def test_what_json_and_yaml_may_read_otherwise_is_read_as_yaml(text: str) -> None:
+def test_json_edge_cases_follow_yaml_rules(text: str) -> None:
     assert outcome(yaml.decode, text.encode()) == outcome(yaml.read, text.encode())
 
 

@@ -1,4 +1,4 @@
-"""YAML as Kubernetes writes it."""
+"""YAML encoding."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ VALUES = st.recursive(
 
 
 @given(VALUES)
-def test_what_is_written_is_read_again(value: object) -> None:
+def test_round_trip(value: object) -> None:
     assert yaml.decode(yaml_writer.encode(value))[0] == value
 
 
@@ -37,11 +37,11 @@ def test_what_is_written_is_read_again(value: object) -> None:
         ("plain", "plain\n"),
     ],
 )
-def test_text_is_quoted_only_where_it_would_be_read_otherwise(value: object, text: str) -> None:
+def test_strings_are_quoted_only_if_ambiguous(value: object, text: str) -> None:
     assert yaml_writer.encode(value).decode() == text
 
 
-def test_long_text_is_folded() -> None:
+def test_long_string_is_folded() -> None:
     message = 'Invalid value: "string": spec.lines in body must be of type integer: "string"'
     assert yaml_writer.encode({"details": {"causes": [{"message": message}]}}).decode() == (
         'details:\n  causes:\n  - message: \'Invalid value: "string": spec.lines in body must be of type integer:\n      "string"\'\n'

@@ -1,4 +1,4 @@
-"""What comparing and merging mean, in the plainest words: values spread out into a table of paths, or into dictionaries of dictionaries."""
+"""Naive implementations of compare and merge, as an oracle for property tests."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ Schema = dict[str, Any]
 Path = tuple[str, ...]
 
 PARTS = "parts"
-"""Stands for a value that is not one but has parts with owners of their own."""
+"""The placeholder for a granular value, whose children are owned separately."""
 
 
-def is_free(schema: Schema) -> bool:
+def is_untyped(schema: Schema) -> bool:
     return bool(schema.get("x-kubernetes-preserve-unknown-fields") or schema.get("x-kubernetes-int-or-string"))
 
 
 def parts(schema: Schema, value: Any) -> dict[str, tuple[Schema, Any]] | None:
-    """The parts of a value by their names, each with its schema; None for a value that is one."""
+    """Return the schema and value of each child by path element, or None for an atomic value."""
     if isinstance(value, dict) and schema.get("x-kubernetes-map-type") != "atomic":
         fields = schema.get("properties", {})
         others = schema.get("additionalProperties") or {"x-kubernetes-preserve-unknown-fields": True}
         return {f"f:{name}": (fields.get(name, others), child) for name, child in value.items()}
-    if isinstance(value, list) and not is_free(schema):
+    if isinstance(value, list) and not is_untyped(schema):
         kind = schema.get("x-kubernetes-list-type")
         if kind == "set":
             return {f"v:{json.dumps(item)}": (schema["items"], item) for item in value}
@@ -37,14 +37,14 @@ def name_of(schema: Schema, item: Any) -> str:
     return f"k:{json.dumps(keys, separators=(',', ':'))}"
 
 
-def table(schema: Schema, value: Any, at: Path = ()) -> dict[Path, Any]:
-    """Every path of a value with what is there, as JSON (so that 1 is not true)."""
-    below = parts(schema, value)
+def table(schema: Schema, value: Any, path: Path = ()) -> dict[Path, Any]:
+    """Map every path in a value to its JSON encoding, which distinguishes 1 from true."""
+    children = parts(schema, value)
     text = json.dumps(value, sort_keys=True)
-    found = {at: PARTS if below else f"{text} as one" if isinstance(value, list) and is_free(schema) else text}
-    for name, (child_schema, child) in (below or {}).items():
-        found |= table(child_schema, child, (*at, name))
-    return found
+    result = {path: PARTS if children else f"{text} as one" if isinstance(value, list) and is_untyped(schema) else text}
+    for name, (child_schema, child) in (children or {}).items():
+        result |= table(child_schema, child, (*path, name))
+    return result
 
 
 class Changes(NamedTuple):
@@ -54,13 +54,13 @@ class Changes(NamedTuple):
 
 
 def compare(schema: Schema, old: Any, new: Any) -> Changes:
-    """What changed: a value with parts changes only through them, unless it becomes one that could never have any."""
+    """Return the changed paths. A granular value is itself modified only if it becomes atomic."""
     before, after = table(schema, old), table(schema, new)
-    modified = {path for path in before.keys() & after.keys() if _is_other(before[path], after[path])}
+    modified = {path for path in before.keys() & after.keys() if _differs(before[path], after[path])}
     return Changes(before.keys() - after.keys(), modified, after.keys() - before.keys())
 
 
-def _is_other(old: Any, new: Any) -> bool:
+def _differs(old: Any, new: Any) -> bool:
     empty = ("null", "{}", "[]")
     if PARTS in (old, new):
         return (new if old == PARTS else old) not in (*empty, PARTS)
@@ -68,19 +68,23 @@ def _is_other(old: Any, new: Any) -> bool:
 
 
 def merge(schema: Schema, live: Any, applied: Any) -> Any:
-    """Both together, as dictionaries of their parts: lists have lost their order."""
+    """Merge two values into nested dictionaries, ignoring the order of lists."""
     ours, theirs = parts(schema, live), parts(schema, applied)
     if theirs is None:
         return applied
     if not theirs and not ours:
         return applied
-    found = {name: plain(child_schema, child) for name, (child_schema, child) in (ours or {}).items()}
+    result = {name: as_tree(child_schema, child) for name, (child_schema, child) in (ours or {}).items()}
     for name, (child_schema, child) in theirs.items():
-        found[name] = merge(child_schema, ours[name][1], child) if ours and name in ours else plain(child_schema, child)
-    return found
+        result[name] = (
+            merge(child_schema, ours[name][1], child) if ours and name in ours else as_tree(child_schema, child)
+        )
+    return result
 
 
-def plain(schema: Schema, value: Any) -> Any:
-    """A value as a dictionary of its parts."""
-    below = parts(schema, value)
-    return {name: plain(child_schema, child) for name, (child_schema, child) in below.items()} if below else value
+def as_tree(schema: Schema, value: Any) -> Any:
+    """Convert a value to nested dictionaries keyed by path element."""
+    children = parts(schema, value)
+    return (
+        {name: as_tree(child_schema, child) for name, (child_schema, child) in children.items()} if children else value
+    )

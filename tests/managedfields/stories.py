@@ -1,4 +1,4 @@
-"""A story: who did what to one object, one after the other. Its tests tell what became of the object and of its owners."""
+"""Helpers that run a sequence of writes on one custom resource and inspect its managedFields."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ Json = Any
 
 
 class Conflict(NamedTuple):
-    """An expected conflict: with whom, and where below ``.spec``."""
+    """An expected conflict: the other manager and the path below ``.spec``."""
 
-    owner: str
+    manager: str
     path: str
 
 
-def definition(
+def make_crd(
     schemas: dict[str, Json],
     kube: KubeVersion = DEFAULT,
     *,
@@ -33,7 +33,7 @@ def definition(
     scale: str = "",
     unserved: Collection[str] = (),
 ) -> CRD:
-    """A definition of Things whose versions have these schemas of ``spec``."""
+    """Return a CRD for the kind Thing, given the ``spec`` schema of each version."""
     subresources: Json = {"status": {}} if status else {}
     if scale:
         subresources["scale"] = {"specReplicasPath": scale, "statusReplicasPath": ".status.replicas"}
@@ -62,8 +62,8 @@ def run(work: Coroutine[Any, Any, Json]) -> Json:
     return asyncio.run(work)
 
 
-class Story:
-    """One object, which does not exist before somebody makes it. Each step is a second later than the one before."""
+class Scenario:
+    """One object, created by the first write. Each write advances the clock by a second."""
 
     def __init__(
         self,
@@ -83,15 +83,13 @@ class Story:
         self.change_schema(schema, versions=versions)
 
     def change_schema(self, schema: Json = None, *, versions: dict[str, Json] | None = None) -> None:
-        """From now on the definition has another schema, or other versions."""
-        self.definition = definition(
-            versions or {"v1": schema}, self.kube, status=self._status, unserved=self._unserved
-        )
+        """Replace the CRD's schema or versions."""
+        self.crd = make_crd(versions or {"v1": schema}, self.kube, status=self._status, unserved=self._unserved)
 
     def version(self, name: str) -> CRDVersion:
-        found = self.definition.version(name)
-        assert found is not None
-        return found
+        result = self.crd.version(name)
+        assert result is not None
+        return result
 
     def manager(self, version: str, subresource: str = "") -> FieldManager:
         return kinds.custom(self.version(version), self.convert, subresource=subresource)
@@ -108,7 +106,7 @@ class Story:
 
     def apply(
         self,
-        who: str,
+        field_manager: str,
         spec: Json = None,
         *,
         force: bool = False,
@@ -117,44 +115,44 @@ class Story:
         conflicts: Sequence[Conflict] = (),
         more: Json = None,
     ) -> None:
-        """Apply a configuration with this spec (and what ``more`` has beside it)."""
+        """Apply a configuration with this spec and the top-level fields in ``more``."""
         self._second += 1
-        live = self._seen(version)
+        live = self._live(version)
         manager, config = self.manager(version, subresource), self._body(spec, version, more)
 
-        applying = manager.apply(live, config, who, force=force, now=self.now)
+        applying = manager.apply(live, config, field_manager, force=force, now=self.now)
         if not conflicts:
             self._store(run(applying), live)
             return
         with pytest.raises(StatusError) as raised:
             run(applying)
         assert [(cause["message"], cause["field"]) for cause in raised.value.status["details"]["causes"]] == [
-            (f"conflict with {conflict.owner}", f".spec{conflict.path}") for conflict in conflicts
+            (f"conflict with {conflict.manager}", f".spec{conflict.path}") for conflict in conflicts
         ]
 
     def update(
-        self, who: str, spec: Json = None, *, version: str = "v1", subresource: str = "", more: Json = None
+        self, field_manager: str, spec: Json = None, *, version: str = "v1", subresource: str = "", more: Json = None
     ) -> None:
-        """Replace the object, or make it."""
+        """Replace or create the object."""
         self._second += 1
-        live = self._seen(version)
+        live = self._live(version)
         body = self._body(spec, version, more)
         if live is None:
-            self.manager(version, subresource).create(body, who, self.now)
+            self.manager(version, subresource).create(body, field_manager, self.now)
         else:
             body["metadata"] = {**live["metadata"], "managedFields": None, **body["metadata"]}
-            run(self.manager(version, subresource).update(live, body, who, self.now))
+            run(self.manager(version, subresource).update(live, body, field_manager, self.now))
         self._store(body, live)
 
-    def edit(self, managed_fields: Json, *, who: str = "editor", subresource: str = "") -> None:
-        """Send the object as it is, but for its managedFields."""
+    def edit(self, managed_fields: Json, *, field_manager: str = "editor", subresource: str = "") -> None:
+        """Update only the object's managedFields."""
         self._second += 1
-        live = self._seen("v1")
+        live = self._live("v1")
         new = {**live, "metadata": {**live["metadata"], "managedFields": managed_fields}}
-        run(self.manager("v1", subresource).update(live, new, who, self.now))
+        run(self.manager("v1", subresource).update(live, new, field_manager, self.now))
         self._store(new, live)
 
-    def _seen(self, version: str) -> Json:
+    def _live(self, version: str) -> Json:
         return None if self.object is None else {**self.object, "apiVersion": f"g/{version}"}
 
     def _store(self, new: Json, live: Json) -> None:
@@ -169,40 +167,40 @@ class Story:
 
     @property
     def entries(self) -> list[Json]:
-        found: list[Json] = self.object["metadata"].get("managedFields") or []
-        return found
+        result: list[Json] = self.object["metadata"].get("managedFields") or []
+        return result
 
     @property
-    def owners(self) -> dict[str, set[str]]:
-        """What each owner owns in the spec, which itself is ``.``; owners of the same name count as one."""
-        found: dict[str, set[str]] = {}
+    def ownership(self) -> dict[str, set[str]]:
+        """The paths below ``.spec`` (itself ``.``) that each manager name owns."""
+        result: dict[str, set[str]] = {}
         for entry in self.entries:
             paths = [sets.format_path(path) for path in sets.paths(entry["fieldsV1"])]
-            found.setdefault(entry["manager"], set()).update(path.removeprefix(".spec") or "." for path in paths)
-        return found
+            result.setdefault(entry["manager"], set()).update(path.removeprefix(".spec") or "." for path in paths)
+        return result
 
     @property
     def times(self) -> dict[str, str | None]:
-        """When each owner last took something: the seconds."""
+        """The seconds of each manager's timestamp."""
         return {entry["manager"]: entry["time"][17:19] if "time" in entry else None for entry in self.entries}
 
 
-def refused(work: Callable[[], None]) -> tuple[int, str]:
-    """The code and message that a step is refused with."""
+def rejection(work: Callable[[], None]) -> tuple[int, str]:
+    """Return the status code and message with which a write is rejected."""
     with pytest.raises(StatusError) as error:
         work()
     return error.value.code, str(error.value)
 
 
 def managers_of(*entries_: Json) -> list[Json]:
-    """Entries as they are stored."""
+    """Return entries in their stored form."""
     return entries.encode(entries.decode(entries_))
 
 
 def entry(
     manager: str, fields: Json, *, operation: str = "Apply", version: str = "v1", time: str = "", **more: Json
 ) -> Json:
-    """An entry as a client writes it."""
+    """Return a managedFields entry as a client sends it."""
     written = {
         "manager": manager,
         "operation": operation,
@@ -219,16 +217,16 @@ def obj(**properties: Json) -> Json:
 
 
 INTEGER = {"type": "integer"}
-TEXT = {"type": "string"}
-SIZES = obj(size=INTEGER, color=TEXT, nested=obj(a=TEXT, b=TEXT))
-BAG = obj(bag={"type": "object", "additionalProperties": TEXT}, size=INTEGER)
-TAGS = obj(tags={"type": "array", "x-kubernetes-list-type": "set", "items": TEXT})
+STRING = {"type": "string"}
+SIZES = obj(size=INTEGER, color=STRING, nested=obj(a=STRING, b=STRING))
+BAG = obj(bag={"type": "object", "additionalProperties": STRING}, size=INTEGER)
+TAGS = obj(tags={"type": "array", "x-kubernetes-list-type": "set", "items": STRING})
 PORTS = obj(
     ports={
         "type": "array",
         "x-kubernetes-list-type": "map",
         "x-kubernetes-list-map-keys": ["name"],
-        "items": obj(name=TEXT, port=INTEGER, note=TEXT),
+        "items": obj(name=STRING, port=INTEGER, note=STRING),
     }
 )
 LISTENERS = obj(
@@ -236,7 +234,7 @@ LISTENERS = obj(
         "type": "array",
         "x-kubernetes-list-type": "map",
         "x-kubernetes-list-map-keys": ["port", "proto"],
-        "items": obj(port=INTEGER, proto={"type": "string", "default": "TCP"}, note=TEXT),
+        "items": obj(port=INTEGER, proto={"type": "string", "default": "TCP"}, note=STRING),
     }
 )
-FREE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+PRESERVE_UNKNOWN = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}

@@ -1,4 +1,4 @@
-"""Comparing, merging and the rules of ownership, on random objects."""
+"""Property tests for compare, merge and the ownership rules."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.meta.version import V1_36
 from crdkit.schema.structural import build
 from tests.managedfields import reference
-from tests.managedfields.stories import Story
+from tests.managedfields.stories import Scenario
 from tests.managedfields.strategies import EVERYTHING, SPECS
 
 TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)
@@ -27,24 +27,24 @@ def fields_in(managed: Any) -> Any:
 
 
 @given(SPECS, SPECS)
-def test_comparing_tells_what_the_tables_of_paths_tell(old: Any, new: Any) -> None:
-    found = compare(TYPE, old, new)
+def test_compare_matches_the_reference(old: Any, new: Any) -> None:
+    result = compare(TYPE, old, new)
     expected = reference.compare(EVERYTHING, old, new)
-    told = reference.Changes(*(set(sets.paths(part)) for part in found))
-    assert told == reference.Changes(*(part - {()} for part in expected))
+    actual = reference.Changes(*(set(sets.paths(part)) for part in result))
+    assert actual == reference.Changes(*(part - {()} for part in expected))
 
 
 @given(SPECS, SPECS)
-def test_merging_is_joining_all_parts(live: Any, applied: Any) -> None:
+def test_merge_matches_the_reference(live: Any, applied: Any) -> None:
     before = copy.deepcopy([live, applied])
     merged = merge(TYPE, live, applied)
-    assert reference.plain(EVERYTHING, merged) == reference.merge(EVERYTHING, live, applied)
+    assert reference.as_tree(EVERYTHING, merged) == reference.merge(EVERYTHING, live, applied)
     assert [live, applied] == before
 
 
 @given(SPECS, SPECS)
 def test_merging_keeps_both_orders(live: Any, applied: Any) -> None:
-    """Applied items come as they are applied; those that only the live list has as they were there."""
+    """Applied items keep the applied order, and the others keep the live order."""
     merged = merge(TYPE, live, applied).get("tags") or []
     ours, theirs = live.get("tags") or [], applied.get("tags") or []
     assert [tag for tag in merged if tag in theirs] == theirs
@@ -52,75 +52,74 @@ def test_merging_keeps_both_orders(live: Any, applied: Any) -> None:
 
 
 @given(SPECS)
-def test_a_configuration_owns_paths_that_it_has(applied: Any) -> None:
+def test_field_set_has_only_paths_of_the_value(applied: Any) -> None:
     assert set(sets.paths(to_field_set(TYPE, applied))) <= reference.table(EVERYTHING, applied).keys()
 
 
 @given(SPECS, SPECS)
-def test_applying_twice_changes_nothing(others: Any, spec: Any) -> None:
-    story = Story(EVERYTHING)
-    story.update("upd", others)
-    story.apply("ann", spec, force=True)
-    before = copy.deepcopy(story.object)
-    story.apply("ann", spec)
-    assert story.object == before
+def test_apply_is_idempotent(others: Any, spec: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.update("upd", others)
+    scenario.apply("ann", spec, force=True)
+    before = copy.deepcopy(scenario.object)
+    scenario.apply("ann", spec)
+    assert scenario.object == before
 
 
 @given(SPECS, SPECS)
-def test_what_is_applied_is_in_the_object_and_owned(others: Any, spec: Any) -> None:
-    story = Story(EVERYTHING)
-    story.update("upd", others)
-    story.apply("ann", spec, force=True)
-    assert merge(TYPE, story.spec or {}, spec) == (story.spec or {})
-    owned = fields_in(story.entries).get("ann", {}).get("f:spec", {})
+def test_applied_fields_are_set_and_owned(others: Any, spec: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.update("upd", others)
+    scenario.apply("ann", spec, force=True)
+    assert merge(TYPE, scenario.spec or {}, spec) == (scenario.spec or {})
+    owned = fields_in(scenario.entries).get("ann", {}).get("f:spec", {})
     assert sets.difference(to_field_set(TYPE, spec), owned) == {}
 
 
 @given(SPECS, SPECS)
-def test_an_update_that_changes_nothing_takes_nothing(mine: Any, yours: Any) -> None:
-    story = Story(EVERYTHING)
-    story.apply("ann", mine)
-    story.apply("bob", yours, force=True)
-    before = story.entries
-    story.update("upd", copy.deepcopy(story.spec))
-    assert story.entries == before
+def test_noop_update_keeps_ownership(mine: Any, yours: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.apply("ann", mine)
+    scenario.apply("bob", yours, force=True)
+    before = scenario.entries
+    scenario.update("upd", copy.deepcopy(scenario.spec))
+    assert scenario.entries == before
 
 
 @given(SPECS, SPECS)
-def test_an_apply_of_values_that_are_there_takes_nothing(mine: Any, yours: Any) -> None:
-    story = Story(EVERYTHING)
-    story.apply("ann", mine)
-    story.update("upd", yours)
-    before = fields_in(story.entries)
-    story.apply("bob", copy.deepcopy(story.spec))
-    after = fields_in(story.entries)
+def test_applying_current_values_keeps_other_managers(mine: Any, yours: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.apply("ann", mine)
+    scenario.update("upd", yours)
+    before = fields_in(scenario.entries)
+    scenario.apply("bob", copy.deepcopy(scenario.spec))
+    after = fields_in(scenario.entries)
     assert {name: after[name] for name in before} == before
 
 
 @given(SPECS)
-def test_who_gives_up_all_leaves_nothing(spec: Any) -> None:
-    story = Story(EVERYTHING)
-    story.apply("ann", {**spec, "size": 1})
-    story.apply("ann")
-    assert story.entries == []
-    assert {name: value for name, value in (story.spec or {}).items() if value != []} == {}
+def test_empty_apply_removes_the_appliers_fields(spec: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.apply("ann", {**spec, "size": 1})
+    scenario.apply("ann")
+    assert scenario.entries == []
+    assert {name: value for name, value in (scenario.spec or {}).items() if value != []} == {}
 
 
 @given(SPECS, SPECS)
-def test_who_gives_up_all_takes_nothing_from_others(mine: Any, yours: Any) -> None:
-    story = Story(EVERYTHING)
-    story.apply("bob", yours)
-    before = copy.deepcopy(story.spec)
-    story.apply("ann", {name: value for name, value in mine.items() if name not in yours})
-    story.apply("ann")
-    kept = {name: value for name, value in (story.spec or {}).items() if value != []}
+def test_empty_apply_keeps_other_managers_fields(mine: Any, yours: Any) -> None:
+    scenario = Scenario(EVERYTHING)
+    scenario.apply("bob", yours)
+    before = copy.deepcopy(scenario.spec)
+    scenario.apply("ann", {name: value for name, value in mine.items() if name not in yours})
+    scenario.apply("ann")
+    kept = {name: value for name, value in (scenario.spec or {}).items() if value != []}
     assert kept == {name: value for name, value in before.items() if value != []}
 
 
 @given(SPECS, SPECS)
-def test_a_remembered_shape_gives_what_comparing_with_nothing_gives(first: Any, second: Any) -> None:
-    """One manager sees many objects; what it remembers of one must not show in another's owners."""
-    manager = Story(EVERYTHING).manager("v1")
+def test_create_equals_an_update_of_an_empty_object(first: Any, second: Any) -> None:
+    manager = Scenario(EVERYTHING).manager("v1")
 
     def created(spec: Any) -> Any:
         thing: Any = {"apiVersion": "g/v1", "kind": "Thing", "metadata": {"name": "a"}, "spec": spec}
@@ -134,7 +133,7 @@ def test_a_remembered_shape_gives_what_comparing_with_nothing_gives(first: Any, 
 
 @given(SPECS, SPECS, st.sampled_from([{}, {"size": "text"}, {"nested": {"deep": 1}}, {"unknown": 1}]))
 def test_update_drops_managed_fields_only_on_a_schema_mismatch(mine: Any, yours: Any, mismatch: Any) -> None:
-    story = Story(EVERYTHING)
-    story.update("ann", mine)
-    story.update("bob", {**yours, **mismatch})
-    assert bool(story.entries) is not bool(mismatch)
+    scenario = Scenario(EVERYTHING)
+    scenario.update("ann", mine)
+    scenario.update("bob", {**yours, **mismatch})
+    assert bool(scenario.entries) is not bool(mismatch)

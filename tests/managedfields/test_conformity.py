@@ -1,4 +1,4 @@
-"""What is told of values that are not of their type."""
+"""Validation against a merge schema."""
 
 from __future__ import annotations
 
@@ -10,50 +10,50 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.structural import build
-from tests.managedfields.stories import FREE, INTEGER, LISTENERS, PORTS, TAGS, TEXT, obj
+from tests.managedfields.stories import INTEGER, LISTENERS, PORTS, PRESERVE_UNKNOWN, STRING, TAGS, obj
 
 ANY = {"x-kubernetes-int-or-string": True}
-PLAIN = obj(l={"type": "array", "items": obj(a=TEXT)})
+ATOMIC_LIST = obj(l={"type": "array", "items": obj(a=STRING)})
 
 
-def told(schema: Any, value: Any, kube: KubeVersion = V1_36, *, duplicates: bool = False) -> list[str]:
+def messages(schema: Any, value: Any, kube: KubeVersion = V1_36, *, duplicates: bool = False) -> list[str]:
     type_ = type_converter.from_structural(build(obj(s=schema)), kube).map
     assert type_ is not None
-    found = [str(mismatch) for mismatch in find_errors(type_.fields["s"], value, duplicates=duplicates)]
-    return found
+    result = [str(mismatch) for mismatch in find_errors(type_.fields["s"], value, duplicates=duplicates)]
+    return result
 
 
 @pytest.mark.parametrize(
     ("schema", "value"),
     [
-        (TEXT, None),
+        (STRING, None),
         (INTEGER, 1.5),
         (ANY, "x"),
         (ANY, 1),
         (ANY, {"a": 1}),
-        (FREE, [1]),
-        (FREE, {"a": [{"b": None}]}),
+        (PRESERVE_UNKNOWN, [1]),
+        (PRESERVE_UNKNOWN, {"a": [{"b": None}]}),
         (TAGS, {"tags": None}),
     ],
 )
-def test_values_of_their_type(schema: Any, value: Any) -> None:
-    if schema is FREE and isinstance(value, list):
-        assert told(schema, value) == ["expected map, got &{[1]}"]
+def test_accepted_types(schema: Any, value: Any) -> None:
+    if schema is PRESERVE_UNKNOWN and isinstance(value, list):
+        assert messages(schema, value) == ["expected map, got &{[1]}"]
     else:
-        assert told(schema, value) == []
+        assert messages(schema, value) == []
 
 
 @pytest.mark.parametrize(
-    ("schema", "value", "text"),
+    ("schema", "value", "message"),
     [
         (INTEGER, "1", "expected numeric (int or float), got string"),
         (INTEGER, {}, "expected numeric (int or float), got map[string]interface {}"),
-        (TEXT, 5, "expected string, got &value.valueUnstructured{Value:5}"),
-        (TEXT, ["a"], 'expected string, got &value.valueUnstructured{Value:[]interface {}{"a"}}'),
+        (STRING, 5, "expected string, got &value.valueUnstructured{Value:5}"),
+        (STRING, ["a"], 'expected string, got &value.valueUnstructured{Value:[]interface {}{"a"}}'),
         ({"type": "boolean"}, "yes", "expected boolean, got &{yes}"),
         ({"type": "string", "format": "date"}, {"a": 1}, "expected any scalar, got &{map[a:1]}"),
         (TAGS, {"tags": {"a": 1}}, ".tags: expected list, got &{map[a:1]}"),
-        (PLAIN, {"l": [{"a": "x"}, {"b": 1}]}, ".l[1].b: field not declared in schema"),
+        (ATOMIC_LIST, {"l": [{"a": "x"}, {"b": 1}]}, ".l[1].b: field not declared in schema"),
         (TAGS, {"tags": ["a", "a"]}, '.tags: duplicate entries for key [="a"]'),
         (
             TAGS,
@@ -71,35 +71,35 @@ def test_values_of_their_type(schema: Any, value: Any) -> None:
         ),
     ],
 )
-def test_values_of_another(schema: Any, value: Any, text: str) -> None:
-    assert told(schema, value) == [text]
+def test_mismatch_messages(schema: Any, value: Any, message: str) -> None:
+    assert messages(schema, value) == [message]
 
 
 @pytest.mark.parametrize(
-    ("kube", "keys", "text"),
+    ("kube", "keys", "message"),
     [
         (V1_36, "all key fields [{}] (and doesn't have default values for any key fields)", '"name"'),
         (V1_33, "key field {} (and doesn't have default value)", '"name"'),
     ],
 )
-def test_an_item_without_its_keys(kube: KubeVersion, keys: str, text: str) -> None:
-    expected = f".ports: element 0: associative list with keys has an element that omits {keys.format(text)}"
-    assert told(PORTS, {"ports": [{"port": 1}]}, kube) == [expected]
+def test_list_item_without_keys(kube: KubeVersion, keys: str, message: str) -> None:
+    expected = f".ports: element 0: associative list with keys has an element that omits {keys.format(message)}"
+    assert messages(PORTS, {"ports": [{"port": 1}]}, kube) == [expected]
 
 
 def test_one_key_of_several_is_enough_since_1_34() -> None:
-    assert told(LISTENERS, {"listeners": [{"proto": "UDP"}]}) == []
-    assert told(LISTENERS, {"listeners": [{"proto": "UDP"}]}, V1_33) == [
+    assert messages(LISTENERS, {"listeners": [{"proto": "UDP"}]}) == []
+    assert messages(LISTENERS, {"listeners": [{"proto": "UDP"}]}, V1_33) == [
         '.listeners: element 0: associative list with keys has an element that omits key field "port" (and doesn\'t have default value)'
     ]
 
 
 def test_live_objects_may_have_duplicates() -> None:
-    assert told(TAGS, {"tags": ["a", "a"]}, duplicates=True) == []
+    assert messages(TAGS, {"tags": ["a", "a"]}, duplicates=True) == []
 
 
-def test_a_null_that_was_not_there_is_looked_at() -> None:
-    type_ = type_converter.from_structural(build(obj(s=TEXT)), V1_36)
+def test_undeclared_null_field_is_rejected() -> None:
+    type_ = type_converter.from_structural(build(obj(s=STRING)), V1_36)
     validate(type_, {"s": None}, duplicates=True)
     with pytest.raises(ValidationErrors):
         validate(type_, {"t": None}, duplicates=True)

@@ -1,4 +1,4 @@
-"""Sets of fields, against sets of paths."""
+"""Field sets, checked against Python sets of paths."""
 
 from __future__ import annotations
 
@@ -17,53 +17,53 @@ PATHS = st.lists(ELEMENTS, min_size=1, max_size=4).map(tuple)
 PATH_SETS = st.sets(PATHS, max_size=8)
 
 
-def made(paths: Any) -> Any:
+def to_set(paths: Any) -> Any:
     return sets.from_paths(*paths)
 
 
-def read(fields: Any) -> set[Any]:
-    found = list(sets.paths(fields))
-    assert len(found) == len(set(found))
-    return set(found)
+def to_paths(fields: Any) -> set[Any]:
+    result = list(sets.paths(fields))
+    assert len(result) == len(set(result))
+    return set(result)
 
 
 @given(PATH_SETS)
-def test_a_set_holds_its_paths(paths: Any) -> None:
-    assert read(made(paths)) == paths
-    assert all(sets.has(made(paths), path) for path in paths)
+def test_set_contains_its_paths(paths: Any) -> None:
+    assert to_paths(to_set(paths)) == paths
+    assert all(sets.has(to_set(paths), path) for path in paths)
 
 
 @given(PATH_SETS)
-def test_a_set_is_read_as_it_was_written(paths: Any) -> None:
-    written = json.encode(sets.ordered(made(paths)))
-    assert read(sets.decode(json.decode(written))) == paths
+def test_encoding_round_trips(paths: Any) -> None:
+    written = json.encode(sets.ordered(to_set(paths)))
+    assert to_paths(sets.decode(json.decode(written))) == paths
     assert json.encode(sets.ordered(sets.decode(json.decode(written)))) == written
 
 
 @given(PATH_SETS, PATH_SETS)
-def test_sets_join_meet_and_differ_as_their_paths_do(one: Any, other: Any) -> None:
-    assert read(sets.union(made(one), made(other))) == one | other
-    assert read(sets.intersection(made(one), made(other))) == one & other
-    assert read(sets.difference(made(one), made(other))) == one - other
+def test_union_intersection_and_difference(one: Any, other: Any) -> None:
+    assert to_paths(sets.union(to_set(one), to_set(other))) == one | other
+    assert to_paths(sets.intersection(to_set(one), to_set(other))) == one & other
+    assert to_paths(sets.difference(to_set(one), to_set(other))) == one - other
 
 
 @given(PATH_SETS, PATH_SETS)
-def test_a_tree_goes_with_its_root(one: Any, other: Any) -> None:
+def test_recursive_difference_removes_descendants(one: Any, other: Any) -> None:
     rest = {path for path in one if not any(path[:length] in other for length in range(1, len(path) + 1))}
-    assert read(sets.difference(made(one), made(other), recursive=True)) == rest
+    assert to_paths(sets.difference(to_set(one), to_set(other), recursive=True)) == rest
 
 
 @given(PATH_SETS, PATH_SETS)
-def test_nobody_changes_a_set(one: Any, other: Any) -> None:
-    first, second = made(one), made(other)
+def test_operands_are_not_modified(one: Any, other: Any) -> None:
+    first, second = to_set(one), to_set(other)
     before = json.encode([first, second])
     for operation in (sets.union, sets.intersection, sets.difference, partial(sets.difference, recursive=True)):
         operation(first, second)
     assert json.encode([first, second]) == before
 
 
-def test_at_each_level_fields_that_end_there_come_first() -> None:
-    fields = made(
+def test_members_are_listed_before_descendants() -> None:
+    fields = to_set(
         [
             ("f:b",),
             ("f:a", "f:x"),
@@ -76,8 +76,8 @@ def test_at_each_level_fields_that_end_there_come_first() -> None:
             ("v:3",),
         ]
     )
-    shown = [sets.format_path(path) for path in sets.paths(fields)]
-    assert shown == [".b", ".c", "[n=9]", "[n=10]", "[=3]", '[="a"]', "[=true]", ".a.x", ".c.y"]
+    formatted = [sets.format_path(path) for path in sets.paths(fields)]
+    assert formatted == [".b", ".c", "[n=9]", "[n=10]", "[=3]", '[="a"]', "[=true]", ".a.x", ".c.y"]
 
 
 @pytest.mark.parametrize(
@@ -93,13 +93,13 @@ def test_at_each_level_fields_that_end_there_come_first() -> None:
         (True, "v:true"),
     ],
 )
-def test_values_are_written_as_go_writes_them(item: Any, element: str) -> None:
+def test_value_elements_use_go_formatting(item: Any, element: str) -> None:
     assert elements.value(item) == element
     assert elements.canonical(element) == element
 
 
 @pytest.mark.parametrize(
-    ("element", "shown"),
+    ("element", "formatted"),
     [
         ("f:a.b/c", ".a.b/c"),
         ('k:{"name":"a\\u003c","port":80}', '[name="a<",port=80]'),
@@ -109,11 +109,11 @@ def test_values_are_written_as_go_writes_them(item: Any, element: str) -> None:
         ("i:3", "[3]"),
     ],
 )
-def test_elements_as_errors_show_them(element: str, shown: str) -> None:
-    assert elements.format_element(element) == shown
+def test_element_format_in_messages(element: str, formatted: str) -> None:
+    assert elements.format_element(element) == formatted
 
 
 @pytest.mark.parametrize("text", ["", "f", "\u00e9", "\u00e9:a"])
-def test_an_element_has_a_kind_of_one_byte(text: str) -> None:
+def test_element_prefix_is_one_byte(text: str) -> None:
     with pytest.raises(elements.InvalidElement, match="missing colon"):
         elements.canonical(text)

@@ -1,4 +1,4 @@
-"""The list of owners: names, order, bounds, times."""
+"""The names, order, number and timestamps of managedFields entries."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.managedfields.manager import ignore_timestamp_changes
 from crdkit.managedfields.manager_names import manager_name
-from tests.managedfields.stories import BAG, Story, entry, managers_of
+from tests.managedfields.stories import BAG, Scenario, entry, managers_of
 
 SIZE: Any = {"f:spec": {"f:size": {}}}
 
@@ -27,11 +27,11 @@ SIZE: Any = {"f:spec": {"f:size": {}}}
         ("", "a\udc80", "a\ufffd"),
     ],
 )
-def test_a_request_is_named_by_itself_or_its_program(field_manager: str, user_agent: str, name: str) -> None:
+def test_manager_name_falls_back_to_the_user_agent(field_manager: str, user_agent: str, name: str) -> None:
     assert manager_name(field_manager, user_agent) == name
 
 
-def test_appliers_come_first_then_the_oldest() -> None:
+def test_entries_are_sorted_by_operation_and_time() -> None:
     listed = managers_of(
         entry("c", SIZE, operation="Update", time="2026-01-01T00:00:02Z"),
         entry("b", SIZE, operation="Update", time="2026-01-01T00:00:02Z"),
@@ -41,8 +41,8 @@ def test_appliers_come_first_then_the_oldest() -> None:
         entry("b", SIZE, operation="Update", time="2026-01-01T00:00:02Z", subresource="status"),
         entry("b", SIZE, operation="Update", time="2026-01-01T00:00:02Z", version="v0"),
     )
-    shown = [(each["operation"], each["manager"], each["apiVersion"], each.get("subresource")) for each in listed]
-    assert shown == [
+    formatted = [(each["operation"], each["manager"], each["apiVersion"], each.get("subresource")) for each in listed]
+    assert formatted == [
         ("Apply", "b", "g/v1", None),
         ("Update", "z", "g/v1", None),
         ("Update", "b", "g/v0", None),
@@ -53,20 +53,20 @@ def test_appliers_come_first_then_the_oldest() -> None:
     ]
 
 
-def test_the_oldest_of_more_than_ten_updaters_are_joined() -> None:
-    story = Story(BAG)
-    story.apply("applier", {"size": 1})
+def test_oldest_updaters_are_merged_beyond_ten() -> None:
+    scenario = Scenario(BAG)
+    scenario.apply("applier", {"size": 1})
     bag: dict[str, str] = {}
     for number in range(12):
         bag[f"k{number}"] = "v"
-        story.update(f"m{number:02}", {"bag": dict(bag), "size": 1})
-    names = [each["manager"] for each in story.entries]
+        scenario.update(f"m{number:02}", {"bag": dict(bag), "size": 1})
+    names = [each["manager"] for each in scenario.entries]
     assert names == ["applier", "ancient-changes", *(f"m{number:02}" for number in range(3, 12))]
-    assert story.owners["ancient-changes"] == {".bag", ".bag.k0", ".bag.k1", ".bag.k2"}
-    assert story.times["ancient-changes"] == "04"
+    assert scenario.ownership["ancient-changes"] == {".bag", ".bag.k0", ".bag.k1", ".bag.k2"}
+    assert scenario.times["ancient-changes"] == "04"
 
 
-def test_times_do_not_change_alone() -> None:
+def test_timestamp_only_change_is_ignored() -> None:
     live = {"metadata": {"managedFields": [entry("a", SIZE, time="t1")]}, "spec": {"size": 1}}
     new = {"metadata": {"managedFields": [entry("a", SIZE, time="t2")]}, "spec": {"size": 1}}
     changed = {"metadata": {"managedFields": [entry("a", SIZE, time="t2")]}, "spec": {"size": 2}}

@@ -1,4 +1,4 @@
-"""The order in which merged lists come, as real servers have it."""
+"""Merging and removing fields."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from crdkit.managedfields.typed.remove import remove
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.structural import build
-from tests.managedfields.stories import BAG, FREE, PORTS, SIZES, TAGS, obj
+from tests.managedfields.stories import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
 
 
 def type_of(schema: Any) -> Type:
@@ -36,8 +36,8 @@ def type_of(schema: Any) -> Type:
     ],
 )
 def test_items_of_both_lists_follow_the_applied_order(live: str, applied: str, merged: str) -> None:
-    found = merge(type_of(TAGS), {"tags": list(live)}, {"tags": list(applied)})
-    assert "".join(found["tags"]) == merged
+    result = merge(type_of(TAGS), {"tags": list(live)}, {"tags": list(applied)})
+    assert "".join(result["tags"]) == merged
 
 
 def test_items_are_merged_by_their_keys() -> None:
@@ -61,12 +61,12 @@ def test_items_are_merged_by_their_keys() -> None:
         (1, 1.0, 1.0),
     ],
 )
-def test_values_of_different_sorts(live: Any, applied: Any, merged: Any) -> None:
-    found = merge(type_of(obj(free=FREE)), {"free": {"x": live}}, {"free": {"x": applied}})["free"]["x"]
-    assert (found, type(found)) == (merged, type(merged))
+def test_values_of_different_types(live: Any, applied: Any, merged: Any) -> None:
+    result = merge(type_of(obj(free=PRESERVE_UNKNOWN)), {"free": {"x": live}}, {"free": {"x": applied}})["free"]["x"]
+    assert (result, type(result)) == (merged, type(merged))
 
 
-def test_a_configuration_that_says_nothing_new_leaves_the_object_itself() -> None:
+def test_noop_merge_returns_the_live_object() -> None:
     live = {"size": 1, "bag": {"a": "1", "b": "2"}}
     assert merge(type_of(BAG), live, {"size": 1, "bag": {"b": "2"}}) is live
 

@@ -1,4 +1,4 @@
-"""What is owned through the status and scale of an object."""
+"""Field management for the status and scale subresources."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ import pytest
 
 from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from tests.managedfields.stories import SIZES, Story, entry, refused, run
+from tests.managedfields.stories import SIZES, Scenario, entry, rejection, run
 
 STATUS: Any = {"status": {"phase": "x"}}
 
 
 def test_status_is_owned_through_its_own_endpoint_only() -> None:
-    story = Story(SIZES, status=True)
-    story.update("upd", {"size": 1}, more=STATUS)
-    story.object.pop("status")
-    story.update("ctl", {"size": 2}, subresource="status", more=STATUS)
-    assert story.entries == [
+    scenario = Scenario(SIZES, status=True)
+    scenario.update("upd", {"size": 1}, more=STATUS)
+    scenario.object.pop("status")
+    scenario.update("ctl", {"size": 2}, subresource="status", more=STATUS)
+    assert scenario.entries == [
         entry("upd", {"f:spec": {".": {}, "f:size": {}}}, operation="Update", time="2026-01-01T00:00:01Z"),
         entry(
             "ctl",
@@ -31,10 +31,10 @@ def test_status_is_owned_through_its_own_endpoint_only() -> None:
 
 
 def test_one_manager_has_an_entry_for_each_subresource() -> None:
-    story = Story(SIZES, status=True)
-    story.apply("ann", {"size": 1})
-    story.apply("ann", subresource="status", more=STATUS)
-    assert [(entry["fieldsV1"], entry.get("subresource")) for entry in story.entries] == [
+    scenario = Scenario(SIZES, status=True)
+    scenario.apply("ann", {"size": 1})
+    scenario.apply("ann", subresource="status", more=STATUS)
+    assert [(entry["fieldsV1"], entry.get("subresource")) for entry in scenario.entries] == [
         ({"f:spec": {"f:size": {}}}, None),
         ({"f:status": {"f:phase": {}}}, "status"),
     ]
@@ -42,11 +42,11 @@ def test_one_manager_has_an_entry_for_each_subresource() -> None:
 
 @pytest.mark.parametrize(("kube", "owned"), [(V1_36, set()), (V1_33, {".metadata.labels.a"})])
 def test_labels_sent_to_status(kube: KubeVersion, owned: set[str]) -> None:
-    story = Story(SIZES, status=True, kube=kube)
-    story.update("upd", {"size": 1})
+    scenario = Scenario(SIZES, status=True, kube=kube)
+    scenario.update("upd", {"size": 1})
     metadata = {"metadata": {"name": "a", "labels": {"a": "b"}}}
-    story.apply("ctl", subresource="status", more={**metadata, **STATUS})
-    assert story.owners["ctl"] == {".status.phase", *owned}
+    scenario.apply("ctl", subresource="status", more={**metadata, **STATUS})
+    assert scenario.ownership["ctl"] == {".status.phase", *owned}
 
 
 @pytest.mark.parametrize(
@@ -55,17 +55,17 @@ def test_labels_sent_to_status(kube: KubeVersion, owned: set[str]) -> None:
     ids=["served", "unserved", "1.33"],
 )
 def test_a_spec_sent_to_status_in_another_version(kube: KubeVersion, unserved: str, owned: set[str]) -> None:
-    story = Story(versions={"v1": SIZES, "v2": SIZES}, status=True, kube=kube, unserved=[unserved])
-    story.update("upd", {"size": 1})
-    story.update("ctl", {"size": 2}, version="v2", subresource="status")
-    assert story.owners["upd"] == owned
+    scenario = Scenario(versions={"v1": SIZES, "v2": SIZES}, status=True, kube=kube, unserved=[unserved])
+    scenario.update("upd", {"size": 1})
+    scenario.update("ctl", {"size": 2}, version="v2", subresource="status")
+    assert scenario.ownership["upd"] == owned
 
 
-def test_a_conflict_tells_the_subresource() -> None:
-    story = Story(SIZES, status=True)
-    story.update("upd", {"size": 1})
-    story.update("ctl", {"size": 1}, subresource="status", more=STATUS)
-    message = refused(lambda: story.apply("ann", subresource="status", more={"status": {"phase": "y"}}))[1]
+def test_conflict_names_the_subresource() -> None:
+    scenario = Scenario(SIZES, status=True)
+    scenario.update("upd", {"size": 1})
+    scenario.update("ctl", {"size": 1}, subresource="status", more=STATUS)
+    message = rejection(lambda: scenario.apply("ann", subresource="status", more={"status": {"phase": "y"}}))[1]
     assert (
         message
         == 'Apply failed with 1 conflict: conflict with "ctl" with subresource "status" using g/v1: .status.phase'
@@ -76,7 +76,7 @@ REPLICAS: Any = {"f:spec": {"f:replicas": {}}}
 
 
 @pytest.fixture
-def owners() -> ScaleHandler:
+def handler() -> ScaleHandler:
     return ScaleHandler("g/v1", {"g/v1": ".spec.replicas", "g/v2": ".spec.replicas"})
 
 
@@ -85,32 +85,32 @@ def scale(replicas: int, managed: Any = None) -> Any:
     return {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": metadata, "spec": {"replicas": replicas}}
 
 
-def test_a_scale_is_told_who_owns_the_replicas(owners: ScaleHandler) -> None:
+def test_scale_lists_the_managers_of_replicas(handler: ScaleHandler) -> None:
     parent = [
         entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t"),
         entry("bob", {"f:spec": {"f:size": {}}}),
     ]
-    assert owners.to_subresource(parent) == [{**entry("ann", REPLICAS, time="t"), "apiVersion": "autoscaling/v1"}]
+    assert handler.to_subresource(parent) == [{**entry("ann", REPLICAS, time="t"), "apiVersion": "autoscaling/v1"}]
 
 
-def test_who_scales_takes_the_replicas_and_has_no_time(owners: ScaleHandler) -> None:
+def test_scaling_takes_replicas_without_a_timestamp(handler: ScaleHandler) -> None:
     parent = [entry("ann", {"f:spec": {"f:replicas": {}, "f:size": {}}}, time="t")]
     new = scale(5)
-    run(ScaleFieldManager(V1_36).update(scale(2, owners.to_subresource(parent)), new, "hpa", "2026-01-01T00:00:00Z"))
-    assert owners.to_parent(parent, new["metadata"]["managedFields"]) == [
+    run(ScaleFieldManager(V1_36).update(scale(2, handler.to_subresource(parent)), new, "hpa", "2026-01-01T00:00:00Z"))
+    assert handler.to_parent(parent, new["metadata"]["managedFields"]) == [
         entry("ann", {"f:spec": {"f:size": {}}}, time="t"),
         entry("hpa", REPLICAS, operation="Update", subresource="scale"),
     ]
 
 
-def test_a_scale_that_nobody_owns_is_not_tracked(owners: ScaleHandler) -> None:
+def test_scale_without_managers_is_not_tracked(handler: ScaleHandler) -> None:
     new = scale(5)
     run(ScaleFieldManager(V1_36).update(scale(2), new, "hpa", "2026-01-01T00:00:00Z"))
     assert "managedFields" not in new["metadata"]
 
 
-def test_applying_a_scale_works_only_where_it_changes_nothing(owners: ScaleHandler) -> None:
-    live = scale(2, owners.to_subresource([entry("ann", REPLICAS)]))
+def test_scale_apply_succeeds_only_as_a_noop(handler: ScaleHandler) -> None:
+    live = scale(2, handler.to_subresource([entry("ann", REPLICAS)]))
     manager = ScaleFieldManager(V1_36)
 
     def apply(replicas: int, live: Any = live) -> Any:
@@ -118,7 +118,7 @@ def test_applying_a_scale_works_only_where_it_changes_nothing(owners: ScaleHandl
 
     assert [entry["manager"] for entry in apply(2)["metadata"]["managedFields"]] == ["ann", "hpa"]
     unconverted = "request to convert CR to an invalid group/version: autoscaling/v1"
-    told = f"failed to convert new object (/a; autoscaling/v1, Kind=Scale) to proper version: {unconverted}"
-    assert refused(lambda: apply(3)) == (500, told)
-    told = f"failed to convert live object (/; autoscaling/v1, Kind=Scale) to proper version: {unconverted}"
-    assert refused(lambda: apply(3, scale(2))) == (500, f"failed to create manager for existing fields: {told}")
+    expected = f"failed to convert new object (/a; autoscaling/v1, Kind=Scale) to proper version: {unconverted}"
+    assert rejection(lambda: apply(3)) == (500, expected)
+    expected = f"failed to convert live object (/; autoscaling/v1, Kind=Scale) to proper version: {unconverted}"
+    assert rejection(lambda: apply(3, scale(2))) == (500, f"failed to create manager for existing fields: {expected}")

@@ -1,4 +1,4 @@
-"""Creates, updates and patches: who changes a field owns it alone."""
+"""Ownership after creates, updates and patches."""
 
 from __future__ import annotations
 
@@ -6,69 +6,69 @@ from typing import Any
 
 import pytest
 
-from tests.managedfields.stories import BAG, FREE, LISTENERS, PORTS, SIZES, TAGS, Story, entry, obj
+from tests.managedfields.stories import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, Scenario, entry, obj
 
 
-def test_the_creator_owns_all_there_is() -> None:
-    story = Story(SIZES)
-    story.update("upd", {"size": 1, "nested": {"a": "x"}})
+def test_creator_owns_every_field() -> None:
+    scenario = Scenario(SIZES)
+    scenario.update("upd", {"size": 1, "nested": {"a": "x"}})
     fields = {"f:spec": {".": {}, "f:nested": {".": {}, "f:a": {}}, "f:size": {}}}
-    assert story.entries == [entry("upd", fields, operation="Update", time="2026-01-01T00:00:01Z")]
+    assert scenario.entries == [entry("upd", fields, operation="Update", time="2026-01-01T00:00:01Z")]
 
 
-def test_metadata_that_the_server_keeps_has_no_owner() -> None:
-    story = Story(SIZES)
+def test_system_metadata_is_not_owned() -> None:
+    scenario = Scenario(SIZES)
     metadata = {"name": "a", "namespace": "n", "labels": {"a": "b"}, "finalizers": ["g/f"], "generateName": "a-"}
-    story.update("upd", more={"metadata": metadata})
+    scenario.update("upd", more={"metadata": metadata})
     owned = {
         "f:metadata": {"f:finalizers": {".": {}, 'v:"g/f"': {}}, "f:generateName": {}, "f:labels": {".": {}, "f:a": {}}}
     }
-    assert story.entries[0]["fieldsV1"] == owned
+    assert scenario.entries[0]["fieldsV1"] == owned
 
 
-def test_an_object_that_nobody_put_anything_in_is_not_tracked() -> None:
-    story = Story(SIZES)
-    story.update("upd")
-    story.update("upd", {"size": 1})
-    assert story.entries == []
+def test_object_created_empty_is_not_tracked() -> None:
+    scenario = Scenario(SIZES)
+    scenario.update("upd")
+    scenario.update("upd", {"size": 1})
+    assert scenario.entries == []
 
 
-def test_a_changed_field_changes_hands() -> None:
-    story = Story(SIZES)
-    story.update("ann", {"size": 1, "color": "red"})
-    story.update("bob", {"size": 2, "color": "red"})
-    assert story.owners == {"ann": {".", ".color"}, "bob": {".size"}}
-    assert story.times == {"ann": "01", "bob": "02"}
+def test_changed_field_moves_to_the_updater() -> None:
+    scenario = Scenario(SIZES)
+    scenario.update("ann", {"size": 1, "color": "red"})
+    scenario.update("bob", {"size": 2, "color": "red"})
+    assert scenario.ownership == {"ann": {".", ".color"}, "bob": {".size"}}
+    assert scenario.times == {"ann": "01", "bob": "02"}
 
 
 def test_the_same_value_changes_nothing() -> None:
-    story = Story(SIZES)
-    story.apply("ann", {"size": 1})
-    before = story.object
-    story.update("upd", {"size": 1.0})
-    assert story.entries == before["metadata"]["managedFields"]
+    scenario = Scenario(SIZES)
+    scenario.apply("ann", {"size": 1})
+    before = scenario.object
+    scenario.update("upd", {"size": 1.0})
+    assert scenario.entries == before["metadata"]["managedFields"]
 
 
-def test_a_removed_field_is_nobodys() -> None:
-    story = Story(SIZES)
-    story.apply("ann", {"size": 1, "color": "red"})
-    story.update("upd", {"size": 1})
-    assert story.owners == {"ann": {".size"}}
-    assert story.times == {"ann": "01"}
+def test_removed_field_is_not_owned() -> None:
+    scenario = Scenario(SIZES)
+    scenario.apply("ann", {"size": 1, "color": "red"})
+    scenario.update("upd", {"size": 1})
+    assert scenario.ownership == {"ann": {".size"}}
+    assert scenario.times == {"ann": "01"}
 
 
-def test_an_owner_with_nothing_left_is_forgotten() -> None:
-    story = Story(SIZES)
-    story.apply("ann", {"size": 1})
-    story.update("upd", {"size": 2})
-    assert story.owners == {"upd": {".size"}}
+def test_empty_entry_is_dropped() -> None:
+    scenario = Scenario(SIZES)
+    scenario.apply("ann", {"size": 1})
+    scenario.update("upd", {"size": 2})
+    assert scenario.ownership == {"upd": {".size"}}
 
 
-def test_an_emptied_map_stays_with_who_made_it() -> None:
-    story = Story(BAG)
-    story.update("ann", {"bag": {"a": "1"}})
-    story.update("bob", {"bag": {}})
-    assert story.entries[0]["fieldsV1"] == {"f:spec": {".": {}, "f:bag": {}}}
+def test_emptied_map_keeps_its_manager() -> None:
+    scenario = Scenario(BAG)
+    scenario.update("ann", {"bag": {"a": "1"}})
+    scenario.update("bob", {"bag": {}})
+    assert scenario.entries[0]["fieldsV1"] == {"f:spec": {".": {}, "f:bag": {}}}
 
 
 @pytest.mark.parametrize(
@@ -79,73 +79,55 @@ def test_an_emptied_map_stays_with_who_made_it() -> None:
     ],
     ids=["a set", "a map list"],
 )
-def test_another_order_is_no_change(schema: Any, before: Any, after: Any) -> None:
-    story = Story(schema)
-    story.update("ann", before)
-    story.update("bob", after)
-    assert story.owners.keys() == {"ann"}
-    assert story.spec == after
+def test_reordering_an_associative_list_is_not_a_change(schema: Any, before: Any, after: Any) -> None:
+    scenario = Scenario(schema)
+    scenario.update("ann", before)
+    scenario.update("bob", after)
+    assert scenario.ownership.keys() == {"ann"}
+    assert scenario.spec == after
 
 
-def test_another_order_of_an_atomic_list_is_one() -> None:
-    story = Story(obj(l={"type": "array", "items": {"type": "string"}}))
-    story.update("ann", {"l": ["a", "b"]})
-    story.update("bob", {"l": ["b", "a"]})
-    assert story.owners == {"ann": {"."}, "bob": {".l"}}
+def test_reordering_an_atomic_list_is_a_change() -> None:
+    scenario = Scenario(obj(l={"type": "array", "items": {"type": "string"}}))
+    scenario.update("ann", {"l": ["a", "b"]})
+    scenario.update("bob", {"l": ["b", "a"]})
+    assert scenario.ownership == {"ann": {"."}, "bob": {".l"}}
 
 
-def test_a_new_item_belongs_to_who_adds_it_with_all_its_fields() -> None:
-    story = Story(PORTS)
-    story.update("ann", {"ports": [{"name": "a", "port": 1}]})
-    story.update("bob", {"ports": [{"name": "a", "port": 1}, {"name": "b", "port": 2}]})
-    assert story.owners["bob"] == {'.ports[name="b"]', '.ports[name="b"].name', '.ports[name="b"].port'}
+def test_updater_owns_an_added_item_and_its_fields() -> None:
+    scenario = Scenario(PORTS)
+    scenario.update("ann", {"ports": [{"name": "a", "port": 1}]})
+    scenario.update("bob", {"ports": [{"name": "a", "port": 1}, {"name": "b", "port": 2}]})
+    assert scenario.ownership["bob"] == {'.ports[name="b"]', '.ports[name="b"].name', '.ports[name="b"].port'}
 
 
-def test_items_of_one_name_are_owned_as_one() -> None:
-    story = Story(PORTS)
-    story.update("ann", {"ports": [{"name": "a", "port": 1}, {"name": "a", "port": 2}]})
-    assert story.owners["ann"] == {".", ".ports", '.ports[name="a"]'}
-    story.update("bob", {"ports": [{"name": "a", "port": 1}]})
-    assert story.owners == {
+def test_duplicate_items_are_atomic() -> None:
+    scenario = Scenario(PORTS)
+    scenario.update("ann", {"ports": [{"name": "a", "port": 1}, {"name": "a", "port": 2}]})
+    assert scenario.ownership["ann"] == {".", ".ports", '.ports[name="a"]'}
+    scenario.update("bob", {"ports": [{"name": "a", "port": 1}]})
+    assert scenario.ownership == {
         "ann": {".", ".ports"},
         "bob": {'.ports[name="a"]', '.ports[name="a"].name', '.ports[name="a"].port'},
     }
 
 
-def test_true_is_not_one() -> None:
-    story = Story(obj(free=FREE))
-    story.update("ann", {"free": {"a": 1, "b": [1]}})
-    story.update("bob", {"free": {"a": True, "b": [True]}})
-    assert story.owners["bob"] == {".free.a", ".free.b"}
+def test_true_differs_from_1() -> None:
+    scenario = Scenario(obj(free=PRESERVE_UNKNOWN))
+    scenario.update("ann", {"free": {"a": 1, "b": [1]}})
+    scenario.update("bob", {"free": {"a": True, "b": [True]}})
+    assert scenario.ownership["bob"] == {".free.a", ".free.b"}
 
 
-def test_a_value_of_another_sort() -> None:
-    story = Story(obj(free=FREE))
-    story.update("ann", {"free": {"a": {"x": 1}, "b": 1}})
-    story.update("bob", {"free": {"a": 1, "b": {"x": 1}}})
-    assert story.owners == {"ann": {".", ".free"}, "bob": {".free.a", ".free.b", ".free.b.x"}}
-
-
-def test_who_creates_twice_of_a_shape_owns_the_same() -> None:
-    """The fields of the first are remembered; values must not leak from one object into the other's."""
-    manager = Story(LISTENERS).manager("v1")
-
-    def created(port: int) -> Any:
-        made = {
-            "apiVersion": "g/v1",
-            "kind": "Thing",
-            "metadata": {"name": "a"},
-            "spec": {"listeners": [{"port": port}]},
-        }
-        manager.create(made, "ann", "2026-01-01T00:00:00Z")
-        return made["metadata"]["managedFields"][0]["fieldsV1"]["f:spec"]["f:listeners"]  # type: ignore[index]
-
-    created(1)
-    assert created(2) == {".": {}, 'k:{"port":2,"proto":"TCP"}': {".": {}, "f:port": {}}}
+def test_value_changes_type() -> None:
+    scenario = Scenario(obj(free=PRESERVE_UNKNOWN))
+    scenario.update("ann", {"free": {"a": {"x": 1}, "b": 1}})
+    scenario.update("bob", {"free": {"a": 1, "b": {"x": 1}}})
+    assert scenario.ownership == {"ann": {".", ".free"}, "bob": {".free.a", ".free.b", ".free.b.x"}}
 
 
 def test_a_set_of_objects_cannot_be_tracked() -> None:
-    story = Story(
+    scenario = Scenario(
         obj(
             s={
                 "type": "array",
@@ -154,13 +136,13 @@ def test_a_set_of_objects_cannot_be_tracked() -> None:
             }
         )
     )
-    story.update("ann", {"s": [{"a": "x"}]})
-    assert story.entries == []
+    scenario.update("ann", {"s": [{"a": "x"}]})
+    assert scenario.entries == []
 
 
 def test_negative_zero_is_the_same_set_item_as_zero() -> None:
-    story = Story(obj(numbers={"type": "array", "x-kubernetes-list-type": "set", "items": {"type": "number"}}))
-    story.update("ann", {"numbers": [-0.0, 1]})
-    story.object["spec"] = {"numbers": [0, 1]}  # as read back from storage
-    story.update("bob", {"numbers": [1]})
-    assert story.owners == {"ann": {".", ".numbers", ".numbers[=1]"}}
+    scenario = Scenario(obj(numbers={"type": "array", "x-kubernetes-list-type": "set", "items": {"type": "number"}}))
+    scenario.update("ann", {"numbers": [-0.0, 1]})
+    scenario.object["spec"] = {"numbers": [0, 1]}  # as read back from storage
+    scenario.update("bob", {"numbers": [1]})
+    assert scenario.ownership == {"ann": {".", ".numbers", ".numbers[=1]"}}

@@ -1,4 +1,4 @@
-"""Metadata: what is refused on create and on update, in the words of either version."""
+"""ObjectMeta validation."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def updated(new: dict[str, Any], old: dict[str, Any], kube: KubeVersion = V1_36)
     return [error.text(kube) for error in objectmeta.check_update({**base, **new}, {**base, **old}, AT, kube=kube)]
 
 
-def test_metadata_in_order_is_not_remarked_upon() -> None:
+def test_valid_metadata() -> None:
     assert (
         created(
             labels={"app": "x", "example.com/tier": ""},
@@ -40,7 +40,7 @@ def test_metadata_in_order_is_not_remarked_upon() -> None:
     )
 
 
-def test_a_name_is_needed() -> None:
+def test_name_is_required() -> None:
     assert created(name="") == ["metadata.name: Required value: name or generateName is required"]
 
 
@@ -51,26 +51,26 @@ def test_a_label_that_is_too_long(kube: KubeVersion, unit: str) -> None:
     ]
 
 
-def test_annotations_have_a_size_together() -> None:
+def test_total_annotation_size_is_limited() -> None:
     assert created(annotations={"a": "x" * objectmeta.ANNOTATIONS_LIMIT}) == [
         "metadata.annotations: Too long: may not be more than 262144 bytes"
     ]
 
 
-@pytest.mark.parametrize(("kube", "words"), [(V1_36, "must not be empty"), (V1_33, "kind must not be empty")])
-def test_an_owner_needs_a_kind(kube: KubeVersion, words: str) -> None:
+@pytest.mark.parametrize(("kube", "detail"), [(V1_36, "must not be empty"), (V1_33, "kind must not be empty")])
+def test_owner_reference_requires_a_kind(kube: KubeVersion, detail: str) -> None:
     owner = {"apiVersion": "v1", "name": "p", "uid": "u"}
-    assert created(kube, ownerReferences=[owner]) == [f'metadata.ownerReferences.kind: Invalid value: "": {words}']
+    assert created(kube, ownerReferences=[owner]) == [f'metadata.ownerReferences.kind: Invalid value: "": {detail}']
 
 
-def test_one_owner_controls() -> None:
+def test_only_one_owner_may_be_the_controller() -> None:
     owners = [{"apiVersion": "v1", "kind": "Pod", "name": name, "uid": name, "controller": True} for name in ("p", "q")]
-    shown = ",".join(
+    formatted = ",".join(
         f'{{"apiVersion":"v1","kind":"Pod","name":"{name}","uid":"{name}","controller":true}}' for name in ("p", "q")
     )
     assert created(ownerReferences=owners) == [
         (
-            f"metadata.ownerReferences: Invalid value: [{shown}]: Only one reference can have Controller set to true. "
+            f"metadata.ownerReferences: Invalid value: [{formatted}]: Only one reference can have Controller set to true. "
             'Found "true" in references for Pod/p and Pod/q'
         )
     ]
@@ -93,14 +93,14 @@ def test_an_object_being_deleted_gains_no_finalizers() -> None:
     ]
 
 
-@pytest.mark.parametrize(("kube", "shown"), [(V1_36, '"2026-01-01T00:00:00Z"'), (V1_33, "2026-01-01T00:00:00Z")])
-def test_what_cannot_change(kube: KubeVersion, shown: str) -> None:
+@pytest.mark.parametrize(("kube", "formatted"), [(V1_36, '"2026-01-01T00:00:00Z"'), (V1_33, "2026-01-01T00:00:00Z")])
+def test_deletion_timestamp_is_immutable(kube: KubeVersion, formatted: str) -> None:
     assert updated({"deletionTimestamp": "2026-01-01T00:00:00Z"}, {}, kube) == [
-        f"metadata.deletionTimestamp: Invalid value: {shown}: field is immutable"
+        f"metadata.deletionTimestamp: Invalid value: {formatted}: field is immutable"
     ]
 
 
-def test_finalizers_without_a_path_are_warned_of_once() -> None:
+def test_new_unqualified_finalizers_cause_warnings() -> None:
     assert objectmeta.finalizer_warnings(["plain", "a.b", "orphan", "x/y", "old"], ["old"]) == [
         'metadata.finalizers: "plain": prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers',
         (
@@ -127,25 +127,25 @@ KEYS = st.sampled_from(
         f"{'d' * 253}/x",
     ]
 )
-TEXTS = st.dictionaries(KEYS, st.sampled_from(["", "x", "a b", "-", "x" * 63, "x" * 64, "ä"]), max_size=3)
+STRING_MAPS = st.dictionaries(KEYS, st.sampled_from(["", "x", "a b", "-", "x" * 63, "x" * 64, "ä"]), max_size=3)
 
 
-@given(TEXTS)
-def test_labels_are_known_to_be_in_order_exactly_where_nothing_is_wrong_with_them(labels: dict[str, str]) -> None:
-    keys_in_order = not any(names.label_key(key, V1_36) for key in labels)
-    values_in_order = not any(names.label_value(value, V1_36) for value in labels.values())
-    assert (created(labels=labels) == []) is (keys_in_order and values_in_order)
+@given(STRING_MAPS)
+def test_labels_are_valid_if_all_keys_and_values_are(labels: dict[str, str]) -> None:
+    keys_valid = not any(names.label_key(key, V1_36) for key in labels)
+    values_valid = not any(names.label_value(value, V1_36) for value in labels.values())
+    assert (created(labels=labels) == []) is (keys_valid and values_valid)
 
 
-@given(TEXTS)
-def test_keys_of_annotations_are_judged_in_lower_case(annotations: dict[str, str]) -> None:
+@given(STRING_MAPS)
+def test_annotation_keys_ignore_case(annotations: dict[str, str]) -> None:
     assert (created(annotations=annotations) == []) is (
         not any(names.label_key(key.lower(), V1_36) for key in annotations)
     )
 
 
 @given(st.from_regex(r"[a-z0-9.A\-]{0,6}", fullmatch=True) | st.sampled_from(["a" * 253, "a" * 254, "a\n", "ä"]))
-def test_names_are_judged_by_the_expression_that_is_told(name: str) -> None:
+def test_subdomains_match_the_documented_pattern(name: str) -> None:
     pattern = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*"
     assert (names.dns1123_subdomain(name) == []) is (len(name) <= 253 and re.fullmatch(pattern, name) is not None)
 

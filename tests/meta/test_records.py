@@ -1,4 +1,4 @@
-"""Records: what they are equal to, hash to and show."""
+"""Equality, hashing and representation of records."""
 
 from __future__ import annotations
 
@@ -26,23 +26,23 @@ class Counter:
     at: int
 
 
-def test_equal_records_hold_equal_values() -> None:
+def test_equality_compares_fields() -> None:
     assert Point(1, 2, "a") == Point(1, 2, "b")
     assert Point(1, 2) != Point(2, 1)
     assert Nothing() == Nothing()
 
 
 @pytest.mark.parametrize("other", [(1, 0), Nothing(), 1])
-def test_a_record_differs_from_everything_else(other: object) -> None:
+def test_other_types_are_not_equal(other: object) -> None:
     assert Point(1) != other
 
 
-def test_a_frozen_record_is_a_key() -> None:
+def test_frozen_record_is_hashable() -> None:
     assert {Point(1, 2, "a"): "found"}[Point(1, 2, "b")] == "found"
     assert {Nothing(), Nothing()} == {Nothing()}
 
 
-def test_a_record_that_changes_is_no_key() -> None:
+def test_mutable_record_is_not_hashable() -> None:
     counter = Counter(at=1)
     counter.at += 1
     assert counter == Counter(at=2)
@@ -50,15 +50,15 @@ def test_a_record_that_changes_is_no_key() -> None:
         hash(counter)
 
 
-def test_a_record_shows_what_it_holds() -> None:
+def test_repr_lists_fields() -> None:
     assert repr(Point(1, note="a")) == "Point(x=1, y=0)"
     assert repr(Nothing()) == "Nothing()"
 
 
-def test_a_record_has_nothing_else() -> None:
+def test_record_has_slots() -> None:
     with pytest.raises(AttributeError):
         Counter(at=1).other = 2  # type: ignore[attr-defined]
 
 
-def test_a_record_is_replaced_as_a_dataclass() -> None:
+def test_dataclasses_replace_works() -> None:
     assert replace(Point(1, 2), x=3) == Point(3, 2)

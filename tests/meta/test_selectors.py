@@ -1,4 +1,4 @@
-"""Label and field selectors: what they select, and what is said of those that cannot be read."""
+"""Label and field selectors."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ LABELS = {"tier": "web", "size": "3", "empty": ""}
         ("tier in ()", False),
     ],
 )
-def test_a_label_selector_selects(text: str, selected: bool) -> None:
+def test_label_selector_matching(text: str, selected: bool) -> None:
     assert label_selectors.parse(text, V1_36).matches(LABELS) is selected
 
 
@@ -53,10 +53,10 @@ def test_a_label_selector_selects(text: str, selected: bool) -> None:
         ),
     ],
 )
-def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
-    with pytest.raises(SelectorError) as told:
+def test_label_selector_errors(text: str, message: str) -> None:
+    with pytest.raises(SelectorError) as raised:
         label_selectors.parse(text, V1_36)
-    assert str(told.value) == message
+    assert str(raised.value) == message
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_a_broken_label_selector_is_told(text: str, message: str) -> None:
         (r"c=x\,y\=z", True),
     ],
 )
-def test_a_field_selector_selects(text: str, selected: bool) -> None:
+def test_field_selector_matching(text: str, selected: bool) -> None:
     fields = {"a": "1", "b": "", "c": "x,y=z"}
     assert field_selectors.parse(text).matches(fields.__getitem__) is selected
 
@@ -85,7 +85,7 @@ def test_a_field_selector_selects(text: str, selected: bool) -> None:
         ("a===1", "invalid field selector: unescaped character in value: 61"),
     ],
 )
-def test_a_broken_field_selector_is_told(text: str, message: str) -> None:
-    with pytest.raises(SelectorError) as told:
+def test_field_selector_errors(text: str, message: str) -> None:
+    with pytest.raises(SelectorError) as raised:
         field_selectors.parse(text)
-    assert str(told.value) == message
+    assert str(raised.value) == message

@@ -7,17 +7,20 @@ from crdkit.meta.errors import required
 from crdkit.meta.status import GroupResource, StatusError
 from crdkit.meta.version import V1_36
 
-ABOUT = GroupResource("a.io", "boxes")
+RESOURCE = GroupResource("a.io", "boxes")
 
 
 @pytest.mark.parametrize(
-    ("refusal", "message"),
+    ("error", "message"),
     [
-        (status.not_found(ABOUT, 'a"\n'), r'boxes.a.io "a\"\n" not found'),
-        (status.already_exists(ABOUT, "é\u00a0"), r'boxes.a.io "é\u00a0" already exists'),
-        (status.invalid(ABOUT, "a\\", [required("spec")], V1_36), r'boxes.a.io "a\\" is invalid: spec: Required value'),
-        (status.forbidden(ABOUT, "", "no"), "boxes.a.io is forbidden: no"),
+        (status.not_found(RESOURCE, 'a"\n'), r'boxes.a.io "a\"\n" not found'),
+        (status.already_exists(RESOURCE, "é\u00a0"), r'boxes.a.io "é\u00a0" already exists'),
+        (
+            status.invalid(RESOURCE, "a\\", [required("spec")], V1_36),
+            r'boxes.a.io "a\\" is invalid: spec: Required value',
+        ),
+        (status.forbidden(RESOURCE, "", "no"), "boxes.a.io is forbidden: no"),
     ],
 )
-def test_names_are_quoted(refusal: StatusError, message: str) -> None:
-    assert refusal.status["message"] == message
+def test_names_are_quoted(error: StatusError, message: str) -> None:
+    assert error.status["message"] == message

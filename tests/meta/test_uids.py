@@ -7,7 +7,7 @@ from uuid import RFC_4122, UUID
 from crdkit.meta.uids import new_uid
 
 
-def test_uids_are_random_ones_of_version_4_and_never_the_same() -> None:
+def test_uids_are_unique_version_4_uuids() -> None:
     made = [new_uid() for _ in range(300)]
     assert len(set(made)) == len(made)
     assert all(str(UUID(uid)) == uid for uid in made)

@@ -1,4 +1,4 @@
-"""What a JSON patch gives twice, and where it stands then."""
+"""Duplicate fields in JSON Patch values."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ DOCUMENT = b'{"spec":{"bag":{"x":"1"},"list":[{"n":1}],"a/b":{}}}'
 
 
 @pytest.mark.parametrize(
-    ("patch", "told"),
+    ("patch", "expected"),
     [
         (b'[{"op":"add","path":"/spec/bag","value":{"a":"1","a":"2"}}]', ['duplicate field "spec.bag.a"']),
         (
@@ -25,8 +25,8 @@ DOCUMENT = b'{"spec":{"bag":{"x":"1"},"list":[{"n":1}],"a/b":{}}}'
         (b'[{"op":"replace","path":"","value":{"a":1,"a":2}}]', ['duplicate field "a"']),
     ],
 )
-def test_what_is_twice_in_a_value_is_twice_in_the_document(patch: bytes, told: list[str]) -> None:
-    assert _repeated(patch) == told
+def test_duplicate_is_reported_at_its_path_in_the_document(patch: bytes, expected: list[str]) -> None:
+    assert _repeated(patch) == expected
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_what_is_twice_in_a_value_is_twice_in_the_document(patch: bytes, told: l
         b'[{"op":"add","path":"/spec/bag","path":"/spec/other","value":{"a":"1"}}]',
     ],
 )
-def test_what_did_not_stay_as_it_was_given_is_not_told_again(patch: bytes) -> None:
+def test_duplicate_absent_from_the_result_is_not_reported(patch: bytes) -> None:
     assert _repeated(patch) == []
 
 

@@ -49,7 +49,7 @@ def test_an_operation_changes_the_document(before: Any, operation: dict[str, Any
         {"op": "test", "path": "/a", "value": 1.0},
     ],
 )
-def test_an_operation_that_does_not_fit_fails(operation: dict[str, Any]) -> None:
+def test_inapplicable_operation_fails(operation: dict[str, Any]) -> None:
     with pytest.raises(PatchFailed):
         run({"a": 1, "list": []}, operation)
 
@@ -60,7 +60,7 @@ def test_a_value_is_not_shared_with_the_patch() -> None:
     assert operation["value"] == [1]
 
 
-def test_copies_do_not_multiply_without_bound() -> None:
+def test_copied_bytes_are_limited() -> None:
     copies = [{"op": "copy", "from": "/list", "path": "/list/-"}] * 100
     with pytest.raises(PatchFailed, match="copied"):
         run({"list": ["x" * 100]}, *copies)
@@ -68,7 +68,7 @@ def test_copies_do_not_multiply_without_bound() -> None:
 
 
 @pytest.mark.parametrize(
-    ("operation", "told"),
+    ("operation", "expected"),
     [
         ({"op": "add", "path": 5}, "add operation failed to decode path: missing value"),
         ({"op": "replace"}, "replace operation failed to decode path: operation missing path field: missing value"),
@@ -86,7 +86,7 @@ def test_copies_do_not_multiply_without_bound() -> None:
         ),
     ],
 )
-def test_what_an_operation_lacks_is_told(operation: dict[str, Any], told: str) -> None:
+def test_malformed_operation_messages(operation: dict[str, Any], expected: str) -> None:
     with pytest.raises(PatchFailed) as failure:
         run({"a": 1}, operation)
-    assert str(failure.value) == told
+    assert str(failure.value) == expected

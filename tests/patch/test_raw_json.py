@@ -1,4 +1,4 @@
-"""What a refused patch is told to have made: each part as it was written, unless something looked into it."""
+"""Literals and field order in patched JSON."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ import pytest
 from crdkit.meta.values import deep_copy
 from crdkit.patch import json_patch, raw_json
 
-VIEW: Any = {"kind": "Thing", "spec": {"names": {"plural": "b", "kind": "<a>"}, "group": "g"}}
+ORIGINAL: Any = {"kind": "Thing", "spec": {"names": {"plural": "b", "kind": "<a>"}, "group": "g"}}
 
 
 def merged(patch: str, *, typed: bool = False) -> str:
-    return raw_json.render_merge_patched(patch.encode(), json.loads(patch), VIEW, typed=typed)
+    return raw_json.render_merge_patched(patch.encode(), json.loads(patch), ORIGINAL, typed=typed)
 
 
-def operated(*operations: str, typed: bool = False) -> str:
+def json_patched(*operations: str, typed: bool = False) -> str:
     text = "[" + ",".join(operations) + "]"
     found = json.loads(text)
     return raw_json.render_json_patched(
-        text.encode(), found, deep_copy(VIEW), json_patch.apply_patch(deep_copy(VIEW), found), typed=typed
+        text.encode(), found, deep_copy(ORIGINAL), json_patch.apply_patch(deep_copy(ORIGINAL), found), typed=typed
     )
 
 
@@ -37,7 +37,7 @@ def operated(*operations: str, typed: bool = False) -> str:
         ('{"b": 1, "a": [true, null, {"d": 1, "c": null}]}', '{"a":[true,null,{"d":1}],"b":1}'),
     ],
 )
-def test_a_merge_keeps_how_numbers_and_texts_were_spelled(value: str, text: str) -> None:
+def test_merge_patch_preserves_literals(value: str, text: str) -> None:
     patched = merged(f'{{"x": {value}}}')
     assert (
         patched
@@ -45,24 +45,24 @@ def test_a_merge_keeps_how_numbers_and_texts_were_spelled(value: str, text: str)
     )
 
 
-def test_a_struct_that_nothing_touched_keeps_the_order_of_its_fields() -> None:
+def test_untouched_struct_keeps_its_field_order() -> None:
     assert (
         merged('{"x":1}', typed=True)
         == r'{"kind":"Thing","spec":{"names":{"plural":"b","kind":"\u003ca\u003e"},"group":"g"},"x":1}'
     )
     text = r'{"kind":"Thing","spec":{"group":1,"names":{"plural":"b","kind":"\u003ca\u003e"}}}'
     assert merged('{"spec":{"group":1}}', typed=True) == text
-    assert operated('{"op":"replace","path":"/spec/group","value":1}', typed=True) == text
+    assert json_patched('{"op":"replace","path":"/spec/group","value":1}', typed=True) == text
 
 
-def test_what_operations_put_somewhere_stays_as_it_was_given() -> None:
+def test_json_patch_preserves_added_values() -> None:
     add = '{"op":"add","path":"/spec","value":{"b": 1.50, "a": {"d": null, "c": [1e2]}}}'
-    assert operated(add) == '{"kind":"Thing","spec":{"b":1.50,"a":{"d":null,"c":[1e2]}}}'
-    assert operated(add, '{"op":"remove","path":"/spec/b"}') == '{"kind":"Thing","spec":{"a":{"c":[100],"d":null}}}'
+    assert json_patched(add) == '{"kind":"Thing","spec":{"b":1.50,"a":{"d":null,"c":[1e2]}}}'
+    assert json_patched(add, '{"op":"remove","path":"/spec/b"}') == '{"kind":"Thing","spec":{"a":{"c":[100],"d":null}}}'
 
 
 @pytest.mark.parametrize(
-    ("value", "is_found"),
+    ("value", "matches"),
     [
         (r'{"n":1,"f":1.5,"e":1e-7,"b":1e+21,"t":"a\u003cb","u":"é"}', True),
         (r'{"u":"é","n":1,"f":1.5, "e":1e-7,"b":1e+21, "t":"a\u003cb"}', True),
@@ -73,20 +73,20 @@ def test_what_operations_put_somewhere_stays_as_it_was_given() -> None:
         (r'{"n":1,"f":1.5,"e":1e-7,"b":1e+21,"t":"a\u003cb","u":"\u00e9"}', False),
     ],
 )
-def test_tests_compare_what_clients_spell_with_what_go_writes(value: str, is_found: bool) -> None:
-    view = {"x": {"n": 1, "f": 1.5, "e": 1e-7, "b": 1e21, "t": "a<b", "u": "é"}}
-    assert passes(f'[{{"op":"test","path":"/x","value":{value}}}]', view) is is_found
+def test_literals_are_compared_with_go_encoding(value: str, matches: bool) -> None:
+    original = {"x": {"n": 1, "f": 1.5, "e": 1e-7, "b": 1e21, "t": "a<b", "u": "é"}}
+    assert passes(f'[{{"op":"test","path":"/x","value":{value}}}]', original) is matches
 
 
-@pytest.mark.parametrize(("value", "is_found"), [("1.0", True), ("1", False), ("1.00", False)])
-def test_tests_compare_what_clients_spell_with_what_they_spelled_before(value: str, is_found: bool) -> None:
+@pytest.mark.parametrize(("value", "matches"), [("1.0", True), ("1", False), ("1.00", False)])
+def test_literals_are_compared_with_earlier_operations(value: str, matches: bool) -> None:
     patch = f'[{{"op":"add","path":"/x","value":[1.0]}},{{"op":"test","path":"/x/0","value":{value}}}]'
-    assert passes(patch, {}) is is_found
+    assert passes(patch, {}) is matches
 
 
-def passes(patch: str, view: Any) -> bool:
+def passes(patch: str, original: Any) -> bool:
     try:
-        raw_json.check_tests(patch.encode(), json.loads(patch), view)
+        raw_json.check_tests(patch.encode(), json.loads(patch), original)
     except json_patch.TestFailed:
         return False
     return True

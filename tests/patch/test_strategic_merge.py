@@ -43,14 +43,14 @@ def test_a_patch_is_merged(before: Any, patch: Any, after: Any) -> None:
     assert apply_patch(before, patch, KEYS) == after
 
 
-def test_the_object_stays_as_it_was() -> None:
+def test_target_is_not_modified() -> None:
     before = {"items": [{"name": "x", "v": 1}]}
     apply_patch(before, {"items": [{"name": "x", "v": 2}]}, KEYS)
     assert before == {"items": [{"name": "x", "v": 1}]}
 
 
 @pytest.mark.parametrize(
-    ("patch", "why"),
+    ("patch", "reason"),
     [
         ({"a": {"$patch": "grow"}}, "unknown patch type: grow in map: map[$patch:grow]"),
         ({"items": [{"v": 1}]}, "map: map[v:1] does not contain declared merge key: name"),
@@ -73,10 +73,10 @@ def test_the_object_stays_as_it_was() -> None:
         ),
     ],
 )
-def test_a_patch_that_makes_no_sense_is_refused(patch: Any, why: str) -> None:
-    with pytest.raises(BadPatch) as refused:
+def test_invalid_patch_is_rejected(patch: Any, reason: str) -> None:
+    with pytest.raises(BadPatch) as raised:
         apply_patch({"a": {}, "items": [{"name": "x"}], "plain": ["a"]}, patch, KEYS)
-    assert str(refused.value) == why
+    assert str(raised.value) == reason
 
 
 def test_long_lists_are_merged_in_linear_time() -> None:

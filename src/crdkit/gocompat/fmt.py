@@ -1,4 +1,4 @@
-"""How Go prints values: what error texts of a real server are made of (strconv, fmt's ``%v`` and ``%#v``, encoding/json)."""
+"""Go's formatting of values (strconv, fmt and encoding/json), as it appears in kube-apiserver's messages."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ SPACE: Final = (
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004"
     "\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000"
 )
-"""What strings.TrimSpace takes away."""
-_PLAIN: Final = re.compile(r"[ !#-\[\]-~]*\Z")
+"""The characters that strings.TrimSpace removes."""
+_NEEDS_NO_ESCAPES: Final = re.compile(r"[ !#-\[\]-~]*\Z")
 _JSON_ESCAPES: Final = {
     '"': '\\"', "\\": "\\\\", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t",
     "<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028": "\\u2028", "\u2029": "\\u2029",
@@ -27,9 +27,8 @@ _JSON_SPECIAL: Final = re.compile('["\\\\\x00-\x1f<>&\u2028\u2029\ud800-\udfff]'
 
 @dataclass(frozen=True, slots=True)
 class Typed:
-    """A value of a named Go type, whose Go syntax differs from that of plain JSON values.
-
-    ``go`` is its ``%#v`` text (``[]string{"v2"}``), ``value`` what encoding/json makes of it.
+    """A value of a named Go type: ``value`` is its JSON value and ``go`` its ``%#v`` format, such as
+    ``[]string{"v2"}``.
     """
 
     value: Any
@@ -38,29 +37,29 @@ class Typed:
 
 @dataclass(frozen=True, slots=True)
 class Ordered:
-    """A Go struct: its fields are written in their own order, where a map's keys are sorted."""
+    """A Go struct. Unlike the keys of a map, its fields are not sorted when it is encoded."""
 
     fields: dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
 class Rendered:
-    """A Go struct, whose fields have an order of their own: both its texts, made by who knows the type."""
+    """A value that is already formatted, both as JSON and as ``%#v``."""
 
     json: str
     go: str
 
 
 def strings(values: list[str] | None) -> Typed:
-    """A Go ``[]string``; None is the nil slice."""
+    """Return a Go ``[]string``; None is the nil slice."""
     if values is None:
         return Typed(None, "[]string(nil)")
     return Typed(values, "[]string{" + ", ".join(quote(value) for value in values) + "}")
 
 
 def quote(text: str) -> str:
-    """strconv.Quote: the text in double quotes, with what is not printable escaped."""
-    if _PLAIN.match(text):
+    """Quote a string as strconv.Quote does, escaping non-printable characters."""
+    if _NEEDS_NO_ESCAPES.match(text):
         return f'"{text}"'
     parts = ['"']
     for char in text:
@@ -85,7 +84,7 @@ def _digits(value: float) -> tuple[str, str, int]:
     return "-" if number.is_signed() else "", digits or "0", number.adjusted() if digits else 0
 
 
-def _plain_decimal(sign: str, digits: str, exponent: int) -> str:
+def _fixed_notation(sign: str, digits: str, exponent: int) -> str:
     if exponent < 0:
         return f"{sign}0.{'0' * (-exponent - 1)}{digits}"
     if exponent + 1 >= len(digits):
@@ -94,24 +93,24 @@ def _plain_decimal(sign: str, digits: str, exponent: int) -> str:
 
 
 def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
-    """fmt's ``%v`` of a float64: shortest digits, an exponent below 1e-4 or from 1e6 on (``1.234567e+06``, ``1e-07``)."""
+    """Format a float as ``%v`` does, with an exponent below ``10**low`` and from ``10**high``: ``1e-07``, ``1e+06``."""
     if math.isnan(value):
         return "NaN"
     if math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
     sign, digits, exponent = _digits(value)
     if low <= exponent < high:
-        return _plain_decimal(sign, digits, exponent)
+        return _fixed_notation(sign, digits, exponent)
     fraction = f".{digits[1:]}" if len(digits) > 1 else ""
     return f"{sign}{digits[0]}{fraction}e{'-' if exponent < 0 else '+'}{abs(exponent):02d}"
 
 
 def json_float(value: float) -> str:
-    """encoding/json's float64: shortest digits, an exponent below 1e-6 or from 1e21 on, without a leading zero (``1e-7``)."""
-    text = format_float(value, low=-6, high=21)
-    if "e-0" in text:
-        text = text.replace("e-0", "e-")
-    return text
+    """Format a float as encoding/json does, with an exponent below ``1e-6`` and from ``1e+21``."""
+    formatted = format_float(value, low=-6, high=21)
+    if "e-0" in formatted:
+        formatted = formatted.replace("e-0", "e-")
+    return formatted
 
 
 def _json_char(match: re.Match[str]) -> str:
@@ -122,12 +121,12 @@ def _json_char(match: re.Match[str]) -> str:
 
 
 def json_string(text: str) -> str:
-    """encoding/json's string, with ``<``, ``>`` and ``&`` escaped."""
+    """Encode a string as encoding/json does, which also escapes ``<``, ``>`` and ``&``."""
     return f'"{_JSON_SPECIAL.sub(_json_char, text)}"'
 
 
 def to_json(value: Any) -> str:
-    """encoding/json's text of a value: keys sorted, no blanks, HTML characters escaped."""
+    """Encode a value as encoding/json does: compact, with sorted keys and escaped HTML characters."""
     if value is None:
         return "null"
     if isinstance(value, str):
@@ -150,7 +149,7 @@ def to_json(value: Any) -> str:
 
 
 def format_value(value: Any) -> str:
-    """fmt's ``%v`` of a value decoded from JSON into ``interface{}``: ``map[a:1 b:[x y]]``, ``<nil>``."""
+    """Format a JSON value as ``%v`` does, such as ``map[a:1 b:[x y]]`` or ``<nil>``."""
     if value is None:
         return "<nil>"
     if isinstance(value, bool):
@@ -171,12 +170,12 @@ _TYPES: Final = {
 
 
 def type_of(value: Any) -> str:
-    """reflect's name for the type of a value decoded from JSON into ``interface{}``, as fmt's ``%s`` tells it."""
+    """Return the name of the Go type to which a JSON value decodes."""
     return _TYPES[type(value)]
 
 
 def go_syntax(value: Any) -> str:
-    """fmt's ``%#v`` of a value decoded from JSON into ``interface{}``."""
+    """Format a JSON value as ``%#v`` does."""
     if value is None:
         return "interface {}(nil)"
     if isinstance(value, str):

@@ -1,6 +1,6 @@
-"""How deeply a value may nest. Much here recurses over users' values, so their depth has a bound and the stack has room for it.
+"""The limit on the nesting depth of values.
 
-A real server reads 10,000 levels; nobody's objects have a hundred.
+kube-apiserver allows 10,000 levels. crdkit allows fewer because it walks values recursively.
 """
 
 from __future__ import annotations
@@ -9,16 +9,19 @@ import sys
 from typing import Final
 
 MAX_DEPTH: Final = 1_024
-"""Objects and lists within each other: what orjson reads, too, so that a value that it has read need not be measured."""
+"""Equal to orjson's limit, so values that it decodes need no further check."""
 _FRAMES: Final = 12_000
-"""A dozen for each level. A thread's stack of 8 MiB bears some 15,000 of the costliest sort, those of generators in generators."""
+"""About twelve per level.
+
+An 8 MiB thread stack holds about 15,000 of the largest frames, those of nested generators.
+"""
 
 
 class TooDeep(RecursionError):
-    """A value has more levels than any may have: patches and conversions can build what no body could bring."""
+    """A patch or a conversion produced a value nested deeper than `MAX_DEPTH`."""
 
 
 def raise_recursion_limit() -> None:
-    """Let Python recurse as far as values may nest."""
+    """Raise Python's recursion limit enough to walk a value of the maximum depth."""
     if sys.getrecursionlimit() < _FRAMES:
         sys.setrecursionlimit(_FRAMES)

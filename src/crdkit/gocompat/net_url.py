@@ -1,4 +1,4 @@
-"""URLs as Go's net/url parses and writes them, with its errors."""
+"""URL parsing and formatting with the behaviour and error messages of Go's net/url."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from typing import Final
 from crdkit.gocompat import fmt, netip
 from crdkit.gocompat.json import decode_utf8
 
-_MOST_PARAMETERS: Final = 10_000
-"""Of a query with more, Go reads nothing."""
+_MAX_PARAMETERS: Final = 10_000
+"""Go ignores a query that has more parameters."""
 
-_LETTERS: Final = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~"
-_IN_HOST: Final = frozenset((_LETTERS + "!$&'()*+,;=:[]<>\"").encode())
-_IN_PATH: Final = frozenset((_LETTERS + "$&+,/:;=@").encode())
-_IN_FRAGMENT: Final = frozenset((_LETTERS + "$&+,/:;=?@!()*").encode())
-_IN_USER: Final = frozenset((_LETTERS + "$&+,;=").encode())
-_MAY_STAND: Final = frozenset(b"!$&'()*+,;=:@[]%")
-"""What an escaped path or fragment may hold besides what never needs escaping."""
+_UNRESERVED: Final = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~"
+_IN_HOST: Final = frozenset((_UNRESERVED + "!$&'()*+,;=:[]<>\"").encode())
+_IN_PATH: Final = frozenset((_UNRESERVED + "$&+,/:;=@").encode())
+_IN_FRAGMENT: Final = frozenset((_UNRESERVED + "$&+,/:;=?@!()*").encode())
+_IN_USER: Final = frozenset((_UNRESERVED + "$&+,;=").encode())
+_VALID_WHEN_ESCAPED: Final = frozenset(b"!$&'()*+,;=:@[]%")
+"""The additional characters that are valid in an already escaped path or fragment."""
 
 _SCHEME: Final = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*):")
 _PORT: Final = re.compile(r"(?::[0-9]*)?\Z", re.ASCII)
@@ -32,15 +32,15 @@ _BAD_IN_ZONE: Final = re.compile(
 
 
 class UrlError(ValueError):
-    """The text is no URL; ``str()`` is Go's text: ``parse "://x": missing protocol scheme``."""
+    """A string is not a URL. The message is Go's, such as ``parse "://x": missing protocol scheme``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Url:
-    """The parts as written, but for the scheme, which is in lower case, and the host, which is unescaped.
+    """The components of a URL as written, except that the scheme is lower case and the host is unescaped.
 
-    ``user`` is None unless an ``@`` sets it off; ``opaque`` is what follows a scheme without a slash; ``query`` is None without
-    a question mark; ``hostless`` marks a path right behind the scheme: ``file:/etc``.
+    ``user`` and ``query`` are None if there is no ``@`` or ``?``. ``opaque`` follows a scheme without a slash, and
+    ``hostless`` marks a path directly after the scheme, as in ``file:/etc``.
     """
 
     scheme: str = ""
@@ -59,7 +59,7 @@ class Url:
 
     @property
     def port(self) -> str:
-        """The port's digits, which may be none."""
+        """The port, or an empty string."""
         return self._host_and_port()[1]
 
     def _host_and_port(self) -> tuple[str, str]:
@@ -71,14 +71,14 @@ class Url:
 
     @property
     def escaped_path(self) -> str:
-        """The path as written if it is escaped as it must be, else escaped anew."""
+        """The path as written if it is validly escaped, and re-escaped otherwise."""
         return "*" if self.path == "*" else _escaped(self.path, _IN_PATH)
 
     def query_values(self) -> dict[str, list[str]]:
-        """The values of each parameter; what is badly escaped or has a semicolon is left out."""
+        """Return the values of each query parameter, skipping pairs with an invalid escape or a semicolon."""
         values: dict[str, list[str]] = {}
         parts = (self.query or "").split("&")
-        if len(parts) > _MOST_PARAMETERS:
+        if len(parts) > _MAX_PARAMETERS:
             return values
         for part in parts:
             if part and ";" not in part and not _BAD_ESCAPE.search(part):
@@ -96,111 +96,114 @@ class Url:
     def _authority_and_path(self, *, bare: bool) -> str:
         path = self.escaped_path
         if self.host or self.user is not None or (self.scheme and path and not self.hostless):
-            user = "" if self.user is None else f"{_written_user(self.user)}@"
+            user = "" if self.user is None else f"{_format_user(self.user)}@"
             slash = "/" if self.host and path and path[0] != "/" else ""
             return f"//{user}{_escape(self.host.encode('utf-8', 'surrogateescape'), _IN_HOST)}{slash}{path}"
         return f"./{path}" if bare and ":" in path.partition("/")[0] else path
 
 
-def parse(text: str, *, strict_port: bool = True) -> Url:
-    """url.Parse. Raises `UrlError`. Without ``strict_port`` all but the last colon belongs to the host's name, as it did before Go 1.26."""
-    before, _, fragment = text.partition("#")
+def parse(raw_url: str, *, strict_port: bool = True) -> Url:
+    """Parse a URL as url.Parse does. Raises `UrlError`.
+
+    Without ``strict_port``, a host name may contain colons, as it could before Go 1.26.
+    """
+    before, _, fragment = raw_url.partition("#")
     url = _parse(before, request=False, strict_port=strict_port)
-    _check_escapes(text, fragment)
+    _check_escapes(raw_url, fragment)
     return Url(url.scheme, url.opaque, url.user, url.host, url.path, url.query, fragment, url.hostless)
 
 
-def parse_request_uri(text: str, *, strict_port: bool = True) -> Url:
-    """url.ParseRequestURI: an absolute URL or an absolute path; a ``#`` is nothing special. Raises `UrlError`."""
-    return _parse(text, request=True, strict_port=strict_port)
+def parse_request_uri(raw_url: str, *, strict_port: bool = True) -> Url:
+    """Parse an absolute URL or path as url.ParseRequestURI does, without a fragment. Raises `UrlError`."""
+    return _parse(raw_url, request=True, strict_port=strict_port)
 
 
-def _error(text: str, why: str) -> UrlError:
-    return UrlError(f"parse {fmt.quote(text)}: {why}")
+def _error(raw_url: str, reason: str) -> UrlError:
+    return UrlError(f"parse {fmt.quote(raw_url)}: {reason}")
 
 
-def _parse(text: str, *, request: bool, strict_port: bool) -> Url:
-    if any(char < " " or char == "\x7f" for char in text):
-        raise _error(text, "net/url: invalid control character in URL")
-    if not text and request:
-        raise _error(text, "empty url")
-    if text == "*":
+def _parse(raw_url: str, *, request: bool, strict_port: bool) -> Url:
+    if any(char < " " or char == "\x7f" for char in raw_url):
+        raise _error(raw_url, "net/url: invalid control character in URL")
+    if not raw_url and request:
+        raise _error(raw_url, "empty url")
+    if raw_url == "*":
         return Url(path="*")
-    if text.startswith(":"):
-        raise _error(text, "missing protocol scheme")
-    match = _SCHEME.match(text)
+    if raw_url.startswith(":"):
+        raise _error(raw_url, "missing protocol scheme")
+    match = _SCHEME.match(raw_url)
     scheme = match[1].lower() if match else ""
-    rest, mark, query = (text[match.end() :] if match else text).partition("?")
-    asked = query if mark else None
+    rest, mark, query = (raw_url[match.end() :] if match else raw_url).partition("?")
+    raw_query = query if mark else None
     if not rest.startswith("/"):
         if scheme:
-            return Url(scheme, opaque=rest, query=asked)
+            return Url(scheme, opaque=rest, query=raw_query)
         if request:
-            raise _error(text, "invalid URI for request")
+            raise _error(raw_url, "invalid URI for request")
         if ":" in rest.partition("/")[0]:
-            raise _error(text, "first path segment in URL cannot contain colon")
+            raise _error(raw_url, "first path segment in URL cannot contain colon")
     user, host = None, ""
     has_authority = rest.startswith("//") and bool(scheme or (not request and not rest.startswith("///")))
     if has_authority:
         authority, slash, path = rest[2:].partition("/")
         user, at, host = authority.rpartition("@")
-        host = _host(text, host, lenient=not strict_port or scheme in ("postgres", "postgresql"))
-        user = _checked_user(text, user) if at else None
+        host = _parse_host(raw_url, host, lenient=not strict_port or scheme in ("postgres", "postgresql"))
+        user = _checked_user(raw_url, user) if at else None
         rest = slash + path
-    _check_escapes(text, rest)
-    return Url(scheme, "", user, host, rest, asked, hostless=bool(scheme) and not has_authority)
+    _check_escapes(raw_url, rest)
+    return Url(scheme, "", user, host, rest, raw_query, hostless=bool(scheme) and not has_authority)
 
 
-def _check_escapes(text: str, part: str) -> None:
+def _check_escapes(raw_url: str, part: str) -> None:
     if match := _BAD_ESCAPE.search(part):
-        raise _error(text, f"invalid URL escape {fmt.quote(part[match.start() : match.start() + 3])}")
+        raise _error(raw_url, f"invalid URL escape {fmt.quote(part[match.start() : match.start() + 3])}")
 
 
-def _checked_user(text: str, user: str) -> str:
+def _checked_user(raw_url: str, user: str) -> str:
     if not _USER.match(user):
-        raise _error(text, "net/url: invalid userinfo")
-    _check_escapes(text, user)
+        raise _error(raw_url, "net/url: invalid userinfo")
+    _check_escapes(raw_url, user)
     return user
 
 
-def _host(text: str, host: str, *, lenient: bool) -> str:
-    """The host, unescaped, with its port."""
+def _parse_host(raw_url: str, host: str, *, lenient: bool) -> str:
+    """Validate a host with an optional port, and return it unescaped."""
     if "[" in host:
-        return _literal(text, host)
+        return _parse_ip_literal(raw_url, host)
     colon = host.rfind(":") if lenient else host.find(":")
     if colon >= 0:
-        _check_port(text, host[colon:])
-    return _unescaped_host(text, host, _BAD_IN_HOST)
+        _check_port(raw_url, host[colon:])
+    return _unescaped_host(raw_url, host, _BAD_IN_HOST)
 
 
-def _literal(text: str, host: str) -> str:
-    """An IPv6 address in brackets."""
+def _parse_ip_literal(raw_url: str, host: str) -> str:
+    """Validate a bracketed IPv6 address with an optional port, and return it unescaped."""
     inside, bracket, port = host.rpartition("]")
     if not bracket:
-        raise _error(text, "missing ']' in host")
-    _check_port(text, port)
+        raise _error(raw_url, "missing ']' in host")
+    _check_port(raw_url, port)
     before, _, address = inside.rpartition("[")
     address, percent, zone = address.partition("%25")
-    name = _unescaped_host(text, address, _BAD_IN_HOST) + _unescaped_host(text, percent + zone, _BAD_IN_ZONE)
+    name = _unescaped_host(raw_url, address, _BAD_IN_HOST) + _unescaped_host(raw_url, percent + zone, _BAD_IN_ZONE)
     try:
         parsed = netip.parse_address(name)
     except netip.AddressError as error:
-        raise _error(text, f"invalid host: {error}") from error
+        raise _error(raw_url, f"invalid host: {error}") from error
     if before or parsed.bits == 32:
-        raise _error(text, "invalid IP-literal")
+        raise _error(raw_url, "invalid IP-literal")
     return f"[{name}]{port}"
 
 
-def _check_port(text: str, port: str) -> None:
+def _check_port(raw_url: str, port: str) -> None:
     if not _PORT.match(port):
-        raise _error(text, f"invalid port {fmt.quote(port)} after host")
+        raise _error(raw_url, f"invalid port {fmt.quote(port)} after host")
 
 
-def _unescaped_host(text: str, part: str, bad: re.Pattern[str]) -> str:
+def _unescaped_host(raw_url: str, part: str, bad: re.Pattern[str]) -> str:
     if match := bad.search(part):
         if match[1]:
-            raise _error(text, f"invalid URL escape {fmt.quote(part[match.start() : match.start() + 3])}")
-        raise _error(text, f"invalid character {fmt.quote(match.group())} in host name")
+            raise _error(raw_url, f"invalid URL escape {fmt.quote(part[match.start() : match.start() + 3])}")
+        raise _error(raw_url, f"invalid character {fmt.quote(match.group())} in host name")
     return _unescaped(part).decode("utf-8", "surrogateescape")
 
 
@@ -209,17 +212,17 @@ def _unescaped(part: str) -> bytes:
     return _ESCAPE.sub(lambda match: bytes((int(match[1], 16),)), encoded)
 
 
-def _escape(encoded: bytes, plain: frozenset[int]) -> str:
-    return "".join(chr(byte) if byte in plain else f"%{byte:02X}" for byte in encoded)
+def _escape(encoded: bytes, safe: frozenset[int]) -> str:
+    return "".join(chr(byte) if byte in safe else f"%{byte:02X}" for byte in encoded)
 
 
-def _escaped(part: str, plain: frozenset[int]) -> str:
+def _escaped(part: str, safe: frozenset[int]) -> str:
     encoded = part.encode("utf-8", "surrogatepass")
-    if all(byte in plain or byte in _MAY_STAND for byte in encoded):
+    if all(byte in safe or byte in _VALID_WHEN_ESCAPED for byte in encoded):
         return part
-    return _escape(_unescaped(part), plain)
+    return _escape(_unescaped(part), safe)
 
 
-def _written_user(user: str) -> str:
+def _format_user(user: str) -> str:
     name, colon, password = user.partition(":")
     return _escape(_unescaped(name), _IN_USER) + colon + _escape(_unescaped(password), _IN_USER)

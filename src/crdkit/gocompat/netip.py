@@ -1,4 +1,4 @@
-"""IP addresses and networks as Go's net/netip reads them, with its errors."""
+"""IP address and prefix parsing with the error messages of Go's net/netip."""
 
 from __future__ import annotations
 
@@ -14,27 +14,27 @@ _HEX_DIGITS: Final = frozenset("0123456789abcdefABCDEF")
 
 
 class AddressError(ValueError):
-    """A text is no address or network; ``str`` is Go's text."""
+    """A string is not an IP address or prefix. The message is Go's."""
 
 
 class ParsedAddress(NamedTuple):
-    """An address: so many bits (32 or 128), and the zone it is in, if any."""
+    """An IP address as an integer of 32 or 128 bits, with its IPv6 zone, if any."""
 
     number: int
     bits: int
     zone: str
 
 
-def parse_prefix(text: str) -> tuple[ParsedAddress, int]:
-    """netip.ParsePrefix: an address, host bits and all, and the length of its prefix. Raises `AddressError`."""
+def parse_prefix(string: str) -> tuple[ParsedAddress, int]:
+    """Parse CIDR notation into the address, including its host bits, and the prefix length. Raises `AddressError`."""
     try:
-        return _parse_prefix(text)
+        return _parse_prefix(string)
     except AddressError as error:
-        raise AddressError(f"netip.ParsePrefix({quote(text)}): {error}") from error
+        raise AddressError(f"netip.ParsePrefix({quote(string)}): {error}") from error
 
 
-def _parse_prefix(text: str) -> tuple[ParsedAddress, int]:
-    head, slash, length = text.rpartition("/")
+def _parse_prefix(string: str) -> tuple[ParsedAddress, int]:
+    head, slash, length = string.rpartition("/")
     if not slash:
         raise AddressError("no '/'")
     address = parse_address(head)
@@ -47,58 +47,58 @@ def _parse_prefix(text: str) -> tuple[ParsedAddress, int]:
     return address, int(length)
 
 
-def _error(text: str, why: str, at: str = "") -> AddressError:
-    place = f" (at {quote(at)})" if at else ""
-    return AddressError(f"ParseAddr({quote(text)}): {why}{place}")
+def _error(string: str, reason: str, at: str = "") -> AddressError:
+    location = f" (at {quote(at)})" if at else ""
+    return AddressError(f"ParseAddr({quote(string)}): {reason}{location}")
 
 
-def parse_address(text: str) -> ParsedAddress:
-    """netip.ParseAddr. Raises `AddressError`."""
-    first = next((char for char in text if char in ".:%"), "")
+def parse_address(string: str) -> ParsedAddress:
+    """Parse an IPv4 or IPv6 address as netip.ParseAddr does. Raises `AddressError`."""
+    first = next((char for char in string if char in ".:%"), "")
     if first == ".":
-        return ParsedAddress(_four(text, text), _V4_BITS, "")
+        return ParsedAddress(_parse_ipv4(string, string), _V4_BITS, "")
     if first == ":":
-        address, percent, zone = text.partition("%")
+        address, percent, zone = string.partition("%")
         if percent and not zone:
-            raise _error(text, "zone must be a non-empty string")
-        return ParsedAddress(_six(text, address), _V6_BITS, zone)
-    raise _error(text, "missing IPv6 address" if first else "unable to parse IP")
+            raise _error(string, "zone must be a non-empty string")
+        return ParsedAddress(_parse_ipv6(string, address), _V6_BITS, zone)
+    raise _error(string, "missing IPv6 address" if first else "unable to parse IP")
 
 
-def _four(text: str, part: str) -> int:
-    """``part`` as four numbers with dots between; ``text`` is what errors tell."""
+def _parse_ipv4(string: str, part: str) -> int:
+    """Parse ``part`` as dotted decimal. Error messages quote the whole ``string``."""
     number = value = digits = dots = 0
     for index, char in enumerate(part):
         if char in _DIGITS:
             if digits == 1 and not value:
-                raise _error(text, "IPv4 field has octet with leading zero")
+                raise _error(string, "IPv4 field has octet with leading zero")
             value = value * 10 + int(char)
             digits += 1
             if value > 255:
-                raise _error(text, "IPv4 field has value >255")
+                raise _error(string, "IPv4 field has value >255")
         elif char == ".":
             if not digits or index == len(part) - 1:
-                raise _error(text, "IPv4 field must have at least one digit", part[index:])
+                raise _error(string, "IPv4 field must have at least one digit", part[index:])
             if dots == 3:
-                raise _error(text, "IPv4 address too long")
+                raise _error(string, "IPv4 address too long")
             number, value, digits, dots = number << 8 | value, 0, 0, dots + 1
         else:
-            raise _error(text, "unexpected character", part[index:])
+            raise _error(string, "unexpected character", part[index:])
     if dots < 3:
-        raise _error(text, "IPv4 address too short")
+        raise _error(string, "IPv4 address too short")
     return number << 8 | value
 
 
-def _six(text: str, rest: str) -> int:
-    """Eight groups of hexadecimal digits with colons between, of which ``::`` stands for one or more zeros."""
+def _parse_ipv6(string: str, rest: str) -> int:
+    """Parse eight colon-separated hexadecimal groups, in which ``::`` replaces one or more zero groups."""
     groups: list[int] = []
     ellipsis = -1
     if rest.startswith("::"):
         ellipsis, rest = 0, rest[2:]
     while rest and len(groups) < _GROUPS:
-        size = _group_size(text, rest)
+        size = _group_size(string, rest)
         if rest[size : size + 1] == ".":
-            groups += _embedded(text, rest, len(groups), ellipsis)
+            groups += _parse_embedded_ipv4(string, rest, len(groups), ellipsis)
             rest = ""
             break
         groups.append(int(rest[:size], 16))
@@ -106,45 +106,45 @@ def _six(text: str, rest: str) -> int:
         if not rest:
             break
         if rest[0] != ":":
-            raise _error(text, "unexpected character, want colon", rest)
+            raise _error(string, "unexpected character, want colon", rest)
         if len(rest) == 1:
-            raise _error(text, "colon must be followed by more characters", rest)
+            raise _error(string, "colon must be followed by more characters", rest)
         rest = rest[1:]
         if rest[0] == ":":
             if ellipsis >= 0:
-                raise _error(text, "multiple :: in address", rest)
+                raise _error(string, "multiple :: in address", rest)
             ellipsis, rest = len(groups), rest[1:]
     if rest:
-        raise _error(text, "trailing garbage after address", rest)
-    return _joined(text, groups, ellipsis)
+        raise _error(string, "trailing garbage after address", rest)
+    return _join_groups(string, groups, ellipsis)
 
 
-def _group_size(text: str, rest: str) -> int:
+def _group_size(string: str, rest: str) -> int:
     size = 0
     while rest[size : size + 1] in _HEX_DIGITS:
         size += 1
         if size > 4:
-            raise _error(text, "each group must have 4 or less digits", rest)
+            raise _error(string, "each group must have 4 or less digits", rest)
     if not size:
-        raise _error(text, "each colon-separated field must have at least one digit", rest)
+        raise _error(string, "each colon-separated field must have at least one digit", rest)
     return size
 
 
-def _embedded(text: str, rest: str, place: int, ellipsis: int) -> list[int]:
-    """The last two groups, written as an IPv4 address."""
-    if ellipsis < 0 and place != _GROUPS - 2:
-        raise _error(text, "embedded IPv4 address must replace the final 2 fields of the address", rest)
-    if place > _GROUPS - 2:
-        raise _error(text, "too many hex fields to fit an embedded IPv4 at the end of the address", rest)
-    return list(divmod(_four(text, rest), 0x10000))
+def _parse_embedded_ipv4(string: str, rest: str, group_count: int, ellipsis: int) -> list[int]:
+    """Parse a trailing IPv4 address into the last two groups."""
+    if ellipsis < 0 and group_count != _GROUPS - 2:
+        raise _error(string, "embedded IPv4 address must replace the final 2 fields of the address", rest)
+    if group_count > _GROUPS - 2:
+        raise _error(string, "too many hex fields to fit an embedded IPv4 at the end of the address", rest)
+    return list(divmod(_parse_ipv4(string, rest), 0x10000))
 
 
-def _joined(text: str, groups: list[int], ellipsis: int) -> int:
+def _join_groups(string: str, groups: list[int], ellipsis: int) -> int:
     missing = _GROUPS - len(groups)
     if missing and ellipsis < 0:
-        raise _error(text, "address string too short")
+        raise _error(string, "address string too short")
     if not missing and ellipsis >= 0:
-        raise _error(text, "the :: must expand to at least one field of zeros")
+        raise _error(string, "the :: must expand to at least one field of zeros")
     groups[max(ellipsis, 0) : max(ellipsis, 0)] = [0] * missing
     number = 0
     for group in groups:

@@ -1,4 +1,4 @@
-"""Numbers as Go writes them and reads them again."""
+"""Integer parsing, and the effect of Go's JSON encoding on floats."""
 
 from __future__ import annotations
 
@@ -7,29 +7,26 @@ from typing import Any, Final
 
 from crdkit.gocompat.fmt import quote
 
-_MOST_DIGITS: Final = 40
-"""No number of 64 bits has as many."""
-_BEYOND: Final = int("1" * _MOST_DIGITS)
+_MAX_DIGITS: Final = 40
+"""More digits than any 64-bit integer has."""
+_OVERFLOW: Final = int("1" * _MAX_DIGITS)
 _EXACT: Final = 1 << 53
-"""Below this every whole number is a float of its own."""
+"""A float64 represents every integer below this exactly."""
 
 
-def parse_decimal(text: str) -> int:
-    """The number that decimal digits write, with a sign or without.
-
-    One that is far beyond 64 bits comes out smaller, but still beyond: Python takes very long for many digits, or refuses.
-    """
-    if len(text) <= _MOST_DIGITS:
-        return int(text)
-    digits = text.lstrip("+-0")
-    size = int(digits or "0") if len(digits) <= _MOST_DIGITS else _BEYOND
-    return -size if text[0] == "-" else size
+def parse_decimal(string: str) -> int:
+    """Parse optionally signed decimal digits in linear time, clamping huge numbers to a value beyond 64 bits."""
+    if len(string) <= _MAX_DIGITS:
+        return int(string)
+    digits = string.lstrip("+-0")
+    magnitude = int(digits or "0") if len(digits) <= _MAX_DIGITS else _OVERFLOW
+    return -magnitude if string[0] == "-" else magnitude
 
 
 def round_trip(value: float) -> int | float:
-    """A number as Go writes and reads it again: one without a fraction, within 64 bits, is an integer.
+    """Return a float as Go decodes it after encoding it: whole numbers in the int64 range become integers.
 
-    Go writes no more digits than tell a number from its neighbours: of 9223372036854774784 it leaves 9223372036854775000.
+    Go writes the shortest digits that identify the float, so 9223372036854774784 becomes 9223372036854775000.
     """
     if not value.is_integer() or not -(1 << 63) <= value < 1 << 63:
         return value
@@ -37,7 +34,7 @@ def round_trip(value: float) -> int | float:
 
 
 def canonical(value: Any) -> Any:
-    """A free JSON value as it is after Go has decoded and written it: floats without a fraction become integers."""
+    """Return a copy of a JSON value with `round_trip` applied to every float."""
     if type(value) is float:
         return round_trip(value)
     if type(value) is list:

@@ -1,4 +1,4 @@
-"""Base64 as Go's encoding/base64 reads it: line ends are skipped, padding is required, an error tells the byte."""
+"""Base64 decoding as in Go's base64.StdEncoding, which skips line breaks and requires padding."""
 
 from __future__ import annotations
 
@@ -11,54 +11,54 @@ _LINE_ENDS: Final = "\r\n"
 
 
 class CorruptInput(ValueError):
-    """The text is not base64; ``str()`` is Go's text."""
+    """A string is not valid base64. The message is Go's."""
 
     def __init__(self, position: int) -> None:
         super().__init__(f"illegal base64 data at input byte {position}")
         self.position = position
 
 
-def decode(text: str) -> bytes:
+def decode(encoded: str) -> bytes:
     """Decode standard base64. Raises `CorruptInput`."""
     try:
-        return base64.b64decode(text.translate({13: None, 10: None}), validate=True)
+        return base64.b64decode(encoded.translate({13: None, 10: None}), validate=True)
     except (binascii.Error, ValueError):
-        raise CorruptInput(_position(text)) from None
+        raise CorruptInput(_error_offset(encoded)) from None
 
 
-def _position(text: str) -> int:
-    """Where Go finds the text to be wrong."""
-    read = 0
+def _error_offset(encoded: str) -> int:
+    """Return the offset that Go reports for invalid input."""
+    count = 0
     position = 0
-    while position < len(text):
-        char = text[position]
+    while position < len(encoded):
+        char = encoded[position]
         if char in _LINE_ENDS:
             position += 1
         elif char == "=":
-            return _padding_position(text, position, read % 4)
+            return _padding_error_offset(encoded, position, count % 4)
         elif char not in _ALPHABET:
             return position
         else:
-            read += 1
+            count += 1
             position += 1
-    return position - read % 4
+    return position - count % 4
 
 
-def _padding_position(text: str, position: int, read: int) -> int:
-    """Where a text goes wrong whose padding begins at ``position``, after ``read`` characters of a group of four."""
-    if read < 2:
+def _padding_error_offset(encoded: str, position: int, count: int) -> int:
+    """Return the error offset for padding that starts at ``position``, after ``count`` characters of a group of four."""
+    if count < 2:
         return position
-    after = _next(text, position + 1)
-    if read == 2:
-        if after == len(text):
+    after = _skip_line_breaks(encoded, position + 1)
+    if count == 2:
+        if after == len(encoded):
             return after
-        if text[after] != "=":
+        if encoded[after] != "=":
             return after - 1
-        after = _next(text, after + 1)
+        after = _skip_line_breaks(encoded, after + 1)
     return after
 
 
-def _next(text: str, position: int) -> int:
-    while position < len(text) and text[position] in _LINE_ENDS:
+def _skip_line_breaks(encoded: str, position: int) -> int:
+    while position < len(encoded) and encoded[position] in _LINE_ENDS:
         position += 1
     return position

@@ -1,4 +1,4 @@
-"""The formats of texts that both schemas and expressions know, as kube-openapi's strfmt checks them."""
+"""The string formats shared by schemas and CEL, as kube-openapi's strfmt package validates them."""
 
 from __future__ import annotations
 
@@ -7,24 +7,24 @@ from typing import Final
 
 _DATE: Final = re.compile(r"(\d{4})-(\d\d)-(\d\d)", re.ASCII).fullmatch
 _CLOCK: Final = re.compile(r"(\d\d):(\d\d):(\d\d)(?:[^\n]\d+)?(?:z|[+-]\d\d:\d\d)", re.ASCII).fullmatch
-_MONTHS: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
+_DAYS_IN_MONTH: Final = (31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31)
 
 
-def is_date(text: str) -> bool:
-    """A day of the calendar, the year 0 among them, which Python's own calendar lacks."""
-    match = _DATE(text)
+def is_date(string: str) -> bool:
+    """Return whether a string is an RFC 3339 date. Unlike in Python, the year 0 is valid."""
+    match = _DATE(string)
     if match is None:
         return False
     year, month, day = (int(part) for part in match.groups())
-    if not 1 <= month <= len(_MONTHS):
+    if not 1 <= month <= len(_DAYS_IN_MONTH):
         return False
     leap = month == 2 and (year % 4 == 0 and (year % 100 != 0 or year % 400 == 0))
-    return 1 <= day <= _MONTHS[month - 1] + leap
+    return 1 <= day <= _DAYS_IN_MONTH[month - 1] + leap
 
 
-def is_date_time(text: str) -> bool:
-    """A date, ``t`` and a time with a zone; what follows another ``t`` is overlooked."""
-    parts = text.lower().split("t")
+def is_date_time(string: str) -> bool:
+    """Return whether a string is a date and time with a zone. Anything after a second ``T`` is ignored."""
+    parts = string.lower().split("t")
     if len(parts) < 2 or not is_date(parts[0]):
         return False
     match = _CLOCK(parts[1])
@@ -40,11 +40,11 @@ _UUID: Final = re.compile(
 ).fullmatch
 
 
-def is_base64(text: str) -> bool:
-    """Padded and on one line; the empty text is none."""
-    return _BASE64(text) is not None
+def is_base64(string: str) -> bool:
+    """Return whether a string is non-empty, padded base64 on a single line."""
+    return _BASE64(string) is not None
 
 
-def is_uuid(text: str) -> bool:
-    """Of any version, with dashes or without."""
-    return _UUID(text) is not None
+def is_uuid(string: str) -> bool:
+    """Return whether a string is a UUID of any version, with or without dashes."""
+    return _UUID(string) is not None

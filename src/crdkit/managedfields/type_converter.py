@@ -1,7 +1,8 @@
-"""From schemas to the types of this room: of definitions, structural ones; of built-in kinds, OpenAPI with references."""
+"""Merge schemas built from the structural schemas of CRDs and the OpenAPI schemas of built-in kinds."""
 
 from __future__ import annotations
 
+import threading
 from functools import cache
 from typing import Final
 
@@ -13,22 +14,24 @@ from crdkit.schema.structural import Structural
 from crdkit.scheme.openapi import openapi_schema
 
 _NUMERIC: Final = frozenset(("integer", "number"))
-_PLAIN_FORMATS: Final = frozenset(("", "byte"))
+_STRING_FORMATS: Final = frozenset(("", "byte"))
 _PREFIX: Final = "#/components/schemas/"
 _OBJECT_META: Final = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
 _QUANTITY: Final = "io.k8s.apimachinery.pkg.api.resource.Quantity"
 _RAW_EXTENSION: Final = "io.k8s.apimachinery.pkg.runtime.RawExtension"
+_lock: Final = threading.Lock()
 
 
 def from_structural(schema: Structural, kube: KubeVersion) -> Type:
-    """The type of a definition's objects. Metadata, kind and apiVersion are known whatever the schema says of them."""
-    build = _StructuralBuilder(kube)
-    return build.type_of(schema, keep=False, resource=True)
+    """Return the merge schema of a custom resource, including apiVersion, kind and metadata."""
+    builder = _StructuralBuilder(kube)
+    return builder.type_of(schema, preserve=False, resource=True)
 
 
 def from_builtin(name: str, kube: KubeVersion) -> Type:
-    """The type of a built-in kind, by its full name (``io.k8s.api.core.v1.ConfigMap``)."""
-    return _builtin_types(kube).named(name)
+    """Return the merge schema of a built-in type, given its OpenAPI name (``io.k8s.api.core.v1.ConfigMap``)."""
+    with _lock:  # another thread must not see a partly built type
+        return _builtin_types(kube).named(name)
 
 
 @cache
@@ -36,51 +39,54 @@ def _builtin_types(kube: KubeVersion) -> _OpenApiBuilder:
     return _OpenApiBuilder(kube)
 
 
-def _scalar(kind: str, form: str) -> Type:
+def _scalar(kind: str, format: str) -> Type:
     if kind in _NUMERIC:
         return Type(scalar=Scalar.NUMERIC)
     if kind == "boolean":
         return Type(scalar=Scalar.BOOLEAN)
-    return Type(scalar=Scalar.STRING if kind == "string" and form in _PLAIN_FORMATS else Scalar.UNTYPED)
+    return Type(scalar=Scalar.STRING if kind == "string" and format in _STRING_FORMATS else Scalar.UNTYPED)
 
 
 class _StructuralBuilder:
-    """Walks structural schemas. ``keep``: a node above preserves unknown fields, which goes for all below it."""
+    """Converts structural schemas. ``preserve`` is true at and below a node that preserves unknown fields."""
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
 
-    def type_of(self, schema: Structural, *, keep: bool, resource: bool = False) -> Type:
-        keep = keep or schema.preserve_unknown_fields
+    def type_of(self, schema: Structural, *, preserve: bool, resource: bool = False) -> Type:
+        preserve = preserve or schema.preserve_unknown_fields
         if schema.type == "object":
-            return Type(map=self._map(schema, keep=keep, resource=resource or schema.embedded_resource))
+            return Type(map=self._map(schema, preserve=preserve, resource=resource or schema.embedded_resource))
         if schema.type == "array":
-            return Type(list=self._list(schema, keep=keep))
+            return Type(list=self._list(schema, preserve=preserve))
         if schema.type:
             return _scalar(schema.type, schema.format)
-        map_ = self._map(schema, keep=keep, resource=resource or schema.embedded_resource)
-        return Type(scalar=Scalar.UNTYPED, list=self._list(schema, keep=keep), map=map_)
+        map_ = self._map(schema, preserve=preserve, resource=resource or schema.embedded_resource)
+        return Type(scalar=Scalar.UNTYPED, list=self._list(schema, preserve=preserve), map=map_)
 
-    def _map(self, schema: Structural, *, keep: bool, resource: bool) -> MapType:
-        fields = {name: self.type_of(child, keep=keep) for name, child in schema.properties.items()}
+    def _map(self, schema: Structural, *, preserve: bool, resource: bool) -> MapType:
+        fields = {name: self.type_of(child, preserve=preserve) for name, child in schema.properties.items()}
         if resource:
             fields["apiVersion"] = fields["kind"] = Type(scalar=Scalar.STRING)
             fields["metadata"] = from_builtin(_OBJECT_META, self._kube)
         defaults = {name: child.default for name, child in schema.properties.items() if child.has_default}
         return MapType(
-            fields, defaults, self._values(schema, known=bool(fields), keep=keep), schema.map_type == "atomic"
+            fields,
+            defaults,
+            self._values(schema, has_fields=bool(fields), preserve=preserve),
+            schema.map_type == "atomic",
         )
 
-    def _values(self, schema: Structural, *, known: bool, keep: bool) -> Type | None:
+    def _values(self, schema: Structural, *, has_fields: bool, preserve: bool) -> Type | None:
         values = schema.additional_properties
         if values is None:
-            return DEDUCED if keep or not known else None
+            return DEDUCED if preserve or not has_fields else None
         if isinstance(values, Structural):
-            return self.type_of(values, keep=keep)
+            return self.type_of(values, preserve=preserve)
         return DEDUCED if values else None
 
-    def _list(self, schema: Structural, *, keep: bool) -> ListType:
-        items = self.type_of(schema.items, keep=keep) if schema.items is not None else UNTYPED_ATOMIC
+    def _list(self, schema: Structural, *, preserve: bool) -> ListType:
+        items = self.type_of(schema.items, preserve=preserve) if schema.items is not None else UNTYPED_ATOMIC
         return _list_type(items, schema.list_type, schema.list_map_keys, self._kube)
 
 
@@ -93,20 +99,20 @@ def _list_type(items: Type, list_type: str | None, keys: tuple[str, ...], kube: 
 
 
 class _OpenApiBuilder:
-    """Walks OpenAPI types, which may refer to each other and to themselves."""
+    """Converts and caches OpenAPI schemas, which may be recursive."""
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
         self._named: dict[str, Type] = {_QUANTITY: Type(scalar=Scalar.UNTYPED), _RAW_EXTENSION: UNTYPED_ATOMIC}
 
     def named(self, name: str) -> Type:
-        found = self._named.get(name)
-        if found is None:
-            found = self._named[name] = Type()  # known before it is complete: what it has may be of its own type
-            self._fill(found, openapi_schema(name, self._kube))
-        return found
+        type_ = self._named.get(name)
+        if type_ is None:
+            type_ = self._named[name] = Type()  # registered first, since it may refer to itself
+            self._populate(type_, openapi_schema(name, self._kube))
+        return type_
 
-    def _fill(self, type_: Type, schema: JsonObject) -> None:
+    def _populate(self, type_: Type, schema: JsonObject) -> None:
         kind = schema.get("type", "")
         if kind in ("", "array"):
             type_.list = self._list(schema)
@@ -116,16 +122,16 @@ class _OpenApiBuilder:
             type_.scalar = _scalar(kind, schema.get("format", "")).scalar
 
     def _type_of(self, schema: JsonObject) -> Type:
-        name = _referred(schema)
+        name = _reference(schema)
         if not name:
             type_ = Type()
-            self._fill(type_, schema)
+            self._populate(type_, schema)
             return type_
         type_ = self.named(name)
-        relation = schema.get("x-kubernetes-map-type")
-        if relation is None or type_.map is None:
+        map_type = schema.get("x-kubernetes-map-type")
+        if map_type is None or type_.map is None:
             return type_
-        return Type(map=MapType(type_.map.fields, type_.map.defaults, type_.map.values, relation == "atomic"))
+        return Type(map=MapType(type_.map.fields, type_.map.defaults, type_.map.values, map_type == "atomic"))
 
     def _map(self, schema: JsonObject) -> MapType:
         properties = schema.get("properties") or {}
@@ -143,12 +149,12 @@ class _OpenApiBuilder:
 
     def _list(self, schema: JsonObject) -> ListType:
         items = self._type_of(schema["items"]) if "items" in schema else UNTYPED_ATOMIC
-        list_type, keys = _relation(schema)
+        list_type, keys = _list_semantics(schema)
         return _list_type(items, list_type, keys, self._kube)
 
 
-def _referred(schema: JsonObject) -> str:
-    """The name of the type that a schema is a reference to, directly or as the only one of ``allOf``."""
+def _reference(schema: JsonObject) -> str:
+    """Return the name that a schema refers to, directly or through a single ``allOf``; empty if there is none."""
     ref: str = schema.get("$ref", "")
     parts: list[JsonObject] = schema.get("allOf") or []
     if not ref and len(parts) == 1:
@@ -156,8 +162,8 @@ def _referred(schema: JsonObject) -> str:
     return ref.removeprefix(_PREFIX)
 
 
-def _relation(schema: JsonObject) -> tuple[str | None, tuple[str, ...]]:
-    """How the items of a list belong together: by its list type, or where it has none by its patch strategy."""
+def _list_semantics(schema: JsonObject) -> tuple[str | None, tuple[str, ...]]:
+    """Return a list's type and keys, from x-kubernetes-list-type or else from its patch strategy."""
     if list_type := schema.get("x-kubernetes-list-type"):
         return list_type, tuple(schema.get("x-kubernetes-list-map-keys") or ())
     if schema.get("x-kubernetes-patch-strategy") not in ("merge", "merge,retainKeys"):

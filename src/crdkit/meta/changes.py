@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_equal
 
 _ABSENT: Final = object()

@@ -1,4 +1,4 @@
-"""Field errors: what is wrong where, as data; their text is made once, in the words of a Kubernetes version."""
+"""Field validation errors (apimachinery's field.Error), formatted for a Kubernetes version when they are reported."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 
 
 class ErrorKind(enum.Enum):
-    """The reason told in a cause, and the words that a text begins with (apimachinery's field.ErrorType)."""
+    """The type of a field error: its reason in a StatusCause, and the label that starts its message."""
 
     NOT_FOUND = ("FieldValueNotFound", "Not found")
     REQUIRED = ("FieldValueRequired", "Required value")
@@ -28,9 +28,9 @@ class ErrorKind(enum.Enum):
     INTERNAL = ("InternalError", "Internal error")
     TYPE_INVALID = ("FieldValueTypeInvalid", "Invalid value")
 
-    def __init__(self, reason: str, words: str) -> None:
+    def __init__(self, reason: str, label: str) -> None:
         self.reason = reason
-        self.label = words
+        self.label = label
 
 
 class _Omitted(enum.Enum):
@@ -38,13 +38,13 @@ class _Omitted(enum.Enum):
 
 
 OMITTED: Final = _Omitted.OMITTED
-"""Stands for a value that is not told."""
+"""A value that is left out of the message."""
 _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
 
 
 @record
 class FieldError:
-    """One thing that is wrong with one field. ``path`` is as printed; at the root of an object it is ``<nil>``."""
+    """A validation error in one field. The ``path`` of an object's root is ``<nil>``."""
 
     kind: ErrorKind
     path: str
@@ -52,22 +52,23 @@ class FieldError:
     detail: str
 
     def body(self, kube: KubeVersion = DEFAULT) -> str:
-        """The text after the field: ``Invalid value: "x": must be shorter``."""
-        text = self.kind.label
+        """Return the message without the field path, such as ``Invalid value: "x": must be shorter``."""
+        message = self.kind.label
         if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
-            text = f"{text}: {format_value(self.value, kube)}"
-        return f"{text}: {self.detail}" if self.detail else text
+            message = f"{message}: {format_value(self.value, kube)}"
+        return f"{message}: {self.detail}" if self.detail else message
 
     def text(self, kube: KubeVersion = DEFAULT) -> str:
+        """Return the message, prefixed with the field path."""
         return f"{self.path}: {self.body(kube)}"
 
     def cause(self, kube: KubeVersion = DEFAULT) -> JsonObject:
-        """The error as a StatusCause."""
+        """Return the error as a StatusCause."""
         return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
 
 
 def format_value(value: Any, kube: KubeVersion) -> str:
-    """How an error tells the value it is about."""
+    """Format the invalid value of a field error."""
     if isinstance(value, str | int | float):
         return fmt.go_syntax(value)
     if kube.has(Feature.JSON_ERROR_VALUES):
@@ -76,64 +77,72 @@ def format_value(value: Any, kube: KubeVersion) -> str:
 
 
 def aggregate(errors: Iterable[FieldError], kube: KubeVersion = DEFAULT) -> str:
-    """The text of several errors as one: each said once, in brackets where there are more than one."""
+    """Format several field errors as one message."""
     return join_messages(error.text(kube) for error in errors)
 
 
-def join_messages(texts: Iterable[str]) -> str:
-    """Texts of errors as one."""
-    told = list(dict.fromkeys(texts))
-    return told[0] if len(told) == 1 else "[" + ", ".join(told) + "]"
+def join_messages(messages: Iterable[str]) -> str:
+    """Join distinct messages with commas, in brackets if there is more than one."""
+    distinct = list(dict.fromkeys(messages))
+    return distinct[0] if len(distinct) == 1 else "[" + ", ".join(distinct) + "]"
 
 
-def _place(at: FieldPath | str) -> str:
-    return str(at) or "<nil>"
+def _format_path(path: FieldPath | str) -> str:
+    return str(path) or "<nil>"
 
 
-def required(at: FieldPath | str, detail: str = "") -> FieldError:
-    return FieldError(ErrorKind.REQUIRED, _place(at), "", detail)
+def required(path: FieldPath | str, detail: str = "") -> FieldError:
+    """Return an error for a required field that is missing or empty."""
+    return FieldError(ErrorKind.REQUIRED, _format_path(path), "", detail)
 
 
-def invalid(at: FieldPath | str, value: Any, detail: str) -> FieldError:
-    return FieldError(ErrorKind.INVALID, _place(at), value, detail)
+def invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+    """Return an error for an invalid value."""
+    return FieldError(ErrorKind.INVALID, _format_path(path), value, detail)
 
 
-def type_invalid(at: FieldPath | str, value: Any, detail: str) -> FieldError:
-    return FieldError(ErrorKind.TYPE_INVALID, _place(at), value, detail)
+def type_invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+    """Return an error for a value of the wrong type."""
+    return FieldError(ErrorKind.TYPE_INVALID, _format_path(path), value, detail)
 
 
-def not_supported(at: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
-    """The supported values are told quoted, in the order given."""
+def not_supported(path: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
+    """Return an error for a value outside an enumeration, listing the supported values in the given order."""
     detail = "supported values: " + ", ".join(fmt.quote(item) for item in supported) if supported else ""
-    return FieldError(ErrorKind.NOT_SUPPORTED, _place(at), value, detail)
+    return FieldError(ErrorKind.NOT_SUPPORTED, _format_path(path), value, detail)
 
 
-def duplicate(at: FieldPath | str, value: Any) -> FieldError:
-    return FieldError(ErrorKind.DUPLICATE, _place(at), value, "")
+def duplicate(path: FieldPath | str, value: Any) -> FieldError:
+    """Return an error for a value that must be unique."""
+    return FieldError(ErrorKind.DUPLICATE, _format_path(path), value, "")
 
 
-def not_found(at: FieldPath | str, value: Any) -> FieldError:
-    return FieldError(ErrorKind.NOT_FOUND, _place(at), value, "")
+def not_found(path: FieldPath | str, value: Any) -> FieldError:
+    """Return an error for a reference to something that does not exist."""
+    return FieldError(ErrorKind.NOT_FOUND, _format_path(path), value, "")
 
 
-def forbidden(at: FieldPath | str, detail: str) -> FieldError:
-    return FieldError(ErrorKind.FORBIDDEN, _place(at), "", detail)
+def forbidden(path: FieldPath | str, detail: str) -> FieldError:
+    """Return an error for a field that may not be set in this situation."""
+    return FieldError(ErrorKind.FORBIDDEN, _format_path(path), "", detail)
 
 
-def internal(at: FieldPath | str, detail: str) -> FieldError:
-    return FieldError(ErrorKind.INTERNAL, _place(at), None, detail)
+def internal(path: FieldPath | str, detail: str) -> FieldError:
+    """Return an error that was not caused by the user's input."""
+    return FieldError(ErrorKind.INTERNAL, _format_path(path), None, detail)
 
 
 def _plural(count: int, noun: str, kube: KubeVersion) -> str:
     return noun if count == 1 and kube.has(Feature.SINGULAR_LIMIT_UNITS) else noun + "s"
 
 
-def too_long(at: FieldPath | str, limit: int, kube: KubeVersion) -> FieldError:
-    """``limit`` is in bytes, or so the text says."""
+def too_long(path: FieldPath | str, limit: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a value longer than ``limit`` bytes. A negative limit is left out of the message."""
     detail = f"may not be more than {limit} {_plural(limit, 'byte', kube)}" if limit >= 0 else "value is too long"
-    return FieldError(ErrorKind.TOO_LONG, _place(at), "", detail)
+    return FieldError(ErrorKind.TOO_LONG, _format_path(path), "", detail)
 
 
-def too_many(at: FieldPath | str, count: int, limit: int, kube: KubeVersion) -> FieldError:
+def too_many(path: FieldPath | str, count: int, limit: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a list with more than ``limit`` items. A negative limit is left out of the message."""
     detail = f"must have at most {limit} {_plural(limit, 'item', kube)}" if limit >= 0 else "has too many items"
-    return FieldError(ErrorKind.TOO_MANY, _place(at), count, detail)
+    return FieldError(ErrorKind.TOO_MANY, _format_path(path), count, detail)

@@ -15,7 +15,7 @@ _special: Final = re.compile(r"[\\,=]").search
 
 @record
 class Term:
-    """One comparison of a field's text."""
+    """A requirement that a field equals, or does not equal, a string."""
 
     field: str
     value: str
@@ -24,7 +24,7 @@ class Term:
 
 @record
 class FieldSelector:
-    """All terms must hold; none at all selects everything. What a field of an object is told by the caller."""
+    """A conjunction of terms. An empty selector matches everything."""
 
     terms: tuple[Term, ...] = ()
 
@@ -32,47 +32,48 @@ class FieldSelector:
         return bool(self.terms)
 
     def matches(self, value_of: Callable[[str], str]) -> bool:
+        """Return whether an object matches, given a function that returns the value of each of its fields."""
         return all((value_of(term.field) == term.value) is term.equal for term in self.terms)
 
     def exact(self, field: str) -> str | None:
-        """The only value that ``field`` may have, if the selector says so."""
+        """Return the value that the selector requires a field to equal, if there is one."""
         return next((term.value for term in self.terms if term.field == field and term.equal), None)
 
 
-def parse(text: str) -> FieldSelector:
-    """Read a selector; which fields may be asked for is the caller's to check. Raises `SelectorError`."""
+def parse(selector: str) -> FieldSelector:
+    """Parse a selector, without checking that its fields are selectable. Raises `SelectorError`."""
     terms: list[Term] = []
-    for part in _split(text):
+    for part in _split(selector):
         if not part:
             continue
         field, operator, value = _split_term(part)
         if not operator:
-            raise SelectorError(f"invalid selector: '{text}'; can't understand '{part}'")
+            raise SelectorError(f"invalid selector: '{selector}'; can't understand '{part}'")
         if field or value:
             terms.append(Term(field, _unescape(value), equal=operator != "!="))
     return FieldSelector(tuple(terms))
 
 
-def _split(text: str) -> list[str]:
-    """Split at commas that no backslash escapes."""
-    if "\\" not in text:
-        return text.split(",")
+def _split(selector: str) -> list[str]:
+    """Split a selector at unescaped commas."""
+    if "\\" not in selector:
+        return selector.split(",")
     parts, start, escaped = [], 0, False
-    for position, char in enumerate(text):
+    for position, char in enumerate(selector):
         if escaped:
             escaped = False
         elif char == "\\":
             escaped = True
         elif char == ",":
-            parts.append(text[start:position])
+            parts.append(selector[start:position])
             start = position + 1
-    parts.append(text[start:])
+    parts.append(selector[start:])
     return parts
 
 
 def _split_term(part: str) -> tuple[str, str, str]:
-    found = _operator(part)
-    return (part[: found.start()], found.group(), part[found.end() :]) if found else ("", "", "")
+    match = _operator(part)
+    return (part[: match.start()], match.group(), part[match.end() :]) if match else ("", "", "")
 
 
 def _unescape(value: str) -> str:

@@ -1,4 +1,4 @@
-"""Durations, counted as a histogram of Prometheus counts them."""
+"""Latency histograms that can be updated without importing the Prometheus client."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 
 class Histogram:
-    """How many durations there were, how long together, and how many up to each of the ``bounds``, in seconds and in order."""
+    """The count, sum and bucket counts of durations. ``bounds`` are the ascending upper bounds in seconds."""
 
     __slots__ = ("bounds", "buckets", "count", "seconds")
 
@@ -18,16 +18,17 @@ class Histogram:
         self.buckets = [0] * (len(bounds) + 1)
 
     def observe(self, seconds: float) -> None:
+        """Record one duration."""
         self.count += 1
         self.seconds += seconds
         self.buckets[bisect_left(self.bounds, seconds)] += 1
 
 
-def cumulative(parts: Sequence[Histogram], told: Collection[float]) -> Iterator[tuple[str, float]]:
-    """How many durations of all parts, which have the same bounds, are no longer than each of those ``told``."""
+def cumulative(histograms: Sequence[Histogram], exposed: Collection[float]) -> Iterator[tuple[str, float]]:
+    """Sum histograms with equal bounds, yielding the ``le`` label and cumulative count of each ``exposed`` bound."""
     total = 0
-    for index, bound in enumerate(parts[0].bounds):
-        total += sum(part.buckets[index] for part in parts)
-        if bound in told:
+    for index, bound in enumerate(histograms[0].bounds):
+        total += sum(histogram.buckets[index] for histogram in histograms)
+        if bound in exposed:
             yield f"{bound:g}", total
-    yield "+Inf", sum(part.count for part in parts)
+    yield "+Inf", sum(histogram.count for histogram in histograms)

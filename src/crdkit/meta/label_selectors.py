@@ -12,7 +12,7 @@ from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 
 _TOKEN: Final = re.compile(r"[=!]=|[=!(),><]|[^=!(),>< \t\r\n]+")
-_TOKENS: Final = frozenset((")", ",", "!", "==", "=", ">", "in", "<", "!=", "notin", "("))
+_RESERVED: Final = frozenset((")", ",", "!", "==", "=", ">", "in", "<", "!=", "notin", "("))
 _OPERATORS: Final = ("in", "notin", "=", "==", "!=", "gt", "lt")
 _BINARY: Final = frozenset(("in", "notin", "=", "==", "!=", ">", "<"))
 _END: Final = "\0end"
@@ -20,18 +20,19 @@ _NAME: Final = "\0name"
 
 
 class SelectorError(ValueError):
-    """The selector cannot be read; the text is what a client is told."""
+    """A label or field selector is malformed. The message is returned to the client."""
 
 
 @record
 class Requirement:
-    """One term. ``operator`` is ``exists``, ``!`` or one of ``in notin = == != > <``."""
+    """A requirement on one label. ``operator`` is ``exists``, ``!`` or one of ``in notin = == != > <``."""
 
     key: str
     operator: str
     values: frozenset[str] = frozenset()
 
     def matches(self, labels: Mapping[str, str]) -> bool:
+        """Return whether the labels satisfy the requirement."""
         value = labels.get(self.key)
         match self.operator:
             case "in" | "=" | "==":
@@ -51,7 +52,7 @@ class Requirement:
 
 @record
 class LabelSelector:
-    """All requirements must hold; none at all selects everything."""
+    """A conjunction of requirements. An empty selector matches everything."""
 
     requirements: tuple[Requirement, ...] = ()
 
@@ -59,25 +60,26 @@ class LabelSelector:
         return bool(self.requirements)
 
     def matches(self, labels: Mapping[str, str]) -> bool:
+        """Return whether the labels satisfy every requirement."""
         return all(requirement.matches(labels) for requirement in self.requirements)
 
 
-def _integer(text: str) -> int | None:
+def _integer(string: str) -> int | None:
     try:
-        return numeric.atoi(text)
+        return numeric.atoi(string)
     except ValueError:
         return None
 
 
-def parse(text: str, kube: KubeVersion) -> LabelSelector:
-    """Read a selector. Raises `SelectorError`."""
-    return _Parser(_scan(text), kube).selector()
+def parse(string: str, kube: KubeVersion) -> LabelSelector:
+    """Parse a label selector. Raises `SelectorError`."""
+    return _Parser(_scan(string), kube).selector()
 
 
-def _scan(text: str) -> list[tuple[str, str]]:
+def _scan(string: str) -> list[tuple[str, str]]:
     """Return (kind, literal) tokens; a symbol or keyword is its own kind. As in Go, a NUL ends the input."""
-    literals = _TOKEN.findall(text.partition("\0")[0])
-    return [*((literal if literal in _TOKENS else _NAME, literal) for literal in literals), (_END, "")]
+    literals = _TOKEN.findall(string.partition("\0")[0])
+    return [*((literal if literal in _RESERVED else _NAME, literal) for literal in literals), (_END, "")]
 
 
 class _Parser:
@@ -123,8 +125,8 @@ class _Parser:
             kind, key = self._take()
         if kind != _NAME:
             raise SelectorError(f"found '{key}', expected: identifier")
-        if wrong := names.label_key(key, self._kube):
-            raise SelectorError(f"<nil>: Invalid value: {fmt.quote(key)}: {'; '.join(wrong)}")
+        if problems := names.label_key(key, self._kube):
+            raise SelectorError(f"<nil>: Invalid value: {fmt.quote(key)}: {'; '.join(problems)}")
         if absent:
             return Requirement(key, "!")
         if self._peek()[0] in (_END, ","):
@@ -141,8 +143,10 @@ class _Parser:
             detail = "for 'Gt', 'Lt' operators, the value must be an integer"
             raise SelectorError(f"values[0]: Invalid value: {fmt.quote(values[0])}: {detail}")
         for position, value in enumerate(values):
-            if wrong := names.label_value(value, self._kube):
-                raise SelectorError(f"values[{position}][{key}]: Invalid value: {fmt.quote(value)}: {'; '.join(wrong)}")
+            if problems := names.label_value(value, self._kube):
+                raise SelectorError(
+                    f"values[{position}][{key}]: Invalid value: {fmt.quote(value)}: {'; '.join(problems)}"
+                )
 
     def _exact_value(self) -> str:
         if self._peek()[0] in (_END, ","):

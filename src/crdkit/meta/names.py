@@ -1,6 +1,6 @@
-"""What names may look like: DNS labels and subdomains, label keys and values; each check lists what is wrong with a text.
+"""Validation of names, label keys and label values. Each function returns a list of messages, empty if valid.
 
-The wordings are those of apimachinery's util/validation, which tells the regular expression and examples.
+See https://kubernetes.io/docs/concepts/overview/working-with-objects/names/.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _CONFIG_KEY: Final = "[-._a-zA-Z0-9]+"
 
 
 def _matcher(pattern: str) -> Callable[[str], re.Match[str] | None]:
-    """Match whole texts; groups are not kept, which takes time."""
+    """Compile a pattern from an error message for full matches, without the cost of capturing groups."""
     return re.compile(pattern.replace("(", "(?:"), re.ASCII).fullmatch
 
 
@@ -45,23 +45,23 @@ def _length_unit(kube: KubeVersion) -> str:
 
 
 def _regex_error(rule: str, pattern: str, *examples: str) -> str:
-    shown = " or ".join(f"'{example}', " for example in examples)
-    return f"{rule} (e.g. {shown}regex used for validation is '{pattern}')"
+    listed = " or ".join(f"'{example}', " for example in examples)
+    return f"{rule} (e.g. {listed}regex used for validation is '{pattern}')"
 
 
 def _too_long(limit: int, unit: str = "characters") -> str:
     return f"must be no more than {limit} {unit}"
 
 
-def _size(text: str) -> int:
-    return len(text) if text.isascii() else len(text.encode("utf-8", "surrogatepass"))
+def _byte_length(value: str) -> int:
+    return len(value) if value.isascii() else len(value.encode("utf-8", "surrogatepass"))
 
 
-def dns1123_label(text: str) -> list[str]:
-    """What keeps a text from being a label of RFC 1123, such as a namespace's name."""
-    errors = [_too_long(LABEL_LIMIT)] if _size(text) > LABEL_LIMIT else []
-    if not _is_label_1123(text):
-        if _is_subdomain_1123(text):
+def dns1123_label(value: str) -> list[str]:
+    """Validate an RFC 1123 label, such as a namespace name."""
+    errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []
+    if not _is_label_1123(value):
+        if _is_subdomain_1123(value):
             errors.append("must not contain dots")
         else:
             rule = (
@@ -72,12 +72,12 @@ def dns1123_label(text: str) -> list[str]:
     return errors
 
 
-def dns1123_subdomain(text: str, unit: str = "characters") -> list[str]:
-    """What keeps a text from being a subdomain of RFC 1123, such as an object's name."""
-    if len(text) <= SUBDOMAIN_LIMIT and _is_subdomain_1123(text):
+def dns1123_subdomain(value: str, unit: str = "characters") -> list[str]:
+    """Validate an RFC 1123 subdomain, such as an object name. ``unit`` appears in the length error."""
+    if len(value) <= SUBDOMAIN_LIMIT and _is_subdomain_1123(value):
         return []
-    errors = [_too_long(SUBDOMAIN_LIMIT, unit)] if _size(text) > SUBDOMAIN_LIMIT else []
-    if not _is_subdomain_1123(text):
+    errors = [_too_long(SUBDOMAIN_LIMIT, unit)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
+    if not _is_subdomain_1123(value):
         rule = (
             "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', "
             "and must start and end with an alphanumeric character"
@@ -86,10 +86,10 @@ def dns1123_subdomain(text: str, unit: str = "characters") -> list[str]:
     return errors
 
 
-def dns1035_label(text: str) -> list[str]:
-    """What keeps a text from being a label of RFC 1035, such as a resource's plural name."""
-    errors = [_too_long(LABEL_LIMIT)] if _size(text) > LABEL_LIMIT else []
-    if not _is_label_1035(text):
+def dns1035_label(value: str) -> list[str]:
+    """Validate an RFC 1035 label, such as a resource's plural name."""
+    errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []
+    if not _is_label_1035(value):
         rule = (
             "a DNS-1035 label must consist of lower case alphanumeric characters or '-', "
             "start with an alphabetic character, and end with an alphanumeric character"
@@ -98,9 +98,9 @@ def dns1035_label(text: str) -> list[str]:
     return errors
 
 
-def label_key(text: str, kube: KubeVersion) -> list[str]:
-    """What keeps a text from being a label's key (a qualified name): ``app`` or ``example.com/app``."""
-    prefix, slash, name = text.rpartition("/")
+def label_key(value: str, kube: KubeVersion) -> list[str]:
+    """Validate a label key or other qualified name, such as ``app`` or ``example.com/app``."""
+    prefix, slash, name = value.rpartition("/")
     if len(name) <= LABEL_LIMIT and _is_key_name(name) and not (slash and dns1123_subdomain(prefix)):
         return []
     rule = f"must {_LABEL_CHARACTERS}"
@@ -116,37 +116,37 @@ def label_key(text: str, kube: KubeVersion) -> list[str]:
         errors.append("prefix part must be non-empty")
     if not name:
         errors.append("name part must be non-empty")
-    elif _size(name) > LABEL_LIMIT:
+    elif _byte_length(name) > LABEL_LIMIT:
         errors.append(f"name part {_too_long(LABEL_LIMIT, _length_unit(kube))}")
     if not _is_key_name(name):
         errors.append(f"name part {_regex_error(rule, _KEY_NAME, *examples)}")
     return errors
 
 
-def label_value(text: str, kube: KubeVersion) -> list[str]:
-    """What keeps a text from being a label's value."""
-    errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _size(text) > LABEL_LIMIT else []
-    if not _is_value(text):
+def label_value(value: str, kube: KubeVersion) -> list[str]:
+    """Validate a label value."""
+    errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _byte_length(value) > LABEL_LIMIT else []
+    if not _is_value(value):
         rule = f"a valid label must be an empty string or {_LABEL_CHARACTERS}"
         errors.append(_regex_error(rule, _VALUE, "MyValue", "my_value", "12345"))
     return errors
 
 
-def config_key(text: str) -> list[str]:
-    """What keeps a text from being a key of a ConfigMap or Secret: the name of a file, that cannot lead out of its directory."""
-    errors = [_too_long(SUBDOMAIN_LIMIT)] if _size(text) > SUBDOMAIN_LIMIT else []
-    if not _is_config_key(text):
+def config_key(value: str) -> list[str]:
+    """Validate a ConfigMap or Secret key, which must be a safe file name."""
+    errors = [_too_long(SUBDOMAIN_LIMIT)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
+    if not _is_config_key(value):
         rule = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'"
         errors.append(_regex_error(rule, _CONFIG_KEY, "key.name", "KEY_NAME", "key-name"))
-    if text in (".", ".."):
-        errors.append(f"must not be '{text}'")
-    elif text.startswith(".."):
+    if value in (".", ".."):
+        errors.append(f"must not be '{value}'")
+    elif value.startswith(".."):
         errors.append("must not start with '..'")
     return errors
 
 
-def path_segment(text: str) -> list[str]:
-    """What keeps a text from being one segment of a path, the least that is asked of any name."""
-    if text in (".", ".."):
-        return [f"may not be '{text}'"]
-    return [f"may not contain '{part}'" for part in ("/", "%") if part in text]
+def path_segment(value: str) -> list[str]:
+    """Validate that a name can be one segment of a URL path, the minimum requirement for any name."""
+    if value in (".", ".."):
+        return [f"may not be '{value}'"]
+    return [f"may not contain '{part}'" for part in ("/", "%") if part in value]

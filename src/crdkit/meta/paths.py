@@ -1,4 +1,4 @@
-"""Field paths as Kubernetes prints them: ``spec.ports[0].labels[app]``; linked, and text only when asked."""
+"""Field paths in Kubernetes notation, such as ``spec.ports[0].labels[app]``."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from typing import Final
 
 
 class FieldPath:
-    """A place in an object. ``path / "name"`` is a field, ``path.index(0)`` an item, ``path.key("k")`` a map's value.
+    """A linked path that is formatted only on demand.
 
-    The root prints as nothing; where an error stands at the root, its field is told as ``<nil>`` (`errors.FieldError`).
+    ``path / "name"`` appends a field; the root is an empty string.
     """
 
     __slots__ = ("parent", "part")
@@ -21,9 +21,11 @@ class FieldPath:
         return FieldPath(self, "." + name)
 
     def index(self, position: int) -> FieldPath:
+        """Return the path of a list item."""
         return FieldPath(self, f"[{position}]")
 
     def key(self, key: str) -> FieldPath:
+        """Return the path of a map value."""
         return FieldPath(self, f"[{key}]")
 
     def __str__(self) -> str:

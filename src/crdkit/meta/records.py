@@ -1,4 +1,4 @@
-"""Records: classes whose instances are what they hold, compared and shown by it."""
+"""Dataclasses that are cheap to define, to keep start-up fast."""
 
 from __future__ import annotations
 
@@ -18,24 +18,24 @@ def record(*, frozen: bool = True, kw_only: bool = False) -> Callable[[type[T]],
 def record(
     cls: type[T] | None = None, /, *, frozen: bool = True, kw_only: bool = False
 ) -> type[T] | Callable[[type[T]], type[T]]:
-    """A dataclass with slots that is quickly defined: in a sixth of a millisecond, where a frozen ``dataclass`` takes one.
+    """Define a slotted dataclass about six times faster than ``dataclass(frozen=True)`` does.
 
-    A server has a hundred of them before it listens. ``dataclass`` writes and compiles six functions for a class; here it writes
-    ``__init__`` alone, and the others are the same for all. That nobody assigns to a frozen one is checked by mypy, not at run time.
+    Only ``__init__`` is generated; equality, hashing and ``repr`` are closures. ``frozen`` is enforced by mypy, not
+    at run time.
     """
 
     def define(cls: type[T]) -> type[T]:
-        made = dataclass(slots=True, eq=False, repr=False, kw_only=kw_only)(cls)
-        _compare_by_fields(made, hashable=frozen)
-        _show_by_fields(made)
-        return made
+        slotted = dataclass(slots=True, eq=False, repr=False, kw_only=kw_only)(cls)
+        _add_equality(slotted, hashable=frozen)
+        _add_repr(slotted)
+        return slotted
 
     return define if cls is None else define(cls)
 
 
-def _compare_by_fields(cls: type, *, hashable: bool) -> None:
-    compared = _getter(cls, lambda each: each.compare)
-    hashed = _getter(cls, lambda each: each.compare if each.hash is None else each.hash)
+def _add_equality(cls: type, *, hashable: bool) -> None:
+    compared = _getter(cls, lambda spec: spec.compare)
+    hashed = _getter(cls, lambda spec: spec.compare if spec.hash is None else spec.hash)
 
     def equal(self: object, other: object) -> bool:
         return compared(self) == compared(other) if other.__class__ is self.__class__ else NotImplemented
@@ -47,15 +47,15 @@ def _compare_by_fields(cls: type, *, hashable: bool) -> None:
     cls.__hash__ = digest if hashable else None  # type: ignore[assignment]
 
 
-def _getter(cls: type, wanted: Callable[[Field[Any]], bool]) -> Callable[[object], object]:
-    names = [each.name for each in fields(cls) if wanted(each)]
+def _getter(cls: type, predicate: Callable[[Field[Any]], bool]) -> Callable[[object], object]:
+    names = [spec.name for spec in fields(cls) if predicate(spec)]
     return attrgetter(*names) if names else lambda _: ()
 
 
-def _show_by_fields(cls: type) -> None:
-    shown = [each.name for each in fields(cls) if each.repr]
+def _add_repr(cls: type) -> None:
+    names = [spec.name for spec in fields(cls) if spec.repr]
 
-    def show(self: object) -> str:
-        return f"{cls.__qualname__}({', '.join(f'{name}={getattr(self, name)!r}' for name in shown)})"
+    def represent(self: object) -> str:
+        return f"{cls.__qualname__}({', '.join(f'{name}={getattr(self, name)!r}' for name in names)})"
 
-    cls.__repr__ = show  # type: ignore[assignment]
+    cls.__repr__ = represent  # type: ignore[assignment]

@@ -1,4 +1,4 @@
-"""Status objects and the refusals that carry them (apimachinery's api/errors)."""
+"""Status objects and the exceptions that carry them to the client (apimachinery's api/errors)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.meta.version import KubeVersion
 
 
 class StatusError(Exception):
-    """The request is answered with a Status that tells why it was refused. ``status["code"]`` is the HTTP code."""
+    """A request failed; ``status`` is the Status object to return."""
 
     def __init__(self, status: JsonObject) -> None:
         super().__init__(status.get("message", ""))
@@ -20,22 +20,23 @@ class StatusError(Exception):
 
     @property
     def code(self) -> int:
+        """The HTTP status code."""
         code: int = self.status["code"]
         return code
 
 
 class PlainTextError(Exception):
-    """The request is answered with plain text: what the mux of a real server answers, not its API machinery."""
+    """A request failed outside the API machinery, where kube-apiserver responds in plain text."""
 
-    def __init__(self, code: int, text: str) -> None:
-        super().__init__(text)
+    def __init__(self, code: int, body: str) -> None:
+        super().__init__(body)
         self.code = code
-        self.body = text
+        self.body = body
 
 
 @record
 class GroupResource:
-    """A resource, or a kind, of a group: how refusals name what they are about (``crontabs.stable.example.com``)."""
+    """A resource or kind qualified by its API group, such as ``crontabs.stable.example.com``."""
 
     group: str
     resource: str
@@ -45,7 +46,7 @@ class GroupResource:
 
 
 def failure(code: int, reason: str, message: str, details: JsonObject | None = None) -> JsonObject:
-    """A Status of failure. An empty reason and absent details are left out."""
+    """Return a Failure Status, omitting an empty reason and missing details."""
     status: JsonObject = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message}
     if reason:
         status["reason"] = reason
@@ -55,55 +56,62 @@ def failure(code: int, reason: str, message: str, details: JsonObject | None = N
     return status
 
 
-def _details(name: str, about: GroupResource) -> JsonObject:
+def _details(name: str, resource: GroupResource) -> JsonObject:
     details: JsonObject = {}
     if name:
         details["name"] = name
-    if about.group:
-        details["group"] = about.group
-    if about.resource:
-        details["kind"] = about.resource
+    if resource.group:
+        details["group"] = resource.group
+    if resource.resource:
+        details["kind"] = resource.resource
     return details
 
 
-def not_found(about: GroupResource, name: str) -> StatusError:
-    return StatusError(failure(404, "NotFound", f"{about} {fmt.quote(name)} not found", _details(name, about)))
+def not_found(resource: GroupResource, name: str) -> StatusError:
+    """Return the 404 error for a missing object."""
+    return StatusError(failure(404, "NotFound", f"{resource} {fmt.quote(name)} not found", _details(name, resource)))
 
 
-def already_exists(about: GroupResource, name: str) -> StatusError:
+def already_exists(resource: GroupResource, name: str) -> StatusError:
+    """Return the 409 error for a name that is already taken."""
     return StatusError(
-        failure(409, "AlreadyExists", f"{about} {fmt.quote(name)} already exists", _details(name, about))
+        failure(409, "AlreadyExists", f"{resource} {fmt.quote(name)} already exists", _details(name, resource))
     )
 
 
-def conflict(about: GroupResource, name: str, why: str) -> StatusError:
-    message = f"Operation cannot be fulfilled on {about} {fmt.quote(name)}: {why}"
-    return StatusError(failure(409, "Conflict", message, _details(name, about)))
+def conflict(resource: GroupResource, name: str, detail: str) -> StatusError:
+    """Return the 409 error for a failed precondition or a concurrent update."""
+    message = f"Operation cannot be fulfilled on {resource} {fmt.quote(name)}: {detail}"
+    return StatusError(failure(409, "Conflict", message, _details(name, resource)))
 
 
-def forbidden(about: GroupResource, name: str, why: str) -> StatusError:
+def forbidden(resource: GroupResource, name: str, detail: str) -> StatusError:
+    """Return a 403 error. ``name`` is empty for a request on a collection."""
     quoted = f" {fmt.quote(name)}" if name else ""
-    return StatusError(failure(403, "Forbidden", f"{about}{quoted} is forbidden: {why}", _details(name, about)))
+    return StatusError(
+        failure(403, "Forbidden", f"{resource}{quoted} is forbidden: {detail}", _details(name, resource))
+    )
 
 
 def bad_request(message: str) -> StatusError:
+    """Return a 400 error."""
     return StatusError(failure(400, "BadRequest", message))
 
 
 def internal_error(message: str) -> StatusError:
-    """An error the real server knows as internal: the text is told in a cause too."""
+    """Return a 500 error with the reason InternalError, repeating the message as its cause."""
     details = {"causes": [{"message": message}]}
     return StatusError(failure(500, "InternalError", f"Internal error occurred: {message}", details))
 
 
 def unknown(message: str) -> StatusError:
-    """An error that the real server has no reason for."""
+    """Return a 500 error without a reason, as kube-apiserver does for an unclassified Go error."""
     return StatusError(failure(500, "", message))
 
 
-def invalid(about: GroupResource, name: str, errors: Sequence[FieldError], kube: KubeVersion) -> StatusError:
-    """What is wrong with an object. ``about.resource`` is its *kind*."""
-    details = _details(name, about)
+def invalid(resource: GroupResource, name: str, errors: Sequence[FieldError], kube: KubeVersion) -> StatusError:
+    """Return the 422 error for an object that failed validation. ``resource`` names its kind, not its plural."""
+    details = _details(name, resource)
     causes = details["causes"] = [error.cause(kube) for error in errors]
-    why = join_messages(f"{cause['field']}: {cause['message']}" for cause in causes)
-    return StatusError(failure(422, "Invalid", f"{about} {fmt.quote(name)} is invalid: {why}", details))
+    detail = join_messages(f"{cause['field']}: {cause['message']}" for cause in causes)
+    return StatusError(failure(422, "Invalid", f"{resource} {fmt.quote(name)} is invalid: {detail}", details))

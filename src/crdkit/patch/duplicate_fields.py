@@ -1,4 +1,4 @@
-"""What a JSON patch gives twice in a value: a real server keeps values as text, and meets it again in the patched object."""
+"""Duplicate fields in the values of a JSON Patch, which strict decoding finds again in the patched object."""
 
 from __future__ import annotations
 
@@ -11,37 +11,37 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_equal
 from crdkit.patch import json_patch
 
-_GIVING: Final = frozenset(("add", "replace"))
+_SETS_VALUE: Final = frozenset(("add", "replace"))
 _in_value = re.compile(r'duplicate field "\[(\d+)\]\.value(.+)"').fullmatch
 
 
 def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
-    """The texts of strict decoding for what stands twice in a patched document, by those for the patch itself (``duplicates``).
+    """Translate the duplicate field messages of a patch to paths in the patched document.
 
-    Where a later operation has changed a value, it is read as others are, and nothing is twice in it.
+    A value that a later operation changed is skipped, because changing it removes its duplicates.
     """
-    found = []
-    for text in duplicates:
-        if (match := _in_value(text)) is None:
+    messages = []
+    for message in duplicates:
+        if (match := _in_value(message)) is None:
             continue
         operation = operations[int(match[1])]
-        place = _place(document, operation) if operation.get("op") in _GIVING else None
-        if place is not None:
-            found.append(f'duplicate field "{(place + match[2]).removeprefix(".")}"')
-    return found
+        path = _value_path(document, operation) if operation.get("op") in _SETS_VALUE else None
+        if path is not None:
+            messages.append(f'duplicate field "{(path + match[2]).removeprefix(".")}"')
+    return messages
 
 
-def _place(document: Json, operation: JsonObject) -> str | None:
-    """Where the value of an operation stands in the document, as strict decoding tells places; None if it is there no longer."""
-    place, found = "", document
+def _value_path(document: Json, operation: JsonObject) -> str | None:
+    """Return the field path of an operation's value in the document, or None if it is no longer there."""
+    path, value = "", document
     for name in json_patch.split_pointer(operation["path"]):
-        if type(found) is dict and name in found:
-            place, found = f"{place}.{name}", found[name]
-        elif type(found) is list and (index := _index(name, len(found))) is not None:
-            place, found = f"{place}[{index}]", found[index]
+        if type(value) is dict and name in value:
+            path, value = f"{path}.{name}", value[name]
+        elif type(value) is list and (index := _index(name, len(value))) is not None:
+            path, value = f"{path}[{index}]", value[index]
         else:
             return None
-    return place if deep_equal(found, operation.get("value")) else None
+    return path if deep_equal(value, operation.get("value")) else None
 
 
 def _index(name: str, size: int) -> int | None:

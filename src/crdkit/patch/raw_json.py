@@ -1,7 +1,7 @@
-"""The text that a patched object has before it is read again, which is told where that fails.
+"""The effects of kube-apiserver patching raw JSON rather than decoded values.
 
-A real server's library keeps each part as it was written, blanks apart, as long as nothing looks into it: numbers and texts as the
-client spelled them, the fields of Go's structs in their own order. What it looked into comes with its fields sorted.
+Its library keeps literals as the client wrote them and sorts only the objects that a patch descends into. This shows
+in ``test`` operations, and in the error messages that quote a patched object.
 """
 
 from __future__ import annotations
@@ -19,115 +19,110 @@ from crdkit.gocompat.json import decode_utf8
 from crdkit.meta.types import JsonObject
 from crdkit.patch import json_patch, merge_patch
 
-_Places: TypeAlias = dict[str, "_Places"]
+_PathTree: TypeAlias = dict[str, "_Places"]
 
-_LONGEST: Final = 100_000
-"""Bytes of a patch that is read in this way, which takes its time."""
+_MAX_BYTES: Final = 100_000
+"""The literals of a larger patch are not preserved, because parsing them is slow."""
 _KEEPS_VALUES: Final = frozenset(("add", "remove", "replace"))
 _COPIES_NOTHING: Final = frozenset((*_KEEPS_VALUES, "move", "test"))
-_IN_OTHER_WORDS: Final = re.compile(rb"[\\<>&]|[0-9][.eE]|-0|[0-9]{17}|\xe2\x80[\xa8\xa9]")
-"""What is in a text where a value may be spelled otherwise than Go does."""
+_NON_CANONICAL_LITERAL: Final = re.compile(rb"[\\<>&]|[0-9][.eE]|-0|[0-9]{17}|\xe2\x80[\xa8\xa9]")
+"""Matches if a document may have a literal that Go would encode differently."""
 _ESCAPED_IN_HTML: Final = re.compile("[<>&\u2028\u2029]")
 
 
-def render_merge_patched(body: bytes, patch: JsonObject, view: JsonObject, *, typed: bool) -> str:
-    """The text of a view with a merge patch applied; ``typed`` tells whether a Go struct is behind it."""
-    spelled = _spelled(body, in_html=True)
-    patched = merge_patch.apply_patch(view, patch if spelled is None else spelled)
-    return fmt.to_json(_as_written(patched, view) if typed else patched)
+def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *, typed: bool) -> str:
+    """Return the raw JSON of an object after a merge patch. ``typed`` means that the object is a Go struct."""
+    raw = _decode_raw(body, escape_html=True)
+    patched = merge_patch.apply_patch(original, patch if raw is None else raw)
+    return fmt.to_json(_order_untouched(patched, original) if typed else patched)
 
 
 def render_json_patched(
-    body: bytes, operations: list[JsonObject], view: JsonObject, patched: JsonObject, *, typed: bool
+    body: bytes, operations: list[JsonObject], original: JsonObject, patched: JsonObject, *, typed: bool
 ) -> str:
-    """The same of ``patched``, which the operations made of a view."""
-    spelled = _spelled(body, in_order=True, in_html=True)
-    if spelled is not None and all(
-        operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations
-    ):
-        given = [
-            {**operation, "value": one.fields.get("value")} for operation, one in zip(operations, spelled, strict=True)
+    """Return the raw JSON of ``patched``, the result of a JSON Patch on ``original``, which may be modified."""
+    raw = _decode_raw(body, keep_order=True, escape_html=True)
+    if raw is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):
+        raw_operations = [
+            {**operation, "value": raw_operation.fields.get("value")}
+            for operation, raw_operation in zip(operations, raw, strict=True)
         ]
-        with suppress(json_patch.PatchFailed):  # one looks into what another has put there
-            patched = json_patch.apply_patch(view, given)
-    return fmt.to_json(_beside_paths(patched, _looked_into(operations)) if typed else patched)
+        with suppress(json_patch.PatchFailed):  # an operation descends into a value added by another
+            patched = json_patch.apply_patch(original, raw_operations)
+    return fmt.to_json(_order_unvisited(patched, _visited_paths(operations)) if typed else patched)
 
 
-def check_tests(body: bytes, operations: list[JsonObject], view: JsonObject) -> None:
-    """See whether the tests among operations find what they want in a view, which may change, letter for letter.
+def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject) -> None:
+    """Run a patch's ``test`` operations comparing literals, so that ``1.50`` differs from ``1.5``.
 
-    A real server compares texts: of what was there before as Go writes it, of what a client sends as it has spelled it.
-    Raises `PatchFailed`.
+    May modify ``original``. Raises `PatchFailed`.
     """
     kinds = {str(operation.get("op")) for operation in operations}
-    if "test" not in kinds or not kinds <= _COPIES_NOTHING or not _IN_OTHER_WORDS.search(body):
+    if "test" not in kinds or not kinds <= _COPIES_NOTHING or not _NON_CANONICAL_LITERAL.search(body):
         return
-    if (spelled := _spelled(body)) is not None:
-        given = [
-            {**operation, "value": one["value"]} if "value" in operation else operation
-            for operation, one in zip(operations, spelled, strict=True)
+    if (raw := _decode_raw(body)) is not None:
+        raw_operations = [
+            {**operation, "value": raw_operation["value"]} if "value" in operation else operation
+            for operation, raw_operation in zip(operations, raw, strict=True)
         ]
-        json_patch.apply_patch(view, given)
+        json_patch.apply_patch(original, raw_operations)
 
 
-def _looked_into(operations: list[JsonObject]) -> _Places:
-    """What operations go through on their ways."""
-    places: _Places = {}
+def _visited_paths(operations: list[JsonObject]) -> _PathTree:
+    """Return the tree of the objects and lists that the operations descend into."""
+    visited: _PathTree = {}
     for operation in operations:
         for path in (operation.get("path"), operation.get("from")):
-            at = places
+            node = visited
             for token in json_patch.split_pointer(path)[:-1] if isinstance(path, str) else ():
-                at = at.setdefault(token, {})
-    return places
+                node = node.setdefault(token, {})
+    return visited
 
 
-def _beside_paths(patched: Any, places: _Places | None) -> Any:
-    """The same, with the fields that stand as in a struct where nothing looked."""
+def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
+    """Keep the field order of the objects that no operation descended into."""
     if type(patched) is list:
-        return [_beside_paths(item, (places or {}).get(str(index))) for index, item in enumerate(patched)]
+        return [_order_unvisited(item, (visited or {}).get(str(index))) for index, item in enumerate(patched)]
     if type(patched) is not dict:
         return patched
-    fields = {name: _beside_paths(value, (places or {}).get(name)) for name, value in patched.items()}
-    return Ordered(fields) if places is None else fields
+    fields = {name: _order_unvisited(value, (visited or {}).get(name)) for name, value in patched.items()}
+    return Ordered(fields) if visited is None else fields
 
 
-def _as_written(patched: Any, view: Any) -> Any:
-    """The same, with the fields that stand as in a struct where nothing in it was touched."""
+def _order_untouched(patched: Any, original: Any) -> Any:
+    """Keep the field order of the objects that a merge patch did not touch."""
     if type(patched) is list:
-        return [_as_written(item, item) for item in patched] if patched is view else patched
+        return [_order_untouched(item, item) for item in patched] if patched is original else patched
     if type(patched) is not dict:
         return patched
-    before = view if type(view) is dict else {}
-    fields = {name: _as_written(value, before.get(name)) for name, value in patched.items()}
-    return Ordered(fields) if patched is view else fields
+    before = original if type(original) is dict else {}
+    fields = {name: _order_untouched(value, before.get(name)) for name, value in patched.items()}
+    return Ordered(fields) if patched is original else fields
 
 
-def _spelled(body: bytes, *, in_order: bool = False, in_html: bool = False) -> Any:
-    """The patch with each number and text as the client spelled it, and its objects in order if so wanted; None for a long one.
-
-    ``in_html`` tells whether it is for a text that Go writes, who spells some characters otherwise than clients may.
-    """
-    if len(body) > _LONGEST:
+def _decode_raw(body: bytes, *, keep_order: bool = False, escape_html: bool = False) -> Any:
+    """Decode a patch with its numbers and strings as `Rendered` literals, or return None if it is too large."""
+    if len(body) > _MAX_BYTES:
         return None
     decoder = json.JSONDecoder(
-        parse_int=_as_it_stands,
-        parse_float=_as_it_stands,
-        object_pairs_hook=(lambda pairs: Ordered(dict(pairs))) if in_order else None,
+        parse_int=_literal,
+        parse_float=_literal,
+        object_pairs_hook=(lambda pairs: Ordered(dict(pairs))) if keep_order else None,
     )
-    decoder.parse_string = _spelled_in_html if in_html else _spelled_text  # type: ignore[attr-defined]
+    decoder.parse_string = _scan_and_escape_string if escape_html else _scan_string  # type: ignore[attr-defined]
     decoder.scan_once = json.scanner.py_make_scanner(decoder)  # type: ignore[attr-defined]
     return decoder.decode(decode_utf8(body))
 
 
-def _as_it_stands(text: str) -> Rendered:
-    return Rendered(text, text)
+def _literal(source: str) -> Rendered:
+    return Rendered(source, source)
 
 
-def _spelled_text(text: str, begin: int, strict: bool = True) -> tuple[Rendered, int]:
-    end = json.decoder.scanstring(text, begin, strict)[1]  # type: ignore[attr-defined]
-    return _as_it_stands(text[begin - 1 : end]), end
+def _scan_string(source: str, start: int, strict: bool = True) -> tuple[Rendered, int]:
+    end = json.decoder.scanstring(source, start, strict)[1]  # type: ignore[attr-defined]
+    return _literal(source[start - 1 : end]), end
 
 
-def _spelled_in_html(text: str, begin: int, strict: bool = True) -> tuple[Rendered, int]:
-    spelled, end = _spelled_text(text, begin, strict)
-    return _as_it_stands(_ESCAPED_IN_HTML.sub(lambda found: f"\\u{ord(found[0]):04x}", spelled.json)), end
+def _scan_and_escape_string(source: str, start: int, strict: bool = True) -> tuple[Rendered, int]:
+    raw, end = _scan_string(source, start, strict)
+    return _literal(_ESCAPED_IN_HTML.sub(lambda match: f"\\u{ord(match[0]):04x}", raw.json)), end
