@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.gocompat import json, numeric, yaml, yaml_scalars, yaml_writer
-from crdkit.meta import label_selectors
+from crdkit.meta.selectors import label_selectors
 from crdkit.meta.version import V1_36
 from crdkit.patch import json_patch
 

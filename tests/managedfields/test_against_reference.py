@@ -16,7 +16,7 @@ from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.meta.version import V1_36
 from crdkit.schema.structural import build
 from tests.managedfields import reference
-from tests.managedfields.stories import Scenario
+from tests.managedfields.scenarios import Scenario
 from tests.managedfields.strategies import EVERYTHING, SPECS
 
 TYPE = type_converter.from_structural(build(EVERYTHING), V1_36)

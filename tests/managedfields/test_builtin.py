@@ -10,7 +10,7 @@ from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.meta.version import V1_36
 from crdkit.scheme.kinds import kinds as builtin_kinds
-from tests.managedfields.stories import rejection, run
+from tests.managedfields.scenarios import rejection, run
 
 NOW = "2026-01-01T00:00:00Z"
 

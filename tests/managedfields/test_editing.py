@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.managedfields.stories import SIZES, Scenario, entry
+from tests.managedfields.scenarios import SIZES, Scenario, entry
 
 SIZE: Any = {"f:spec": {"f:size": {}}}
 

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.managedfields.scale import ScaleFieldManager, ScaleHandler
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from tests.managedfields.stories import SIZES, Scenario, entry, rejection, run
+from tests.managedfields.scenarios import SIZES, Scenario, entry, rejection, run
 
 STATUS: Any = {"status": {"phase": "x"}}
 

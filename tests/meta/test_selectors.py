@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta import field_selectors, label_selectors
-from crdkit.meta.label_selectors import SelectorError
+from crdkit.meta.selectors import field_selectors, label_selectors
+from crdkit.meta.selectors.label_selectors import SelectorError
 from crdkit.meta.version import V1_36
 
 LABELS = {"tier": "web", "size": "3", "empty": ""}

@@ -23,9 +23,10 @@ from crdkit.auth.user import (
     split_service_account,
 )
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 _EXTRA_PREFIX: Final = "impersonate-extra-"

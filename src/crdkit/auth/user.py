@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import Final
 
-from crdkit.meta import names
 from crdkit.meta.records import record
+from crdkit.meta.validation import names
 
 MASTERS: Final = "system:masters"
 AUTHENTICATED: Final = "system:authenticated"

@@ -11,6 +11,6 @@ def has_valid_ca_bundle(conversion: JsonObject | None) -> bool:
     bundle = (((conversion or {}).get("webhook") or {}).get("clientConfig") or {}).get("caBundle")
     if not bundle:
         return True
-    from crdkit.meta.webhook_validation import check_ca_bundle  # noqa: PLC0415 (few definitions have a webhook)
+    from crdkit.meta.validation.webhook_client import check_ca_bundle  # noqa: PLC0415 (few definitions have a webhook)
 
     return not list(check_ca_bundle(bundle, FieldPath()))

@@ -12,8 +12,8 @@ from crdkit.managedfields.typed.compare import compare
 from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.managedfields.typed.validate import ValidationErrors, validate
 from crdkit.managedfields.versions import TypedObject
-from crdkit.meta.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 
 KUBECTL: Final = "kubectl"
 """The only field manager for which the annotation is read and updated."""

@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from dataclasses import field
 from typing import Final
 
-from crdkit.meta import errors, objectmeta
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid, unknown
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
 from crdkit.registry.limits import needs_thread

@@ -7,10 +7,11 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.gocompat import fmt, numeric
-from crdkit.meta import errors, managers
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid
+from crdkit.meta.validation import managers
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Query, Request
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 
-from crdkit.meta import errors, names, objectmeta
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.differences import differences
 from crdkit.schema.metadata import decode_metadata

@@ -15,8 +15,8 @@ from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import BOOL, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta import names
 from crdkit.meta.records import record
+from crdkit.meta.validation import names
 
 LIBRARY: Final = Library("kubernetes.authorization")
 

@@ -14,8 +14,8 @@ from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import STRING, Type, list_of, object_type, optional_of
 from crdkit.cel.values import NONE, Opaque, Optional, Value, size_of
 from crdkit.gocompat import net_url, strfmt
-from crdkit.meta import names
 from crdkit.meta.features import Feature
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 FORMAT: Final = object_type("kubernetes.NamedFormat")

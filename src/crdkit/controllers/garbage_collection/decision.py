@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from enum import Enum
 from typing import Final, NamedTuple
 
-from crdkit.meta.objectmeta import FOREGROUND_DELETION, ORPHAN
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation.objectmeta import FOREGROUND_DELETION, ORPHAN
 from crdkit.registry import delete_options
 
 

@@ -13,10 +13,11 @@ from crdkit.crd.validation.options import ValidationOptions
 from crdkit.crd.validation.status import check_status, check_stored_versions
 from crdkit.crd.validation.updates import check_immutable, update_options
 from crdkit.crd.validation.versions import check_common, check_schemas_given, check_versions
-from crdkit.meta import errors, objectmeta
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import objectmeta
 from crdkit.meta.version import KubeVersion
 
 __all__ = ["validate_create", "validate_status_update", "validate_update"]

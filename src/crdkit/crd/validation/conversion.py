@@ -6,12 +6,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.validation.webhook_client import check_ca_bundle, check_service, check_url
 from crdkit.meta.version import KubeVersion
-from crdkit.meta.webhook_validation import check_ca_bundle, check_service, check_url
 
 _STRATEGIES: Final = ("None", "Webhook")
 _KNOWN_REVIEWS: Final = ("v1", "v1beta1")

@@ -11,11 +11,12 @@ from crdkit.crd.validation.internal_spec import InternalSpec, has_status
 from crdkit.crd.validation.options import ValidationOptions
 from crdkit.crd.validation.scale import check_subresources
 from crdkit.crd.validation.selectable import check_selectable_fields
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 
 
 def check_schemas_given(spec: InternalSpec, at: FieldPath, terms: ValidationOptions) -> Iterator[FieldError]:

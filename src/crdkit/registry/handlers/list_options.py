@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta import errors, field_selectors, label_selectors
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.field_selectors import FieldSelector
-from crdkit.meta.label_selectors import LabelSelector, SelectorError
 from crdkit.meta.records import record
+from crdkit.meta.selectors import field_selectors, label_selectors
+from crdkit.meta.selectors.field_selectors import FieldSelector
+from crdkit.meta.selectors.label_selectors import LabelSelector, SelectorError
 from crdkit.meta.status import GroupResource, bad_request, invalid
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.options import flag, integer

@@ -9,10 +9,10 @@ import asyncio
 import dataclasses
 from typing import Final
 
-from crdkit.meta import names
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.status import StatusError, bad_request, unknown
+from crdkit.meta.validation import names
 from crdkit.registry.encoding import list_cache, response_formats
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.encoding.response_formats import ListMeta

@@ -12,8 +12,8 @@ from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.meta.field_selectors import FieldSelector, Term
 from crdkit.meta.records import record
+from crdkit.meta.selectors.field_selectors import FieldSelector, Term
 from crdkit.meta.status import StatusError, bad_request, unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.registry.encoding.watch_events import EventEncoder, event_line

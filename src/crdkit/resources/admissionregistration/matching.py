@@ -7,10 +7,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names, structured_selectors
+from crdkit.meta import errors, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:

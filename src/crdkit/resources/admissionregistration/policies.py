@@ -6,11 +6,12 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
 from crdkit.resources.builtin.conditions import validate_conditions

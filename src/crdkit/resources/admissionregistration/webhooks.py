@@ -6,11 +6,12 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names, structured_selectors, webhook_validation
+from crdkit.meta import errors, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, webhook_client
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
 from crdkit.webhooks.documents import REVIEW_VERSIONS
@@ -151,9 +152,9 @@ def _validate_client(client: JsonObject, path: FieldPath, kube: KubeVersion) -> 
     if (url is None) == (service is None):
         yield errors.required(path, "exactly one of url or service is required")
     elif url is not None:
-        yield from webhook_validation.check_url(url, path / "url")
+        yield from webhook_client.check_url(url, path / "url")
     elif service is not None:
-        yield from webhook_validation.check_service(service, path / "service", kube)
+        yield from webhook_client.check_service(service, path / "service", kube)
 
 
 def _validate_versions(versions: list[str], path: FieldPath, options: _Options) -> Iterator[FieldError]:

@@ -6,10 +6,11 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 _STATES: Final = ("True", "False", "Unknown")

@@ -10,10 +10,11 @@ from typing_extensions import override
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.user import User
-from crdkit.meta import names, objectmeta, structured_selectors
+from crdkit.meta import structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.values import deep_copy
 from crdkit.registry.context import WriteContext
 from crdkit.registry.delete_options import DeleteOptions

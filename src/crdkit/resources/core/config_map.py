@@ -8,10 +8,11 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy

@@ -10,10 +10,11 @@ from typing_extensions import override
 
 from crdkit.gocompat import json
 from crdkit.gocompat.json_scanner import JsonError
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.encoding import bodies
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column

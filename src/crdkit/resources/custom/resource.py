@@ -15,6 +15,7 @@ from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.serialization import Encoded, Serialization
 from crdkit.registry.info import ResourceInfo

@@ -13,6 +13,7 @@ from crdkit.meta import errors, structured_selectors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.request import Request
 from crdkit.resources.rbac.strategy import RbacStrategy
 

@@ -9,11 +9,12 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.table import NAME, Table
 from crdkit.resources.builtin.conditions import validate_conditions

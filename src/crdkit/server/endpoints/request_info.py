@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat.fmt import quote
-from crdkit.meta import field_selectors
-from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.records import record
+from crdkit.meta.selectors import field_selectors
+from crdkit.meta.selectors.label_selectors import SelectorError
 from crdkit.meta.status import PlainTextError
 from crdkit.registry.request import NO_QUERY, Query
 

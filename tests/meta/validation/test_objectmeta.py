@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from crdkit.meta import names, objectmeta
 from crdkit.meta.paths import ROOT
+from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 
 AT = ROOT / "metadata"

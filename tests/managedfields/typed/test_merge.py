@@ -13,7 +13,7 @@ from crdkit.managedfields.typed.remove import remove
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.structural import build
-from tests.managedfields.stories import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
+from tests.managedfields.scenarios import BAG, PORTS, PRESERVE_UNKNOWN, SIZES, TAGS, obj
 
 
 def type_of(schema: Any) -> Type:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from crdkit.managedfields.last_applied import ANNOTATION
-from tests.managedfields.stories import SIZES, Conflict, Scenario
+from tests.managedfields.scenarios import SIZES, Conflict, Scenario
 
 
 def annotated(spec: str) -> Any:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from tests.managedfields.stories import (
+from tests.managedfields.scenarios import (
     BAG,
     LISTENERS,
     PORTS,

@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.managedfields.manager import ignore_timestamp_changes
 from crdkit.managedfields.manager_names import manager_name
-from tests.managedfields.stories import BAG, Scenario, entry, managers_of
+from tests.managedfields.scenarios import BAG, Scenario, entry, managers_of
 
 SIZE: Any = {"f:spec": {"f:size": {}}}
 

@@ -7,11 +7,12 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, managers, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import managers, names
 from crdkit.meta.version import KubeVersion
 
 ANNOTATIONS_LIMIT: Final = 256 * 1024

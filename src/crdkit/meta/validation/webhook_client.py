@@ -8,11 +8,12 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.gocompat import fmt, net_url, pem
-from crdkit.meta import errors, names
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 _FORMAT_HINT: Final = "; desired format: https://host[/path]"

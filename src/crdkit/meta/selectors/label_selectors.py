@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.gocompat import fmt, numeric
-from crdkit.meta import names
 from crdkit.meta.records import record
+from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 
 _TOKEN: Final = re.compile(r"[=!]=|[=!(),><]|[^=!(),>< \t\r\n]+")

@@ -10,7 +10,7 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.structural import build
-from tests.managedfields.stories import INTEGER, LISTENERS, PORTS, PRESERVE_UNKNOWN, STRING, TAGS, obj
+from tests.managedfields.scenarios import INTEGER, LISTENERS, PORTS, PRESERVE_UNKNOWN, STRING, TAGS, obj
 
 ANY = {"x-kubernetes-int-or-string": True}
 ATOMIC_LIST = obj(l={"type": "array", "items": obj(a=STRING)})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.managedfields.stories import STRING, TAGS, Conflict, Scenario, obj
+from tests.managedfields.scenarios import STRING, TAGS, Conflict, Scenario, obj
 
 ATOMIC: Any = {"type": "array", "items": STRING}
 BAG: Any = {"type": "object", "additionalProperties": STRING}

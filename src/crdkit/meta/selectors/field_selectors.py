@@ -6,8 +6,8 @@ import re
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.meta.label_selectors import SelectorError
 from crdkit.meta.records import record
+from crdkit.meta.selectors.label_selectors import SelectorError
 
 _operator: Final = re.compile("!=|==?").search
 _special: Final = re.compile(r"[\\,=]").search

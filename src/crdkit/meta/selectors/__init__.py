@@ -1,0 +1,1 @@
+"""Parsing and matching of label and field selectors."""

@@ -1,0 +1,1 @@
+"""Validation shared by many kinds: names, ObjectMeta, field managers and webhook client configuration."""
