@@ -13,10 +13,11 @@ from crdkit.meta.features import Feature
 from crdkit.meta.version import KubeVersion
 
 PACKAGE = Path(crdkit.__file__).parent
+VERSION_TABLES = ("meta/features.py", "meta/version.py", "scheme/table_files.py")
 SOURCES = {
     path.relative_to(PACKAGE).as_posix(): path.read_text(encoding="utf-8")
     for path in PACKAGE.rglob("*.py")
-    if path not in (PACKAGE / "meta" / "features.py", PACKAGE / "meta" / "version.py")
+    if path.relative_to(PACKAGE).as_posix() not in VERSION_TABLES
 }
 VERSION = re.compile(r"(.*[._])?kube(_version)?(\.minor)?")
 

@@ -27,9 +27,7 @@ _JSON_SPECIAL: Final = re.compile('["\\\\\x00-\x1f<>&\u2028\u2029\ud800-\udfff]'
 
 @dataclass(frozen=True, slots=True)
 class Typed:
-    """A value of a named Go type: ``value`` is its JSON value and ``go`` its ``%#v`` format, such as
-    ``[]string{"v2"}``.
-    """
+    """A value of a named Go type, with its JSON value and its ``%#v`` format, such as ``[]string{"v2"}``."""
 
     value: Any
     go: str

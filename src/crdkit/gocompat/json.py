@@ -18,7 +18,7 @@ from crdkit.gocompat.json_scanner import JsonError, NumberError
 from crdkit.gocompat.nesting import MAX_DEPTH, TooDeep
 
 __all__ = [
-    "JsonError", "NumberError", "decode", "decode_exact", "decode_strict", "decode_utf8", "encode", "encode_checked",
+    "JsonError", "NumberError", "decode", "decode_strict", "decode_utf8", "encode", "encode_checked",
     "encode_without_floats", "unsigned_zeros",
 ]  # fmt: skip
 
@@ -48,11 +48,6 @@ def decode(data: bytes) -> Any:
         return _loads(data)
     except orjson.JSONDecodeError:
         return json_scanner.scan(decode_utf8(data))[0]
-
-
-def decode_exact(data: bytes) -> Any:
-    """Decode a document that `encode_checked` reported as exact."""
-    return orjson.loads(data)
 
 
 def decode_strict(data: bytes) -> tuple[Any, list[str]]:

@@ -82,10 +82,10 @@ def _check_before_compiling(pattern: str) -> None:
     if len(pattern) > _MAX_LENGTH or slow_to_parse > _MAX_UNICODE_CLASSES:
         raise PatternError("expression too large", pattern)
     depth = deepest = 0
-    for token in _TOKEN.findall(pattern):
-        if token == r"\C":
-            raise PatternError("invalid escape sequence", token)
-        depth += (token == "(") - (token == ")")
+    for symbol in _TOKEN.findall(pattern):
+        if symbol == r"\C":
+            raise PatternError("invalid escape sequence", symbol)
+        depth += (symbol == "(") - (symbol == ")")
         deepest = max(deepest, depth)
     if deepest >= _MAX_DEPTH and depth == 0:
         raise PatternError("expression nests too deeply", pattern)

@@ -45,7 +45,7 @@ def _error_offset(encoded: str) -> int:
 
 
 def _padding_error_offset(encoded: str, position: int, count: int) -> int:
-    """Return the error offset for padding that starts at ``position``, after ``count`` characters of a group of four."""
+    """Return the error offset for padding at ``position``, after ``count`` characters of a group of four."""
     if count < 2:
         return position
     after = _skip_line_breaks(encoded, position + 1)

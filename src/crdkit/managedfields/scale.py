@@ -87,7 +87,7 @@ class ScaleHandler:
         for manager, owned in parent_entries.items():
             if owned.api_version not in self._paths:
                 continue
-            if not self._owns_replicas(owned) or scale_entries.pop(manager, None):
+            if not self._owns_replicas(owned) or scale_entries.pop(manager, None) is not None:
                 result[manager] = owned
             elif fields := sets.difference(owned.fields, sets.from_paths(self._paths[owned.api_version])):
                 result[manager] = owned._replace(fields=fields)

@@ -1,6 +1,7 @@
 """Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
 
 No other module compares versions. To support a new release, add it to `crdkit.meta.version` and add its changes here.
+Which built-in kinds and fields a release has is data, in the type table of `crdkit.scheme`.
 """
 
 from __future__ import annotations
@@ -22,7 +23,6 @@ class Feature(enum.Enum):
     SCALE_SCHEME_LOCATIONS = "1.36", "Scale decoding errors cite the Go source lines of release 1.36."
 
     # CRDs and schemas
-    CRD_OBSERVED_GENERATION = "1.35", "A CRD's status and conditions have observedGeneration."
     NAME_FORMATS = "1.34", "The string formats k8s-short-name and k8s-long-name are validated."
     TYPED_FORMATS = "1.34", "A format applies only to its own type, and numbers must fit their format."
     SYMMETRIC_INTEGER_TOLERANCE = "1.34", "The tolerance for floats that count as integers applies on both sides."

@@ -19,7 +19,7 @@ from crdkit.gocompat.json import decode_utf8
 from crdkit.meta.types import JsonObject
 from crdkit.patch import json_patch, merge_patch
 
-_PathTree: TypeAlias = dict[str, "_Places"]
+_PathTree: TypeAlias = dict[str, "_PathTree"]
 
 _MAX_BYTES: Final = 100_000
 """The literals of a larger patch are not preserved, because parsing them is slow."""

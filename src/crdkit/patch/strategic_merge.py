@@ -14,7 +14,6 @@ from crdkit.meta.types import Json, JsonObject
 
 MergeKeys: TypeAlias = Mapping[str, str]
 """The merge key of each merged list, by its path without indexes (``spec.ports``); empty for a list of scalars."""
-METADATA_KEYS: Final[MergeKeys] = {"metadata.ownerReferences": "uid", "metadata.finalizers": ""}
 
 _PATCH: Final = "$patch"
 _RETAIN_KEYS: Final = "$retainKeys"
@@ -160,7 +159,7 @@ def _require_list(value: Json) -> list[Json]:
 
 
 def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
-    """Sort the items listed in ``order``, and insert each other item before the first one that followed it in ``old``."""
+    """Sort the items listed in ``order``; put each other item before the first one that followed it in ``old``."""
     new_positions, old_positions = _positions(order, key), _positions(old, key)
 
     def old_position(item: Json) -> int:
@@ -183,7 +182,7 @@ def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
 
 def _identity(item: Json, key: str = "") -> Hashable:
     """Return a hashable form of an object's merge key, or of any other item itself."""
-    value = item.get(key) if type(item) is dict else item
+    value: Json = item.get(key) if type(item) is dict else item
     return type(value), fmt.to_json(value) if type(value) in (dict, list) else value
 
 

@@ -19,8 +19,7 @@ ATOMIC_LIST = obj(l={"type": "array", "items": obj(a=STRING)})
 def messages(schema: Any, value: Any, kube: KubeVersion = V1_36, *, duplicates: bool = False) -> list[str]:
     type_ = type_converter.from_structural(build(obj(s=schema)), kube).map
     assert type_ is not None
-    result = [str(mismatch) for mismatch in find_errors(type_.fields["s"], value, duplicates=duplicates)]
-    return result
+    return [str(mismatch) for mismatch in find_errors(type_.fields["s"], value, duplicates=duplicates)]
 
 
 @pytest.mark.parametrize(

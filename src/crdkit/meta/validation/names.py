@@ -107,8 +107,8 @@ def label_key(value: str, kube: KubeVersion) -> list[str]:
     examples = ("MyName", "my.name", "123-abc")
     if "/" in prefix:
         noun = "a valid label key" if kube.has(Feature.LABEL_KEY_WORDING) else "a qualified name"
-        told = _regex_error(f"{noun} {rule}", _KEY_NAME, *examples)
-        return [f"{told} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"]
+        problem = _regex_error(f"{noun} {rule}", _KEY_NAME, *examples)
+        return [f"{problem} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"]
     errors: list[str] = []
     if prefix:
         errors += [f"prefix part {message}" for message in dns1123_subdomain(prefix, _length_unit(kube))]
