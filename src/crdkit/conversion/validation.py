@@ -7,10 +7,10 @@ from typing import Final
 
 from crdkit.conversion.converter import ConversionFailed, webhook_error
 from crdkit.gocompat import fmt
-from crdkit.meta import objectmeta
 from crdkit.meta.errors import aggregate
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.validation import objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import json_type_name
 

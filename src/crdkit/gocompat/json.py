@@ -84,11 +84,8 @@ def encode(value: Any, *, sort: bool = False) -> bytes:
     return encode_checked(value, sort=sort)[0]
 
 
-def encode_checked(value: Any, *, sort: bool = False, floats: bool = True) -> tuple[bytes, bool]:
-    """Encode a value like `encode`, and report whether the result is exact: certain to decode to an identical value.
-
-    Pass ``floats=False`` for a value known to have none, since searching for them takes most of the time.
-    """
+def encode_checked(value: Any, *, sort: bool = False) -> tuple[bytes, bool]:
+    """Encode a value like `encode`, and report whether the result is certain to decode to an identical value."""
     option = orjson.OPT_SORT_KEYS if sort else None
     try:
         data = orjson.dumps(value, option=option)
@@ -96,14 +93,17 @@ def encode_checked(value: Any, *, sort: bool = False, floats: bool = True) -> tu
         parts: list[str] = []
         _encode_in_python(value, parts, 0, sort=sort)
         return "".join(parts).encode(), False
-    if floats and (isinstance(value, float) or (_may_have_floats(data) and _NON_GO_FLOAT.search(data))):
+    if isinstance(value, float) or (_may_have_floats(data) and _NON_GO_FLOAT.search(data)):
         return orjson.dumps(_with_go_floats(value), option=option), False
     return data, True
 
 
 def encode_without_floats(value: Any, *, sort: bool = False) -> bytes:
-    """Encode a value that is known to have no floats, such as ObjectMeta."""
-    return encode_checked(value, sort=sort, floats=False)[0]
+    """Encode a value that is known to have no floats, such as ObjectMeta, skipping the search for them."""
+    try:
+        return orjson.dumps(value, option=orjson.OPT_SORT_KEYS if sort else None)
+    except orjson.JSONEncodeError:
+        return encode(value, sort=sort)
 
 
 def unsigned_zeros(data: bytes) -> bytes:

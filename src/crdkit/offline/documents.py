@@ -52,20 +52,17 @@ class Twice:
 class Text:
     """A text that was read: its first line in the file, and the nodes it is composed of, which tell the lines of fields."""
 
-    def __init__(self, data: bytes, first_line: int, node: Any = None) -> None:
+    def __init__(self, data: bytes, first_line: int) -> None:
         self._data = data
         self.first_line = first_line
-        self._node = node
 
     @cached_property
     def node(self) -> Any:
         """JSON is read without nodes, which are made when somebody asks for a line. None where YAML cannot read it."""
-        if self._node is None:
-            try:
-                self._node = yaml.read(self._data).node
-            except YamlError:
-                return None
-        return self._node
+        try:
+            return yaml.read(self._data).node
+        except YamlError:
+            return None
 
 
 @record(frozen=False)
@@ -195,7 +192,7 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[Found]:
             continue
         twice = [_twice(told, first_line) for told in document.duplicates]
         try:
-            yield from _objects(file, document.value, Text(part, first_line, document.node), twice)
+            yield from _objects(file, document.value, Text(part, first_line), twice)
         except Unreadable as error:
             yield error
 

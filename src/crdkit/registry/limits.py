@@ -25,7 +25,7 @@ def needs_thread(request: Request, stored: bytes = b"") -> bool:
     body = request.body
     if is_large(body) or is_large(stored):
         return True
-    if "yaml" in request.content_type and len(body) > SMALL_YAML and (not body.startswith(b'{"') or b"&" in body):
+    if "yaml" in request.content_type and (b"&" in body or (len(body) > SMALL_YAML and not body.startswith(b'{"'))):
         return True  # YAML is slow to parse, and aliases expand it. Most apply configurations are really JSON.
     values = len(body) // 4 if "protobuf" in request.content_type else max(map(body.count, b",[{"))
     return values + stored.count(b",") > MAX_INLINE_VALUES

@@ -6,12 +6,13 @@ import random
 from typing import Final
 
 from crdkit.gocompat import fmt, json, numeric
-from crdkit.meta import errors, names, objectmeta, time, uids
+from crdkit.meta import errors, time, uids
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import bad_request, conflict, invalid, unknown
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.request import Request

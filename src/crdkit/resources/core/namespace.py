@@ -7,11 +7,12 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors, names, objectmeta, time
+from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.strategy import FieldGetter, copy_field

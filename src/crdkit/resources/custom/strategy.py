@@ -9,13 +9,14 @@ from typing_extensions import override
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names, objectmeta
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import StatusError, failure, forbidden
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.context import WriteContext
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.metadata import METADATA_PATH, reset_metadata

@@ -8,10 +8,11 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, names, objectmeta
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.metadata import METADATA_PATH
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.table import Table

@@ -8,8 +8,8 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.auth.escalation import EscalationChecker
-from crdkit.meta import names
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
 from crdkit.registry.request import Request
 from crdkit.registry.strategy import equal_except
