@@ -60,7 +60,7 @@ _TIMES: Final = frozenset(("self.spec.due > timestamp('2030-01-01T00:00:00Z')",)
 def _object() -> dict[str, Any]:
     schema, obj = CompiledSchema(parcels.schema(), kube=DEFAULT), parcels.parcel()
     schema.coerce(obj)
-    schema.default(obj)
+    schema.apply_defaults(obj)
     obj["metadata"] = {"name": obj["metadata"]["name"]}
     return obj
 

@@ -40,7 +40,7 @@ class Steps:
     def _completed(self) -> JsonObject:
         obj = parcels.parcel()
         assert self._schema.coerce(obj) == ["spec.unknown"]
-        self._schema.default(obj)
+        self._schema.apply_defaults(obj)
         return obj
 
     def all(self) -> dict[str, Callable[[], Any]]:
@@ -50,7 +50,7 @@ class Steps:
         return {
             "decode": lambda: json.decode_strict(self._text),
             "prune": lambda: self._schema.coerce(self._obj),
-            "default": lambda: self._schema.default(self._obj),
+            "default": lambda: self._schema.apply_defaults(self._obj),
             "validate": lambda: self._schema.validate(self._obj),
             "rules": lambda: rules.validate(self._obj),
             "validate, changed": lambda: self._schema.validate(self._obj, self._bare),
@@ -87,7 +87,7 @@ def measure_compiling(seconds: float) -> Iterator[Row]:
     def compile_and_judge() -> None:
         schema, obj = CompiledSchema(parcels.schema(), kube=DEFAULT), parcels.parcel()
         schema.coerce(obj)
-        schema.default(obj)
+        schema.apply_defaults(obj)
         assert not schema.validate(obj)
         assert schema.rules is not None
         assert not schema.rules.validate(obj).errors

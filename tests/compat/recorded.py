@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -28,6 +29,15 @@ class Run:
 
     kube: str
     area: str
+
+    @property
+    def codegen(self) -> str:
+        """The server's CRDKIT_CODEGEN, unless the environment overrides it.
+
+        The recordings are too short to reach generated code by default. They are replayed once for each Kubernetes
+        version anyway, so alternating the mode covers both implementations at no extra cost.
+        """
+        return os.environ.get("CRDKIT_CODEGEN") or ("never", "always")[KUBE_VERSIONS.index(self.kube) % 2]
 
     def __str__(self) -> str:
         return f"{self.kube}-{self.area}"
@@ -111,7 +121,13 @@ def _server(run: Run) -> Iterator[dict[str, str]]:
         if run.area != WITH_CONTROLLERS:
             command.append("--no-controllers")
         with (Path(folder) / "log").open("wb") as log:
-            process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True)
+            process = subprocess.Popen(
+                command,
+                stdout=subprocess.PIPE,
+                stderr=log,
+                text=True,
+                env={**os.environ, "CRDKIT_CODEGEN": run.codegen},
+            )
         assert process.stdout is not None
         try:
             yield json.loads(process.stdout.readline())

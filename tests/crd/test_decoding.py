@@ -18,11 +18,11 @@ def with_schema(**fields):
     )
 
 
-def spec_field(definition):
-    return definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["v"]
+def spec_field(crd):
+    return crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["v"]
 
 
-def test_unknown_fields_are_dropped_and_told_by_their_place():
+def test_unknown_fields_are_dropped_and_reported():
     sent = with_schema(v={"type": "string", "readOnly": True})
     sent["spec"]["colour"] = "red"
     sent["metadata"]["size"] = 3
@@ -49,7 +49,7 @@ def test_below_items_and_additional_properties_unknown_fields_vanish_silently():
     assert spec_field(decoded.value) == {"items": {}, "additionalProperties": {}}
 
 
-def test_duplicates_are_told_where_structs_see_them():
+def test_duplicate_struct_fields_are_reported():
     duplicates = ['duplicate field "spec.scope"', 'duplicate field "spec.versions[0].schema.openAPIV3Schema.default.a"']
     sent = widget(version(schema={"openAPIV3Schema": {"type": "object", "default": {"a": 1}}}))
     assert decoding.decode(sent, kube=V1_36, duplicates=duplicates).strict_errors == ['duplicate field "spec.scope"']
@@ -74,12 +74,12 @@ def test_duplicates_are_told_where_structs_see_them():
         ),
     ],
 )  # fmt: skip
-def test_a_value_of_the_wrong_type_is_told_in_words_of_go(change, text):
+def test_type_errors_use_go_wording(change, text):
     sent = widget()
     change(sent)
-    with pytest.raises(DecodeError) as refused:
+    with pytest.raises(DecodeError) as raised:
         decoding.decode(sent, kube=V1_36)
-    assert str(refused.value) == f"json: cannot unmarshal {text}"
+    assert str(raised.value) == f"json: cannot unmarshal {text}"
 
 
 SCHEMA = "JSONSchemaProps.spec.versions.schema.openAPIV3Schema.properties.properties"
@@ -105,33 +105,33 @@ SCHEMA = "JSONSchemaProps.spec.versions.schema.openAPIV3Schema.properties.proper
     ],
 )
 def test_a_schema_of_the_wrong_type(field, text):
-    with pytest.raises(DecodeError) as refused:
+    with pytest.raises(DecodeError) as raised:
         decoding.decode(with_schema(v=field), kube=V1_36)
-    assert str(refused.value) == f"json: cannot unmarshal {text}"
+    assert str(raised.value) == f"json: cannot unmarshal {text}"
 
 
 @pytest.mark.parametrize(
     ("kube", "place"), [(V1_36, "items.additionalProperties.maxLength"), (V1_33, "items")], ids=["1.36", "1.33"]
 )
-def test_older_versions_tell_no_field_below_a_type_that_decodes_itself(kube, place):
-    with pytest.raises(DecodeError) as refused:
+def test_1_33_omits_paths_inside_custom_decoders(kube, place):
+    with pytest.raises(DecodeError) as raised:
         decoding.decode(with_schema(v={"items": {"additionalProperties": {"maxLength": "3"}}}), kube=kube)
-    assert str(refused.value) == f"json: cannot unmarshal string into Go struct field {SCHEMA}.{place} of type int64"
+    assert str(raised.value) == f"json: cannot unmarshal string into Go struct field {SCHEMA}.{place} of type int64"
 
 
-def test_what_decodes_itself_fails_before_an_earlier_mismatch():
+def test_custom_decoder_errors_take_precedence():
     sent = with_schema(v={"maxLength": "3", "additionalProperties": 3})
     with pytest.raises(DecodeError, match=r"\Aboolean or JSON schema expected\Z"):
         decoding.decode(sent, kube=V1_36)
 
 
-def test_a_bundle_must_be_base64():
+def test_the_ca_bundle_must_be_base64():
     sent = widget(conversion={"strategy": "Webhook", "webhook": {"clientConfig": {"caBundle": "not!"}}})
     with pytest.raises(DecodeError, match=r"\Aillegal base64 data at input byte 3\Z"):
         decoding.decode(sent, kube=V1_36)
 
 
-def test_what_is_empty_is_seen_by_checks_but_not_written():
+def test_empty_values_are_validated_but_not_stored():
     sent = with_schema(
         v={
             "type": "string",
@@ -152,7 +152,7 @@ def test_what_is_empty_is_seen_by_checks_but_not_written():
     assert "preserveUnknownFields" not in written["spec"]
 
 
-def test_fields_are_written_in_the_order_of_go_with_those_that_are_always_there():
+def test_normalize_uses_go_field_order_and_keeps_required_fields():
     written = decoding.normalize(decoding.decode({"spec": {}}, kube=V1_36).value, kube=V1_36)
     assert list(written.items()) == [
         ("metadata", {}),
@@ -184,7 +184,7 @@ def test_whole_floats_become_integers_and_times_utc():
 
 
 @pytest.mark.parametrize("items", ["x", True, 1, []])
-def test_items_of_the_wrong_sort_are_there_until_they_are_written(items):
+def test_malformed_items_survive_until_normalization(items):
     decoded = decoding.decode(with_schema(v={"type": "array", "items": items}), kube=V1_36).value
     assert not isinstance(spec_field(decoded)["items"], dict)
     assert spec_field(decoding.normalize(decoded, kube=V1_36)) == {"type": "array"}

@@ -8,7 +8,7 @@ from crdkit.meta.version import V1_33, V1_36
 from tests.crd.widgets import created, stored, version, widget
 
 
-def definition(*given, established=True, **spec):
+def crd(*given, established=True, **spec):
     return CRD(stored(widget(*given, **spec), established=established), 101, V1_36)
 
 
@@ -39,21 +39,21 @@ def test_versions_are_ranked_by_stability_and_number():
         ("foo", ["v1alpha1"], "example.com/foo Widget is deprecated; use example.com/v1alpha1 Widget"),
     ],
 )
-def test_the_warning_names_the_best_version_that_outranks(deprecated, others, text):
-    found = definition(version(deprecated, deprecated=True), *(version(name) for name in others)).version(deprecated)
+def test_the_deprecation_warning_suggests_the_best_newer_version(deprecated, others, text):
+    found = crd(version(deprecated, deprecated=True), *(version(name) for name in others)).version(deprecated)
     assert found is not None
     assert found.deprecation_warning == text
 
 
-def test_a_warning_of_its_own():
-    found = definition(version(deprecated=True, deprecationWarning="go away"), version("v2")).versions
+def test_a_custom_deprecation_warning():
+    found = crd(version(deprecated=True, deprecationWarning="go away"), version("v2")).versions
     assert [version.deprecation_warning for version in found] == ["go away", None]
 
 
-def test_parts_of_a_version():
+def test_version_properties():
     scale = {"specReplicasPath": ".spec.n", "statusReplicasPath": ".status.n"}
     column = {"name": "A", "type": "integer", "jsonPath": ".spec.a", "priority": 1}
-    found = definition(
+    found = crd(
         version(
             subresources={"status": {}, "scale": scale},
             additionalPrinterColumns=[column],
@@ -75,8 +75,8 @@ def test_parts_of_a_version():
     assert first.api_version == "example.com/v1"
 
 
-def test_what_is_served_is_told_by_the_accepted_names():
-    new, done = definition(established=False), definition()
+def test_serving_uses_the_accepted_names():
+    new, done = crd(established=False), crd()
     assert (new.served, new.established, new.names.plural) == (False, False, "")
     assert (done.served, done.established, done.names.list_kind, done.terminating, done.namespaced) == (
         True,
@@ -102,7 +102,7 @@ def formatted(*names):
     return created(widget(version(schema={"openAPIV3Schema": {"type": "object", "properties": properties}})))
 
 
-def test_unknown_formats_are_warned_of_where_they_are_new():
+def test_updates_warn_only_about_new_formats():
     assert warnings.create_warnings(formatted("zip-code", "date"), kube=V1_36) == ['unrecognized format "zip-code"']
     assert warnings.update_warnings(formatted("zip-code", "iban"), formatted("zip-code"), kube=V1_36) == [
         'unrecognized format "iban"'
@@ -110,13 +110,13 @@ def test_unknown_formats_are_warned_of_where_they_are_new():
     assert warnings.create_warnings(formatted("zip-code"), kube=V1_33) == []
 
 
-def test_what_was_made_of_a_schema_is_used_again_while_that_stays_the_same():
+def test_an_unchanged_schema_is_not_recompiled():
     def schema(default):
         spec = {"type": "object", "x-kubernetes-preserve-unknown-fields": True, "default": {"a": default}}
         return {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
 
-    former = definition(version(schema=schema(1)), version("v2", schema=schema(1)), version("v3"))
-    made = [found.compiled for found in former.versions[:2]]
-    changed = definition(version(schema=schema(1)), version("v2", schema=schema(True)), version("v3"))
-    changed.reuse_compiled(former)
+    previous = crd(version(schema=schema(1)), version("v2", schema=schema(1)), version("v3"))
+    made = [found.compiled for found in previous.versions[:2]]
+    changed = crd(version(schema=schema(1)), version("v2", schema=schema(True)), version("v3"))
+    changed.reuse_compiled(previous)
     assert [new.compiled is old for new, old in zip(changed.versions, made, strict=False)] == [True, False]

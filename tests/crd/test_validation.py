@@ -13,11 +13,11 @@ LABEL = (
 FORM = "; desired format: https://host[/path]"
 
 
-def test_the_smallest_definition_is_fine():
+def test_a_minimal_crd_is_valid():
     assert create_errors(widget()) == []
 
 
-def test_an_empty_definition_tells_everything_that_is_missing():
+def test_an_empty_crd_reports_all_required_fields():
     assert create_errors({"metadata": {"name": "."}})[1:] == [
         "spec.group: Required value",
         "spec.scope: Required value",
@@ -82,14 +82,14 @@ def test_every_version_needs_a_schema(kube, text):
     ]
 
 
-def test_a_bad_name_of_the_first_version_is_told_twice():
+def test_an_invalid_first_version_name_is_reported_twice():
     assert create_errors(widget(version("V1", storage=True))) == [
         f'spec.versions[0].name: Invalid value: "V1": {LABEL}',
         f'spec.version: Invalid value: "V1": {LABEL}',
     ]
 
 
-def test_versions_are_told_as_the_structs_of_the_server():
+def test_errors_show_versions_as_go_structs():
     fields = '"Deprecated":false,"DeprecationWarning":null,"Schema":null,"Subresources":null,"AdditionalPrinterColumns":null,"SelectableFields":null'
     value = f'[{{"Name":"v1","Served":true,"Storage":false,{fields}}}]'
     assert create_errors(widget(version(storage=False))) == [
@@ -98,7 +98,7 @@ def test_versions_are_told_as_the_structs_of_the_server():
     ]
 
 
-def test_versions_with_parts_of_their_own_in_go_syntax():
+def test_per_version_fields_in_go_syntax():
     column = {"name": "A", "type": "string", "jsonPath": ".a"}
     error = create_errors(
         widget(
@@ -134,7 +134,7 @@ def test_deprecation_warnings(fields, errors):
     ]
 
 
-def test_the_scale_is_told_at_the_top_where_versions_agree():
+def test_shared_scale_errors_have_a_top_level_path():
     scale = {
         "specReplicasPath": "spec.replicas",
         "statusReplicasPath": ".spec.replicas",
@@ -147,7 +147,7 @@ def test_the_scale_is_told_at_the_top_where_versions_agree():
     ]
 
 
-def test_the_scale_is_told_at_its_version_where_versions_differ():
+def test_per_version_scale_errors_have_a_version_path():
     other = version("v2", subresources={"scale": {"specReplicasPath": "", "statusReplicasPath": ".status.n"}})
     assert create_errors(widget(version(), other)) == [
         "spec.versions[1].subresources.scale.specReplicasPath: Required value"
@@ -245,11 +245,11 @@ def webhook(**config):
         ]),
     ],
 )  # fmt: skip
-def test_addresses_of_webhooks(url, errors):
+def test_webhook_client_config(url, errors):
     assert create_errors(webhook(url=url)) == [f"spec.conversion.webhookClientConfig.url: {error}" for error in errors]
 
 
-def test_a_service_without_a_name_is_told_as_one_without_a_namespace():
+def test_a_missing_service_name_is_reported_as_a_missing_namespace():
     at = "spec.conversion.webhookClientConfig.service"
     service = {"name": "", "namespace": "Any Text", "port": 70000, "path": "a/B"}
     assert create_errors(webhook(service=service), kube=V1_33) == [
@@ -276,7 +276,7 @@ def test_review_versions(kube, value):
     ]
 
 
-def test_an_unknown_strategy_wants_no_webhook():
+def test_an_unknown_strategy_forbids_a_webhook():
     conversion = {"strategy": "webhook", "webhook": {"clientConfig": {}, "conversionReviewVersions": ["v1"]}}
     assert create_errors(widget(conversion=conversion)) == [
         'spec.conversion.strategy: Unsupported value: "webhook": supported values: "None", "Webhook"',
@@ -311,7 +311,7 @@ def test_approval(annotation, errors):
     assert create_errors(approved(annotation)) == errors
 
 
-def test_only_a_change_of_the_state_of_approval_is_judged():
+def test_approval_is_validated_only_if_its_state_changes():
     old = stored(approved("unapproved"))
     assert (
         update_errors(
@@ -322,7 +322,7 @@ def test_only_a_change_of_the_state_of_approval_is_judged():
     assert len(update_errors(old, lambda new: new["metadata"].pop("annotations"))) == 1
 
 
-def test_what_never_changes_and_what_does_until_established():
+def test_immutable_fields():
     def change(new):
         new["spec"] |= {"scope": "Cluster", "group": "example.org"}
         new["spec"]["names"] |= {"plural": "gadgets", "kind": "Gadget"}
@@ -355,7 +355,7 @@ def test_a_stored_version_must_stay():
     [(V1_36, '"bm90IGEgcGVt"'), (V1_33, "[]byte{0x6e, 0x6f, 0x74, 0x20, 0x61, 0x20, 0x70, 0x65, 0x6d}")],
     ids=["1.36", "1.33"],
 )
-def test_a_bundle_is_judged_once_the_definition_is_established(kube, value):
+def test_the_ca_bundle_is_validated_once_established(kube, value):
     good = webhook(url="https://a")
     bad = webhook(url="https://a", caBundle="bm90IGEgcGVt")
     assert create_errors(bad, kube=kube) == []
@@ -383,7 +383,7 @@ def test_the_status_is_checked_for_its_names_only():
     assert [error.text() for error in found] == [f'status.acceptedNames.plural: Invalid value: "W": {LABEL}']
 
 
-def test_schemas_are_judged_by_their_room_under_the_path_of_the_internal_form():
+def test_schema_errors_use_internal_paths():
     bad = {"openAPIV3Schema": {"type": "object", "properties": {"a": {}}}}
     message = "Required value: must not be empty for specified object fields"
     assert create_errors(widget(version(schema=bad))) == [

@@ -1,4 +1,4 @@
-"""The smallest definition, of which each test states only what differs; and whole errors as texts, the way a client reads them."""
+"""Builders for a minimal CRD, and helpers that return its validation errors as messages."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def version(name: str = "v1", **fields: Any) -> dict[str, Any]:
 
 
 def widget(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
-    """A definition as a client sends it. ``names`` are added to its names, ``spec`` to its spec."""
+    """Return a CRD as a client sends it, with ``names`` and ``spec`` merged in."""
     full = {
         "group": "example.com",
         "scope": "Namespaced",
@@ -41,33 +41,33 @@ def widget(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spe
 
 
 def created(sent: dict[str, Any], *, kube: KubeVersion = V1_36) -> dict[str, Any]:
-    """A definition as it is checked when it is created."""
-    definition = decoding.decode(sent, kube=kube).value
-    defaulting.set_defaults(definition)
-    preparing.prepare_create(definition)
-    return definition
+    """Return a CRD as validation sees it on create."""
+    crd = decoding.decode(sent, kube=kube).value
+    defaulting.set_defaults(crd)
+    preparing.prepare_create(crd)
+    return crd
 
 
 def stored(sent: dict[str, Any], *, kube: KubeVersion = V1_36, established: bool = False) -> dict[str, Any]:
-    """A definition as it is stored, after the controllers if ``established``."""
-    definition = decoding.normalize(created(sent, kube=kube), kube=kube)
-    definition["metadata"]["resourceVersion"] = "101"
+    """Return a CRD as it is stored, optionally already established."""
+    crd = decoding.normalize(created(sent, kube=kube), kube=kube)
+    crd["metadata"]["resourceVersion"] = "101"
     if established:
-        status = definition["status"]
-        status["acceptedNames"] = dict(definition["spec"]["names"])
+        status = crd["status"]
+        status["acceptedNames"] = dict(crd["spec"]["names"])
         status["conditions"] = [
             {"type": kind, "status": "True", "lastTransitionTime": NOW} for kind in ("NamesAccepted", "Established")
         ]
-    return definition
+    return crd
 
 
 def create_errors(sent: dict[str, Any], *, kube: KubeVersion = V1_36) -> list[str]:
-    """What is wrong with a definition that is created."""
+    """Validate the creation of a CRD."""
     return [error.text(kube) for error in validation.validate_create(created(sent, kube=kube), kube=kube)]
 
 
 def update_errors(old: dict[str, Any], change: Change, *, kube: KubeVersion = V1_36) -> list[str]:
-    """What is wrong when a stored definition is sent again, changed."""
+    """Validate an update that applies ``change`` to a stored CRD."""
     new = decoding.decode(old, kube=kube).value
     change(new)
     defaulting.set_defaults(new)

@@ -9,10 +9,10 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import V1_33, V1_36
 from crdkit.resources.apiextensions.crd_resource import decode_crd
 from crdkit.resources.registry import Registry
-from crdkit.schema.equality import same
 from crdkit.scheme.protobuf import envelope
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
@@ -52,7 +52,7 @@ async def test_cached_crd_equals_the_stored_one(api: Api, registry: Registry) ->
     cached, decoded = resource.decode_shared(entry), decode_crd(json.decode(entry.value), V1_36)
     assert cached["spec"] is registry.crds.get(NAME).spec
     assert json.encode(cached) == json.encode(decoded)
-    assert same(cached, decoded)
+    assert deep_equal(cached, decoded)
     assert (await resource.encode(decoded)).data == entry.value
     assert [condition["type"] for condition in decoded["status"]["conditions"]] == ["NamesAccepted", "Established"]
 

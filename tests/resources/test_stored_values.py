@@ -100,7 +100,7 @@ def test_legacy_crd_preserves_unknown_fields(setting: dict[str, object]) -> None
     }
     compiled = crd.storage_version.compiled
     assert compiled.coerce(obj) == []
-    compiled.default(obj)
+    compiled.apply_defaults(obj)
     assert compiled.validate(obj) == []
     assert obj["more"] == [None]
 

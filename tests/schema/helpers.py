@@ -1,4 +1,4 @@
-"""Whole errors as texts, the way a client reads them."""
+"""Helpers that return validation errors as the messages a client sees."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from crdkit.schema.compiled import CompiledSchema
 
 
 def schema_of(field: dict[str, Any], **root: Any) -> dict[str, Any]:
-    """The smallest schema with a field ``v`` in ``spec``."""
+    """Return a root schema with ``field`` as ``spec.v``."""
     return {"type": "object", "properties": {"spec": {"type": "object", "properties": {"v": field}}}, **root}
 
 
 def errors_of(field: dict[str, Any], value: Any, *, kube: KubeVersion = V1_36) -> list[str]:
-    """What is wrong with a value of ``spec.v``."""
+    """Validate a value of ``spec.v``."""
     found = CompiledSchema(schema_of(field), kube=kube).validate({"spec": {"v": value}})
     return [error.text(kube) for error in found]
 
 
 def update_errors(field: dict[str, Any], old: Any, new: Any, *, kube: KubeVersion = V1_36) -> list[str]:
-    """What is wrong with ``spec.v`` when it changes."""
+    """Validate an update of ``spec.v``."""
     found = CompiledSchema(schema_of(field), kube=kube).validate({"spec": {"v": new}}, {"spec": {"v": old}})
     return [error.text(kube) for error in found]

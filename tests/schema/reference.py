@@ -1,4 +1,4 @@
-"""What happens to values, as slow and obvious walks over the schema as it is written: what the compiled code is compared with."""
+"""Slow, straightforward implementations of pruning, defaulting and validation, used as a test oracle."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ JSON_TYPES = {
 
 
 def child(schema: dict[str, Any] | None, name: str) -> dict[str, Any] | None:
-    """The schema of a field; None where there is none."""
+    """Return the schema of a field, or None."""
     if schema is None:
         return None
     if name in schema.get("properties", {}):
@@ -32,7 +32,7 @@ def is_named(schema: dict[str, Any] | None, name: str) -> bool:
 
 
 def prune(schema: dict[str, Any] | None, value: Any, path: str = "", *, keep: bool = False) -> Iterator[str]:
-    """Drop unknown fields; ``keep`` once a list lies within a value whose unknown fields stay."""
+    """Remove unknown fields. ``keep`` is set for the items of a list that preserves them."""
     keep = keep or bool(schema and schema.get("x-kubernetes-preserve-unknown-fields"))
     if isinstance(value, dict):
         for name in list(value):
@@ -86,7 +86,7 @@ def fill(schema: dict[str, Any] | None, value: Any) -> None:
 
 
 def equals(value: Any, item: Any) -> bool:
-    """A number is made into the type of an enum's item first, as a real server does: 2.5 is taken for 2."""
+    """Compare with an enum entry after converting numbers to its type, so that 2.5 matches 2."""
     if type(value) is float and type(item) is int:
         return int(value) == item
     if type(value) is int and type(item) is float:
@@ -95,7 +95,7 @@ def equals(value: Any, item: Any) -> bool:
 
 
 def is_valid(schema: dict[str, Any], value: Any) -> bool:
-    """Whether a value is valid by the keywords that `strategies` makes schemas of."""
+    """Validate a value against the keywords that `strategies` generates."""
     if value is None:
         return ("type" not in schema or schema.get("nullable", False)) and "enum" not in schema
     kind = JSON_TYPES[type(value)]

@@ -1,4 +1,4 @@
-"""Random schemas, and random values that fit them more or less."""
+"""Hypothesis strategies for schemas and for values that roughly match them."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ SCALARS = st.one_of(
 )
 JSON = st.recursive(
     SCALARS,
-    lambda below: st.one_of(st.lists(below, max_size=3), st.dictionaries(NAMES, below, max_size=3)),
+    lambda children: st.one_of(st.lists(children, max_size=3), st.dictionaries(NAMES, children, max_size=3)),
     max_leaves=8,
 )
 
-TEXTS = st.fixed_dictionaries(
+STRINGS = st.fixed_dictionaries(
     {"type": st.just("string")},
     optional={
         "minLength": st.integers(0, 2),
@@ -36,7 +36,7 @@ NUMBERS = st.fixed_dictionaries(
     },
 )
 LEAVES = st.one_of(
-    TEXTS, NUMBERS, st.fixed_dictionaries({"type": st.just("boolean")}, optional={"nullable": st.booleans()})
+    STRINGS, NUMBERS, st.fixed_dictionaries({"type": st.just("boolean")}, optional={"nullable": st.booleans()})
 )
 BRANCHES = st.fixed_dictionaries(
     {},
@@ -72,11 +72,11 @@ def with_default(draw: st.DrawFn, schemas: st.SearchStrategy[dict[str, Any]]) ->
     return schema
 
 
-def objects(below: st.SearchStrategy[dict[str, Any]]) -> st.SearchStrategy[dict[str, Any]]:
-    """Schemas of objects, maps and lists with the given schemas below."""
+def objects(children: st.SearchStrategy[dict[str, Any]]) -> st.SearchStrategy[dict[str, Any]]:
+    """Generate object, map and list schemas with the given child schemas."""
     return st.one_of(
         st.fixed_dictionaries(
-            {"type": st.just("object"), "properties": st.dictionaries(NAMES, with_default(below), max_size=4)},
+            {"type": st.just("object"), "properties": st.dictionaries(NAMES, with_default(children), max_size=4)},
             optional={
                 "required": st.lists(NAMES, max_size=2, unique=True),
                 "minProperties": st.integers(0, 1),
@@ -86,32 +86,32 @@ def objects(below: st.SearchStrategy[dict[str, Any]]) -> st.SearchStrategy[dict[
             },
         ),
         st.fixed_dictionaries(
-            {"type": st.just("object"), "additionalProperties": st.one_of(with_default(below), st.just(True))}
+            {"type": st.just("object"), "additionalProperties": st.one_of(with_default(children), st.just(True))}
         ),
         st.fixed_dictionaries(
-            {"type": st.just("array"), "items": with_default(below)},
+            {"type": st.just("array"), "items": with_default(children)},
             optional={"minItems": st.integers(0, 1), "maxItems": st.integers(1, 3), "nullable": st.booleans()},
         ),
-        st.fixed_dictionaries({"type": st.just("array"), "items": TEXTS, "x-kubernetes-list-type": st.just("set")}),
+        st.fixed_dictionaries({"type": st.just("array"), "items": STRINGS, "x-kubernetes-list-type": st.just("set")}),
         st.just({"x-kubernetes-preserve-unknown-fields": True}),
     )
 
 
-SCHEMAS = st.recursive(with_junctors(LEAVES), lambda below: with_junctors(objects(below)), max_leaves=8)
+SCHEMAS = st.recursive(with_junctors(LEAVES), lambda children: with_junctors(objects(children)), max_leaves=8)
 ROOTS = st.dictionaries(NAMES, with_default(SCHEMAS), min_size=1, max_size=4).map(
     lambda properties: {"type": "object", "properties": properties}
 )
 
 
 def values(schema: dict[str, Any]) -> st.SearchStrategy[Any]:
-    """Values that mostly have the schema's shape."""
+    """Generate values that usually have the shape of a schema."""
     kind = schema.get("type")
     if kind == "object":
         named = {name: values(child) for name, child in schema.get("properties", {}).items()}
         others = schema.get("additionalProperties")
-        below = values(others) if isinstance(others, dict) else JSON
+        children = values(others) if isinstance(others, dict) else JSON
         shaped = st.builds(
-            lambda fields, extra: {**extra, **fields}, st.fixed_dictionaries({}, optional=named), extras(below)
+            lambda fields, extra: {**extra, **fields}, st.fixed_dictionaries({}, optional=named), extras(children)
         )
     elif kind == "array":
         shaped = st.lists(values(schema["items"]), max_size=3)
@@ -120,13 +120,13 @@ def values(schema: dict[str, Any]) -> st.SearchStrategy[Any]:
     return st.one_of(shaped, shaped, shaped, shaped, JSON)
 
 
-def extras(below: st.SearchStrategy[Any]) -> st.SearchStrategy[dict[str, Any]]:
-    return st.one_of(st.just({}), st.dictionaries(NAMES, below, max_size=2))
+def extras(children: st.SearchStrategy[Any]) -> st.SearchStrategy[dict[str, Any]]:
+    return st.one_of(st.just({}), st.dictionaries(NAMES, children, max_size=2))
 
 
 @st.composite
 def cases(draw: st.DrawFn) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The schema of an object, and an object."""
+    """Generate a root schema and an object."""
     schema = draw(ROOTS)
     value = draw(
         st.fixed_dictionaries({}, optional={name: values(child) for name, child in schema["properties"].items()})

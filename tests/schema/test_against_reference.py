@@ -1,4 +1,4 @@
-"""The compiled code does what the obvious walks of `reference` do, for any schema and object."""
+"""Property tests that compare CompiledSchema with the `reference` implementations."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ def compiled(schema: dict[str, Any]) -> CompiledSchema:
     return CompiledSchema(schema, kube=V1_36)
 
 
-def text(value: object) -> bytes:
-    """Tells 1 from 1.0 and true, and one order of fields from another not."""
+def fingerprint(value: object) -> bytes:
+    """Serialize a value so that 1, 1.0 and true differ but field order does not matter."""
     return repr(_sorted(value)).encode()
 
 
@@ -34,8 +34,8 @@ def _sorted(value: object) -> object:
     return [_sorted(item) for item in value] if isinstance(value, list) else value
 
 
-def has_sound_defaults(schema: dict[str, Any]) -> bool:
-    """A definition whose defaults would be pruned, or refused, is not taken in the first place."""
+def has_valid_defaults(schema: dict[str, Any]) -> bool:
+    """Return whether CRD validation accepts the defaults of a schema."""
     found = check_schema(copy.deepcopy(schema), ROOT, kube=V1_36, status_subresource=False)
     return not any("default" in error.path for error in found)
 
@@ -48,7 +48,7 @@ def test_pruning(case: Case) -> None:
     paths = list(reference.prune(schema, expected))
     found = compiled(schema).prune(obj)
     assert sorted(found) == sorted(paths)
-    assert text(obj) == text(expected)
+    assert fingerprint(obj) == fingerprint(expected)
     assert compiled(schema).prune(obj) == []
 
 
@@ -56,15 +56,17 @@ def test_pruning(case: Case) -> None:
 @given(cases())
 def test_defaulting(case: Case) -> None:
     schema, obj = case
-    assume(has_sound_defaults(schema))
+    assume(has_valid_defaults(schema))
     expected = copy.deepcopy(obj)
     reference.drop_nulls(schema, expected)
     reference.fill(schema, expected)
-    compiled(schema).default(obj)
-    assert text(obj) == text(expected)
+    compiled(schema).drop_nulls(obj)
+    compiled(schema).apply_defaults(obj)
+    assert fingerprint(obj) == fingerprint(expected)
     once = copy.deepcopy(obj)
-    compiled(schema).default(obj)
-    assert text(obj) == text(once)
+    compiled(schema).drop_nulls(obj)
+    compiled(schema).apply_defaults(obj)
+    assert fingerprint(obj) == fingerprint(once)
 
 
 @MANY
@@ -76,35 +78,37 @@ def test_validation(case: Case) -> None:
 
 @MANY
 @given(cases())
-def test_the_quick_answer_is_that_of_the_complete_examination(case: Case) -> None:
+def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
     schema, obj = case
-    rules = compiled(schema)
-    errors = rules._value_errors(rules.structural, obj, None, ROOT) + rules._duplicates(obj, None)
-    assert rules._is_valid(obj) == (errors == [])
+    expected = copy.deepcopy(obj)
+    paths = sorted(reference.prune(schema, expected))
+    reference.drop_nulls(schema, expected)
+    assert compiled(schema).coerce(obj) == paths
+    assert fingerprint(obj) == fingerprint(expected)
 
 
 @MANY
 @given(cases())
 def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
     schema, obj = case
-    assume(has_sound_defaults(schema))
-    rules = compiled(schema)
-    rules.coerce(obj)
-    rules.default(obj)
-    if rules.validate(obj):
+    assume(has_valid_defaults(schema))
+    subject = compiled(schema)
+    subject.coerce(obj)
+    subject.apply_defaults(obj)
+    if subject.validate(obj):
         return
     again = json.decode(json.encode(obj))
-    assert rules.coerce(again) == []
-    rules.default(again)
-    assert text(again) == text(json.decode(json.encode(obj)))
-    assert rules.validate(again) == []
+    assert subject.coerce(again) == []
+    subject.apply_defaults(again)
+    assert fingerprint(again) == fingerprint(json.decode(json.encode(obj)))
+    assert subject.validate(again) == []
 
 
 @MANY
 @given(cases())
-def test_what_has_not_changed_is_not_judged(case: Case) -> None:
+def test_an_unchanged_object_is_always_valid(case: Case) -> None:
     schema, obj = case
-    rules = compiled(schema)
-    rules.prune(obj)
+    subject = compiled(schema)
+    subject.prune(obj)
     if "x-kubernetes-preserve-unknown-fields" not in repr(schema) and "additionalProperties': True" not in repr(schema):
-        assert rules.validate(obj, copy.deepcopy(obj)) == []
+        assert subject.validate(obj, copy.deepcopy(obj)) == []

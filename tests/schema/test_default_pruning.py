@@ -1,4 +1,4 @@
-"""Defaults within maps, which may have fields that nobody looked at."""
+"""Pruning of the defaults that CRD validation does not check for unknown fields."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ KNOWN: Any = {"type": "object", "properties": {"a": {"type": "integer"}}}
 DEFAULT: Any = {"a": 1, "b": {"c": 2}}
 
 
-def filled(schema: Any, value: Any) -> Any:
+def defaulted(schema: Any, value: Any) -> Any:
     obj = {"spec": value}
-    CompiledSchema({"type": "object", "properties": {"spec": schema}}, kube=V1_36).default(obj)
+    CompiledSchema({"type": "object", "properties": {"spec": schema}}, kube=V1_36).apply_defaults(obj)
     return obj["spec"]
 
 
@@ -28,11 +28,11 @@ def filled(schema: Any, value: Any) -> Any:
         ({"type": "array", "items": KNOWN, "default": [DEFAULT, {"b": 1}]}, [{"a": 1}, {}]),
     ],
 )
-def test_a_null_of_a_map_takes_the_known_part_of_its_default(values: Any, default: Any) -> None:
-    assert filled({"type": "object", "additionalProperties": values}, {"k": None}) == {"k": default}
+def test_a_null_map_value_gets_the_pruned_default(values: Any, default: Any) -> None:
+    assert defaulted({"type": "object", "additionalProperties": values}, {"k": None}) == {"k": default}
 
 
-def test_defaults_below_those_of_a_map_are_pruned_too() -> None:
+def test_defaults_nested_in_map_values_are_pruned() -> None:
     values = {
         "type": "object",
         "properties": {
@@ -41,4 +41,22 @@ def test_defaults_below_those_of_a_map_are_pruned_too() -> None:
         },
     }
     schema = {"type": "object", "properties": {"m": {"type": "object", "additionalProperties": values}}}
-    assert filled(schema, {"m": {"k": {"l": [None]}}}) == {"m": {"k": {"o": {"a": 1}, "l": [{"a": 1}]}}}
+    assert defaulted(schema, {"m": {"k": {"l": [None]}}}) == {"m": {"k": {"o": {"a": 1}, "l": [{"a": 1}]}}}
+
+
+@pytest.mark.parametrize(
+    ("metadata", "expected"),
+    [
+        ({"default": {"name": "n", "junk": "x"}}, {"name": "n"}),
+        ({"default": {}, "properties": {"junk": {"type": "string", "default": "x"}}}, {}),
+        ({"default": {}, "properties": {"labels": {"type": "object", "default": {}}}}, {}),
+        ({"default": {}, "properties": {"labels": {"type": "object", "default": {"a": "b"}}}}, {"labels": {"a": "b"}}),
+    ],
+)
+def test_defaults_in_embedded_metadata_are_pruned(metadata: Any, expected: Any) -> None:
+    schema = {
+        "type": "object",
+        "x-kubernetes-embedded-resource": True,
+        "properties": {"metadata": {"type": "object", **metadata}},
+    }
+    assert defaulted(schema, {"apiVersion": "v1", "kind": "K"})["metadata"] == expected

@@ -1,4 +1,4 @@
-"""Resources within objects."""
+"""Embedded resources."""
 
 from __future__ import annotations
 
@@ -40,19 +40,19 @@ LABEL = (
         ),
     ],
 )
-def test_faults(resource: dict[str, Any], errors: list[str]) -> None:
+def test_error_messages(resource: dict[str, Any], errors: list[str]) -> None:
     assert errors_of(RESOURCE, resource) == errors
 
 
-def test_old_servers_say_what_is_missing() -> None:
+def test_1_33_adds_a_detail_for_missing_fields() -> None:
     assert errors_of(RESOURCE, {"apiVersion": "v1"}, kube=V1_33) == ["spec.v.kind: Required value: must not be empty"]
 
 
 def test_metadata_is_rewritten() -> None:
-    rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
+    compiled = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     metadata = {"name": "p", "x": 1, "labels": {}, "creationTimestamp": None}
     obj = {"metadata": {"name": "a", "zz": 1}, "spec": {"v": {**POD, "metadata": metadata}, "w": 1}}
-    assert rules.coerce(obj) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
+    assert compiled.coerce(obj) == ["metadata.zz", "spec.w", "spec.v.metadata.x"]
     assert obj == {"metadata": {"name": "a"}, "spec": {"v": {**POD, "metadata": {"name": "p"}}}}
 
 
@@ -70,21 +70,21 @@ def test_metadata_is_rewritten() -> None:
         ),
     ],
 )
-def test_wrong_types_cannot_be_read(resource: dict[str, Any], text: str) -> None:
-    rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
-    with pytest.raises(CoercionError) as refused:
-        rules.coerce_all_metadata({"spec": {"v": resource}})
-    assert str(refused.value) == text
+def test_coercion_rejects_wrong_types(resource: dict[str, Any], text: str) -> None:
+    compiled = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
+    with pytest.raises(CoercionError) as raised:
+        compiled.coerce({"spec": {"v": resource}})
+    assert str(raised.value) == text
 
 
-def test_what_is_stored_is_read_however_it_is() -> None:
-    rules = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
+def test_invalid_fields_of_stored_objects_are_dropped() -> None:
+    compiled = CompiledSchema(schema_of(RESOURCE), kube=V1_36)
     obj = {"metadata": {"name": 5, "uid": "u"}, "spec": {"v": {"kind": 1, "metadata": {"name": 5, "namespace": "n"}}}}
-    assert rules.coerce_all_metadata(obj, drop_invalid=True) == []
+    assert compiled.coerce(obj, drop_invalid=True) == []
     assert obj == {"metadata": {"uid": "u"}, "spec": {"v": {"metadata": {"namespace": "n"}}}}
 
 
-def test_what_is_applied_is_left_to_be_refused() -> None:
+def test_apply_leaves_invalid_embedded_metadata_to_validation() -> None:
     compiled = CompiledSchema({"type": "object", "properties": {"v": RESOURCE}}, kube=V1_36)
     obj = {"metadata": {"generation": 1.5, "name": "a"}, "v": {**POD, "metadata": {"generation": 1.5}}}
     compiled.coerce_applied(obj)

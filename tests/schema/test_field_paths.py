@@ -25,7 +25,7 @@ SCHEMA = build(
 
 
 @pytest.mark.parametrize(
-    ("path", "told", "kind"),
+    ("path", "schema_errors", "kind"),
     [
         (".a.b", "a.b", "string"),
         (".a['b.c']", "a.b.c", "integer"),
@@ -36,9 +36,9 @@ SCHEMA = build(
         ("", "", "object"),
     ],
 )
-def test_a_path_leads_to_a_node(path: str, told: str, kind: str) -> None:
+def test_valid_paths(path: str, schema_errors: str, kind: str) -> None:
     found = resolve(path, SCHEMA)
-    assert (str(found.path), found.node and found.node.type) == (told, kind)
+    assert (str(found.path), found.node and found.node.type) == (schema_errors, kind)
 
 
 def test_a_value_of_a_map_without_schema_has_no_node() -> None:
@@ -61,13 +61,13 @@ def test_a_value_of_a_map_without_schema_has_no_node() -> None:
         (r".a['\x']", r"invalid string literal: invalid escape char \x"),
     ],
 )
-def test_a_path_leads_nowhere(path: str, fault: str) -> None:
-    with pytest.raises(InvalidFieldPath) as refused:
+def test_invalid_paths(path: str, fault: str) -> None:
+    with pytest.raises(InvalidFieldPath) as raised:
         resolve(path, SCHEMA)
-    assert str(refused.value) == fault
+    assert str(raised.value) == fault
 
 
-def test_brackets_may_be_refused() -> None:
-    with pytest.raises(InvalidFieldPath) as refused:
+def test_brackets_can_be_disallowed() -> None:
+    with pytest.raises(InvalidFieldPath) as raised:
         resolve(".a['b']", SCHEMA, brackets=False)
-    assert str(refused.value) == "array notation is not allowed"
+    assert str(raised.value) == "array notation is not allowed"

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import weakref
+
 import pytest
 
-from crdkit.schema.patterns import Remembering, search
+from crdkit.schema.patterns import CachedMatcher, compile_pattern
 
 
 @pytest.mark.parametrize(
     ("pattern", "text", "found"),
     [
         ("b", "abc", True),
+        ("(", "(", False),
         ("^a$", "a\n", False),
         ("^.$", "é", True),
         (r"^\d$", "٣", False),
@@ -21,20 +24,28 @@ from crdkit.schema.patterns import Remembering, search
     ],
 )
 def test_search(pattern: str, text: str, *, found: bool) -> None:
-    assert search(pattern)(text) is found
-    assert search(pattern)(text) is found
+    matcher = compile_pattern(pattern)
+    assert [matcher.matches(text), matcher.matches(text)] == [found, found]
 
 
-def test_what_passed_is_remembered_within_bounds() -> None:
-    asked: list[str] = []
+def test_the_match_cache_is_bounded() -> None:
+    calls: list[str] = []
 
     def check(text: str) -> bool:
-        asked.append(text)
+        calls.append(text)
         return text != "bad"
 
-    quick = Remembering(check)
-    assert [quick("good"), quick("good"), quick("bad"), quick("bad")] == [True, True, False, False]
-    assert asked == ["good", "bad", "bad"]
-    assert all(quick(str(number)) for number in range(1000))
-    assert quick("good")
-    assert asked.count("good") == 2
+    matches = CachedMatcher(check).matches
+    assert [matches("good"), matches("good"), matches("bad"), matches("bad")] == [True, True, False, False]
+    assert calls == ["good", "bad", "bad"]
+    assert all(matches(str(number)) for number in range(1000))
+    assert matches("good")
+    assert calls.count("good") == 2
+
+
+def test_patterns_are_shared_while_in_use_and_then_freed() -> None:
+    matcher = compile_pattern("shared")
+    assert compile_pattern("shared") is matcher
+    reference = weakref.ref(matcher)
+    del matcher
+    assert reference() is None

@@ -12,7 +12,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks import check_schema
 from crdkit.schema.rules.cel_schema import to_cel_schema
 from crdkit.schema.rules.checks import RuleChecker
-from crdkit.schema.rules.compiler import NewEnvironments, RuleTypes, compile_rule
+from crdkit.schema.rules.compiler import RuleTypes, compile_rule
 from crdkit.schema.rules.costs import max_occurrences
 from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
 from crdkit.schema.structural import build
@@ -41,7 +41,7 @@ def rule_result(vector: Result, kube: KubeVersion) -> Result:
     rule = {field: vector[field] for field in _RULE_FIELDS if field in vector}
     node = build({**vector["schema"], "x-kubernetes-validations": [rule]})
     types = RuleTypes(to_cel_schema(node))
-    compiled = compile_rule(rule, node, types, NewEnvironments(kube))
+    compiled = compile_rule(rule, node, types, kube)
     result: Result = {"usesOldSelf": compiled.uses_old_self}
     if compiled.error:
         return {"compileError": _TYPE_NAME.sub("selfType0", compiled.error)}

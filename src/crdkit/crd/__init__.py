@@ -1,0 +1,1 @@
+"""CustomResourceDefinitions: decoding, defaulting, validation and status, and the `model` of a stored CRD."""

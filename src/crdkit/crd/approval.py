@@ -1,4 +1,4 @@
-"""Approval of definitions in Kubernetes' own groups: who needs one, what the annotation says, the condition that tells it."""
+"""The approval annotation that CRDs in the k8s.io and kubernetes.io groups need (KEP-2337)."""
 
 from __future__ import annotations
 
@@ -11,11 +11,12 @@ from crdkit.meta.types import JsonObject
 
 ANNOTATION: Final = "api-approved.kubernetes.io"
 _PROTECTED: Final = ("k8s.io", "kubernetes.io")
+_REQUIREMENT: Final = f'protected groups must have approval annotation "{ANNOTATION}"'
 _SEE: Final = "see https://github.com/kubernetes/enhancements/pull/1111"
 
 
 class ApprovalState(enum.Enum):
-    """What the annotation amounts to, with the condition's status and reason."""
+    """The meaning of the annotation. Each value is the status and reason of the resulting condition."""
 
     INVALID = ("False", "InvalidAnnotation")
     APPROVED = ("True", "ApprovedAnnotation")
@@ -24,40 +25,42 @@ class ApprovalState(enum.Enum):
 
 
 class Approval(NamedTuple):
+    """An approval state and the message that explains it."""
+
     state: ApprovalState
-    text: str
+    message: str
 
 
 def is_protected(group: str) -> bool:
-    """Whether a group is Kubernetes' own."""
+    """Return whether an API group is reserved for the Kubernetes project."""
     return group in _PROTECTED or group.endswith((".k8s.io", ".kubernetes.io"))
 
 
 def approval_of(metadata: JsonObject) -> Approval:
-    """What a definition's annotation says: a URL approves it, a text that begins with "unapproved" goes without."""
+    """Interpret the annotation in a CRD's metadata: a URL approves it, and "unapproved..." bypasses approval."""
     annotation = (metadata.get("annotations") or {}).get(ANNOTATION, "")
     if not annotation:
-        return Approval(ApprovalState.MISSING, f'protected groups must have approval annotation "{ANNOTATION}", {_SEE}')
+        return Approval(ApprovalState.MISSING, f"{_REQUIREMENT}, {_SEE}")
     if annotation.startswith("unapproved"):
         return Approval(ApprovalState.BYPASSED, f"not approved: {fmt.quote(annotation)}")
     if _is_url(annotation):
         return Approval(ApprovalState.APPROVED, f"approved in {annotation}")
-    text = f'protected groups must have approval annotation "{ANNOTATION}" with either a URL or a reason starting with "unapproved", {_SEE}'
-    return Approval(ApprovalState.INVALID, text)
+    message = f'{_REQUIREMENT} with either a URL or a reason starting with "unapproved", {_SEE}'
+    return Approval(ApprovalState.INVALID, message)
 
 
-def _is_url(text: str) -> bool:
+def _is_url(string: str) -> bool:
     try:
-        url = net_url.parse_request_uri(text)
+        url = net_url.parse_request_uri(string)
     except net_url.UrlError:
         return False
     return bool(url.host and url.scheme)
 
 
-def approval_condition(definition: JsonObject) -> Condition | None:
-    """The condition that a definition of a protected group has; None for the others."""
-    if not is_protected(definition["spec"]["group"]):
+def approval_condition(crd: JsonObject) -> Condition | None:
+    """Return the approval condition for a CRD, or None if its group is not protected."""
+    if not is_protected(crd["spec"]["group"]):
         return None
-    state, text = approval_of(definition["metadata"])
+    state, message = approval_of(crd["metadata"])
     status, reason = state.value
-    return Condition("KubernetesAPIApprovalPolicyConformant", status, reason, text)
+    return Condition("KubernetesAPIApprovalPolicyConformant", status, reason, message)

@@ -1,4 +1,4 @@
-"""The bundle of authorities that a conversion's webhook is trusted by: a definition is established only once it is one."""
+"""The CA bundle of a conversion webhook, which must be valid for the CRD to become established."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from crdkit.meta.types import JsonObject
 
 
 def has_valid_ca_bundle(conversion: JsonObject | None) -> bool:
-    """Whether the bundle of authorities of a conversion's webhook is one, or there is none."""
+    """Return whether the CA bundle in ``spec.conversion`` is valid or absent."""
     bundle = (((conversion or {}).get("webhook") or {}).get("clientConfig") or {}).get("caBundle")
     if not bundle:
         return True
-    from crdkit.meta.validation.webhook_client import check_ca_bundle  # noqa: PLC0415 (few definitions have a webhook)
+    from crdkit.meta.validation.webhook_client import check_ca_bundle  # noqa: PLC0415 (few CRDs have a webhook)
 
-    return not list(check_ca_bundle(bundle, FieldPath()))
+    return not any(check_ca_bundle(bundle, FieldPath()))

@@ -1,4 +1,4 @@
-"""Conditions of a definition's status: finding and setting them."""
+"""Reading and setting ``status.conditions``."""
 
 from __future__ import annotations
 
@@ -8,57 +8,60 @@ from crdkit.meta.types import JsonObject
 
 
 class Condition(NamedTuple):
-    """A condition as a controller decides on it; when it changed is known only where it is written."""
+    """A status condition without its lastTransitionTime."""
 
     type: str
     status: str
     reason: str
     message: str
 
-
-def find(definition: JsonObject, kind: str) -> JsonObject | None:
-    """The condition of that type, as written."""
-    conditions = (definition.get("status") or {}).get("conditions") or ()
-    return next((condition for condition in conditions if condition["type"] == kind), None)
-
-
-def is_true(definition: JsonObject, kind: str) -> bool:
-    found = find(definition, kind)
-    return found is not None and found["status"] == "True"
+    @classmethod
+    def of(cls, entry: JsonObject) -> Condition:
+        """Read an entry of ``status.conditions``."""
+        return cls(entry["type"], entry["status"], entry.get("reason", ""), entry.get("message", ""))
 
 
-def matches(written: JsonObject | None, condition: Condition) -> bool:
-    """Whether a written condition says the same, whenever it changed."""
-    return written is not None and _content(written) == condition
+def find(obj: JsonObject, type_: str) -> JsonObject | None:
+    """Return the entry of ``status.conditions`` with the given type."""
+    entries = (obj.get("status") or {}).get("conditions") or ()
+    return next((entry for entry in entries if entry["type"] == type_), None)
 
 
-def _content(written: JsonObject) -> Condition:
-    return Condition(written["type"], written["status"], written.get("reason", ""), written.get("message", ""))
+def is_true(obj: JsonObject, type_: str) -> bool:
+    """Return whether the condition of the given type exists and has the status True."""
+    entry = find(obj, type_)
+    return entry is not None and entry["status"] == "True"
 
 
-def with_conditions(definition: JsonObject, *conditions: Condition, now: str) -> JsonObject:
-    """The definition with these conditions set; a new object that shares all else. A known condition keeps its place.
+def has_condition(obj: JsonObject, condition: Condition) -> bool:
+    """Return whether an object has a condition with the same type, status, reason and message."""
+    entry = find(obj, condition.type)
+    return entry is not None and Condition.of(entry) == condition
 
-    The time of the last transition changes with the condition's status only.
+
+def with_conditions(obj: JsonObject, *conditions: Condition, now: str) -> JsonObject:
+    """Return a shallow copy of an object with the conditions added or replaced.
+
+    A condition's lastTransitionTime becomes ``now`` only if its status changes.
     """
-    status = definition["status"]
-    entries = list(status.get("conditions") or ())
+    entries = list(obj["status"].get("conditions") or ())
     for condition in conditions:
-        _set(entries, condition, now)
-    return {**definition, "status": {**status, "conditions": entries}}
+        old = find(obj, condition.type)
+        if old is None:
+            entries.append(_entry(condition, {}, now))
+        else:
+            entries[entries.index(old)] = _entry(condition, old, now)
+    return {**obj, "status": {**obj["status"], "conditions": entries}}
 
 
-def _set(entries: list[JsonObject], condition: Condition, now: str) -> None:
-    position = next((at for at, entry in enumerate(entries) if entry["type"] == condition.type), None)
-    if position is None:
-        entries.append(_entry(condition, now))
-        return
-    before = entries[position]
-    moved = before["status"] != condition.status or not before.get("lastTransitionTime")
-    observed = {key: before[key] for key in ("observedGeneration",) if key in before}
-    entries[position] = _entry(condition, now if moved else before["lastTransitionTime"]) | observed
-
-
-def _entry(condition: Condition, since: str) -> JsonObject:
-    entry = {"type": condition.type, "status": condition.status, "lastTransitionTime": since}
-    return entry | {key: text for key, text in (("reason", condition.reason), ("message", condition.message)) if text}
+def _entry(condition: Condition, old: JsonObject, now: str) -> JsonObject:
+    since = old.get("lastTransitionTime") if old.get("status") == condition.status else None
+    entry = {
+        "type": condition.type,
+        "status": condition.status,
+        "lastTransitionTime": since or now,
+        "reason": condition.reason or None,
+        "message": condition.message or None,
+        "observedGeneration": old.get("observedGeneration"),
+    }
+    return {name: value for name, value in entry.items() if value is not None}

@@ -1,4 +1,4 @@
-"""Reading a definition as the real server's Go structs do: what is kept, what is refused, what is not known."""
+"""Decoding of CRDs with the semantics of kube-apiserver's Go types."""
 
 from __future__ import annotations
 
@@ -16,25 +16,24 @@ _TYPE = "apiextensions.v1.CustomResourceDefinition"
 
 
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
-    """Decode a definition. The result is new, up to free values such as defaults, and of the right types throughout.
+    """Decode a CRD into a new, correctly typed object. Raises `DecodeError`.
 
-    Unknown fields are gone and told among the problems, those below ``items`` and ``additionalProperties`` silently. Lists and maps that
-    are empty are kept, since validation sees them; `written` lets them go. ``duplicates`` are the texts of `meta.json.decode_strict`.
-
-    Raises `DecodeError` with the text that follows "cannot be handled as a CustomResourceDefinition: ".
+    Unknown fields are dropped and reported, except silently under ``items`` and ``additionalProperties``. Empty
+    lists and maps are kept for validation; `normalize` removes them. ``duplicates`` are the duplicate-key messages
+    from parsing.
     """
     return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
 
 
-def normalize(definition: JsonObject, *, kube: KubeVersion) -> JsonObject:
-    """The definition as it is stored and answered: without what is empty and may be left out, fields in Go's order."""
-    result: JsonObject = decoding.decode(_TYPE, definition, kube=kube).value
+def normalize(crd: JsonObject, *, kube: KubeVersion) -> JsonObject:
+    """Return a CRD as it is stored and served: in Go's field order and without empty optional fields."""
+    result: JsonObject = decoding.decode(_TYPE, crd, kube=kube).value
     _drop_empty_webhook(result["spec"].get("conversion") or {})
     return result
 
 
 def _drop_empty_webhook(conversion: JsonObject) -> None:
-    """The real server's own form of a conversion has no webhook, only its parts: one without any is forgotten."""
+    """Remove an empty ``webhook``, which kube-apiserver's internal type cannot represent."""
     webhook = conversion.get("webhook")
     if webhook is not None and webhook.get("clientConfig") is None and not webhook["conversionReviewVersions"]:
         del conversion["webhook"]

@@ -1,4 +1,4 @@
-"""What a definition gets where it says nothing: other names, the conversion, a port, the versions stored."""
+"""The defaults of a CRD: singular and list kind, conversion strategy, webhook port and stored versions."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from crdkit.meta.types import JsonObject
 _HTTPS_PORT: Final = 443
 
 
-def set_defaults(definition: JsonObject) -> None:
-    """Fill in defaults, in place. The definition is decoded; this happens whenever one is, so an emptied name comes back."""
-    spec = definition["spec"]
+def set_defaults(crd: JsonObject) -> None:
+    """Apply defaults to a decoded CRD in place. This follows every decode, so a cleared field is restored."""
+    spec = crd["spec"]
     _default_names(spec["names"])
     if spec.get("conversion") is None:
         spec["conversion"] = {"strategy": "None"}
     _default_port(spec["conversion"])
-    status = definition["status"]
+    status = crd["status"]
     if not status["storedVersions"]:
         status["storedVersions"] = storage_versions(spec)[:1] or None
 
@@ -37,5 +37,5 @@ def _default_port(conversion: JsonObject) -> None:
 
 
 def storage_versions(spec: JsonObject) -> list[str]:
-    """The names of the versions marked for storage: one, in a valid definition."""
+    """Return the names of the versions marked for storage. A valid CRD has exactly one."""
     return [version["name"] for version in spec["versions"] or () if version["storage"]]

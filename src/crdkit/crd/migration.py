@@ -1,10 +1,11 @@
-"""What a definition tells of the migration of its objects to the storage version (a condition, and its storedVersions)."""
+"""Updates to a CRD's status during a storage version migration (KEP-4192)."""
 
 from __future__ import annotations
 
 from typing import Final
 
 from crdkit.crd.conditions import Condition, find, with_conditions
+from crdkit.crd.defaulting import storage_versions
 from crdkit.meta.types import JsonObject
 
 _TYPE: Final = "StorageMigrating"
@@ -14,39 +15,37 @@ _CHANGED: Final = (
 )
 
 
-def begin(definition: JsonObject, migration: str, now: str) -> JsonObject:
-    """The definition while the migration of that name runs."""
+def begin(crd: JsonObject, migration: str, now: str) -> JsonObject:
+    """Return a copy of the CRD with its StorageMigrating condition set for the named migration."""
     condition = Condition(_TYPE, "True", "MigrationRunning", f"Migration {migration} is running")
-    return _observed(with_conditions(definition, condition, now=now))
+    return _set_observed_generation(with_conditions(crd, condition, now=now))
 
 
-def start_generation(definition: JsonObject) -> int | None:
-    """The generation at which the migration that runs began; None if none does."""
-    condition = find(definition, _TYPE)
+def start_generation(crd: JsonObject) -> int | None:
+    """Return the CRD generation at which the running migration started, or None if none is running."""
+    condition = find(crd, _TYPE)
     return condition.get("observedGeneration") if condition is not None and condition["status"] == "True" else None
 
 
-def finish(definition: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
-    """The definition after a migration that began at a generation of it (None: it was not there yet).
+def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
+    """Return a copy of the CRD that records the end of a migration.
 
-    Objects stand in the storage version alone then, unless that may be another one by now. A failed migration is taken for a finished one
-    there, as a real server does.
+    If the generation has not changed since the start, storedVersions is reduced to the storage version. As in
+    Kubernetes, this happens even if the migration failed.
     """
-    is_same = started_at_generation == definition["metadata"].get("generation")
+    unchanged = started_at_generation == crd["metadata"].get("generation")
     reason, message = "MigrationFailed", "The migration has failed"
     if succeeded:
-        reason, message = "MigrationSucceeded", _UPDATED if is_same else _CHANGED
-    after = _observed(with_conditions(definition, Condition(_TYPE, "False", reason, message), now=now))
-    if is_same:
-        after["status"]["storedVersions"] = [
-            version["name"] for version in after["spec"]["versions"] if version.get("storage")
-        ]
-    return after
+        reason, message = "MigrationSucceeded", _UPDATED if unchanged else _CHANGED
+    updated = _set_observed_generation(with_conditions(crd, Condition(_TYPE, "False", reason, message), now=now))
+    if unchanged:
+        updated["status"]["storedVersions"] = storage_versions(updated["spec"])
+    return updated
 
 
-def _observed(definition: JsonObject) -> JsonObject:
-    """The condition tells which generation it is about; the definition is a new one already."""
-    condition = find(definition, _TYPE)
+def _set_observed_generation(crd: JsonObject) -> JsonObject:
+    """Set the condition's observedGeneration in place and return the CRD."""
+    condition = find(crd, _TYPE)
     assert condition is not None
-    condition["observedGeneration"] = definition["metadata"].get("generation", 0)
-    return definition
+    condition["observedGeneration"] = crd["metadata"].get("generation", 0)
+    return crd

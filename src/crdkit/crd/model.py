@@ -1,4 +1,4 @@
-"""A definition as the rooms above see it: one object per definition, one per version, their parts computed on first use."""
+"""Read-only views of a stored CRD and its versions. Derived values are computed on first use."""
 
 from __future__ import annotations
 
@@ -6,20 +6,21 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from crdkit.crd import versions
-from crdkit.gocompat import json
+from crdkit.crd import conditions, versions
+from crdkit.crd.schemas import version_schema
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
     from crdkit.schema.compiled import CompiledSchema
 
 CLEANUP_FINALIZER: Final = "customresourcecleanup.apiextensions.k8s.io"
-"""Keeps a definition that is being deleted until its objects are gone."""
+"""The finalizer that keeps a deleted CRD until its custom resources are gone."""
 
 
 class Names(NamedTuple):
-    """The names of a definition's resource and kind."""
+    """The names of a CRD's resource and kind."""
 
     plural: str
     singular: str
@@ -30,7 +31,7 @@ class Names(NamedTuple):
 
     @classmethod
     def of(cls, raw: JsonObject) -> Names:
-        """The names as they stand under ``spec.names`` and ``status.acceptedNames``; absent ones are empty."""
+        """Read ``spec.names`` or ``status.acceptedNames``. Missing names are empty."""
         return cls(
             raw.get("plural", ""),
             raw.get("singular", ""),
@@ -42,7 +43,7 @@ class Names(NamedTuple):
 
 
 class Scale(NamedTuple):
-    """Where the scale subresource finds its parts: JSON paths such as ``.spec.replicas``."""
+    """The JSON paths of the scale subresource, such as ``.spec.replicas``."""
 
     spec_path: str
     status_path: str
@@ -50,7 +51,7 @@ class Scale(NamedTuple):
 
 
 class PrinterColumn(NamedTuple):
-    """A printer column of tables."""
+    """An entry of additionalPrinterColumns."""
 
     name: str
     type: str
@@ -65,96 +66,99 @@ AGE_COLUMN: Final = PrinterColumn(
     type="date",
     json_path=".metadata.creationTimestamp",
     description=(
-        "CreationTimestamp is a timestamp representing the server time when this object was created. It is not guaranteed to be set in"
-        " happens-before order across separate operations. Clients may not set this value. It is represented in RFC3339 form and is in"
-        " UTC.\n\nPopulated by the system. Read-only. Null for lists. More info:"
+        "CreationTimestamp is a timestamp representing the server time when this object was created. It is not"
+        " guaranteed to be set in happens-before order across separate operations. Clients may not set this value."
+        " It is represented in RFC3339 form and is in UTC.\n\nPopulated by the system. Read-only. Null for lists."
+        " More info:"
         " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
     ),
 )
-"""The one column of versions that name none."""
+"""The default column for versions without additionalPrinterColumns."""
 
 
 def empty_schema(kube: KubeVersion) -> CompiledSchema:
-    """What objects are read by whose version is not known."""
-    from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (not needed before there is a definition)
+    """Return the schema used to decode custom resources of a version that the CRD does not have."""
+    from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (keeps start-up fast)
 
     return CompiledSchema({}, kube=kube)
 
 
 @dataclass(frozen=True, eq=False)
 class CRDVersion:
-    """One version of a definition. ``raw`` is its entry in ``spec.versions``; nobody changes it."""
+    """One version of a CRD. ``raw`` is its entry in ``spec.versions`` and must not be modified."""
 
     crd: CRD
     raw: JsonObject
 
     @property
     def name(self) -> str:
+        """The version's name, such as ``v1``."""
         name: str = self.raw["name"]
         return name
 
     @property
     def served(self) -> bool:
+        """Whether the version is served."""
         return bool(self.raw.get("served"))
 
     @property
     def storage(self) -> bool:
+        """Whether this is the storage version."""
         return bool(self.raw.get("storage"))
 
     @property
     def deprecated(self) -> bool:
+        """Whether the version is deprecated."""
         return bool(self.raw.get("deprecated"))
 
     @property
     def api_version(self) -> str:
+        """The apiVersion of custom resources in this version."""
         return f"{self.crd.group}/{self.name}"
 
     @cached_property
     def deprecation_warning(self) -> str | None:
-        """What every request to a deprecated version is warned of; None for the others."""
+        """The warning for every request to this version, or None if it is not deprecated."""
         if not self.deprecated:
             return None
-        given: str | None = self.raw.get("deprecationWarning")
-        return self._default_warning() if given is None else given
+        custom: str | None = self.raw.get("deprecationWarning")
+        return self._default_warning() if custom is None else custom
 
     def _default_warning(self) -> str:
         group, kind = self.crd.group, self.crd.spec_names.kind
-        text = f"{group}/{self.name} {kind} is deprecated"
-        better = [
+        warning = f"{group}/{self.name} {kind} is deprecated"
+        alternatives = [
             version.name
             for version in self.crd.versions
             if version.served and not version.deprecated and versions.outranks(version.name, self.name)
         ]
-        return f"{text}; use {group}/{versions.sort_by_priority(better)[0]} {kind}" if better else text
+        return (
+            f"{warning}; use {group}/{versions.sort_by_priority(alternatives)[0]} {kind}" if alternatives else warning
+        )
 
     @cached_property
     def schema(self) -> JsonObject:
-        """The version's OpenAPI schema as it was written."""
-        schema: JsonObject = (self.raw.get("schema") or {}).get("openAPIV3Schema") or {}
-        return schema
+        """The version's openAPIV3Schema, which is empty if a legacy CRD has none."""
+        return version_schema(self.raw) or {}
 
     @cached_property
     def compiled(self) -> CompiledSchema:
-        """The schema made ready for objects."""
-        from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (likewise)
+        """The schema, compiled for pruning, defaulting and validation."""
+        from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (keeps start-up fast)
 
-        return CompiledSchema(self.schema, kube=self.crd.kube, keeps_unknown=self._keeps_unknown)
-
-    def release_compiled(self) -> None:
-        """Let go of what was made of the schema; who needs it makes it anew."""
-        self.__dict__.pop("compiled", None)
+        return CompiledSchema(self.schema, kube=self.crd.kube, preserve_unknown_fields=self._preserve_unknown_fields)
 
     @property
-    def _keeps_unknown(self) -> bool:
+    def _preserve_unknown_fields(self) -> bool:
         return bool(self.crd.spec.get("preserveUnknownFields"))
 
-    def reuse_compiled(self, former: CRDVersion) -> None:
-        """Use what another state of this version has made of its schema, if the schema is the same."""
-        made = former.__dict__.get("compiled")
-        if made is None or self._keeps_unknown != former._keeps_unknown:
+    def reuse_compiled(self, previous: CRDVersion) -> None:
+        """Adopt the compiled schema of an earlier revision of this version if the schema is unchanged."""
+        compiled = previous.__dict__.get("compiled")
+        if compiled is None or self._preserve_unknown_fields != previous._preserve_unknown_fields:
             return
-        if json.encode(self.schema) == json.encode(former.schema):  # not by ==, which takes 1 for true
-            self.__dict__["compiled"] = made
+        if deep_equal(self.schema, previous.schema):
+            self.__dict__["compiled"] = compiled
 
     @cached_property
     def _subresources(self) -> JsonObject:
@@ -162,10 +166,12 @@ class CRDVersion:
 
     @property
     def has_status(self) -> bool:
+        """Whether the status subresource is enabled."""
         return self._subresources.get("status") is not None
 
     @cached_property
     def scale(self) -> Scale | None:
+        """The scale subresource, or None if it is not enabled."""
         raw = self._subresources.get("scale")
         if raw is None:
             return None
@@ -173,12 +179,12 @@ class CRDVersion:
 
     @cached_property
     def columns(self) -> tuple[PrinterColumn, ...]:
-        """The columns of tables, after the name; only `AGE_COLUMN` where the version gives none."""
+        """The table columns that follow the name."""
         return tuple(_column(raw) for raw in self.raw.get("additionalPrinterColumns") or ()) or (AGE_COLUMN,)
 
     @cached_property
     def selectable_fields(self) -> tuple[str, ...]:
-        """The JSON paths (``.spec.color``) that field selectors may name."""
+        """The JSON paths, such as ``.spec.color``, that field selectors may use."""
         return tuple(raw["jsonPath"] for raw in self.raw.get("selectableFields") or ())
 
 
@@ -195,7 +201,7 @@ def _column(raw: JsonObject) -> PrinterColumn:
 
 @dataclass(frozen=True, eq=False)
 class CRD:
-    """A stored CustomResourceDefinition. A changed definition makes a new one; ``raw`` is the stored object, nobody changes it."""
+    """One revision of a stored CustomResourceDefinition. ``raw`` is the stored object and must not be modified."""
 
     raw: JsonObject
     revision: int
@@ -203,52 +209,59 @@ class CRD:
 
     @cached_property
     def name(self) -> str:
+        """The CRD's name, ``<plural>.<group>``."""
         name: str = self.raw["metadata"]["name"]
         return name
 
     @cached_property
     def uid(self) -> str:
+        """The CRD's UID, which is empty if it was never stored."""
         uid: str = self.raw["metadata"].get("uid", "")
         return uid
 
     @cached_property
     def spec(self) -> JsonObject:
+        """The CRD's spec."""
         spec: JsonObject = self.raw["spec"]
         return spec
 
     @cached_property
     def status(self) -> JsonObject:
+        """The CRD's status, which may be empty."""
         status: JsonObject = self.raw.get("status") or {}
         return status
 
     @cached_property
     def group(self) -> str:
+        """The API group of the custom resources."""
         group: str = self.spec["group"]
         return group
 
     @property
     def scope(self) -> str:
+        """Either ``Namespaced`` or ``Cluster``."""
         scope: str = self.spec["scope"]
         return scope
 
     @cached_property
     def namespaced(self) -> bool:
+        """Whether the custom resources are namespaced."""
         return self.scope == "Namespaced"
 
     @cached_property
     def names(self) -> Names:
-        """The accepted names: those that are served, looked up and shown by discovery."""
+        """The accepted names, which routing and discovery use."""
         return Names.of(self.status.get("acceptedNames") or {})
 
     @cached_property
     def fully_named(self) -> bool:
-        """Whether all names are accepted that objects cannot do without: one established by hand, or renamed by it, may lack some."""
+        """Whether all names needed for serving are accepted. A manually edited status may lack some."""
         names = self.names
         return bool(names.plural and names.singular and names.kind and names.list_kind)
 
     @cached_property
     def spec_names(self) -> Names:
-        """The names asked for."""
+        """The requested names."""
         return Names.of(self.spec.get("names") or {})
 
     @cached_property
@@ -261,18 +274,18 @@ class CRD:
         return {version.name: version for version in self.versions}
 
     def version(self, name: str) -> CRDVersion | None:
-        """The version of that name, served or not."""
+        """Return the version with the given name, whether or not it is served."""
         return self._by_name.get(name)
 
-    def reuse_compiled(self, former: CRD) -> None:
-        """Use what was made of the schemas of a former state of this definition, where they are the same."""
+    def reuse_compiled(self, previous: CRD) -> None:
+        """Adopt the compiled schemas of an earlier revision of this CRD where they are unchanged."""
         for version in self.versions:
-            if (before := former.version(version.name)) is not None:
-                version.reuse_compiled(before)
+            if (old_version := previous.version(version.name)) is not None:
+                version.reuse_compiled(old_version)
 
     @cached_property
     def storage_version(self) -> CRDVersion:
-        """The version that objects are stored in: a valid definition has exactly one."""
+        """The version in which custom resources are stored."""
         return next(version for version in self.versions if version.storage)
 
     @cached_property
@@ -281,35 +294,28 @@ class CRD:
         names = versions.sort_by_priority([version.name for version in self.versions if version.served])
         return tuple(self._by_name[name] for name in names)
 
-    def condition(self, kind: str) -> JsonObject | None:
-        """The status condition of that type."""
-        return next((entry for entry in self.status.get("conditions") or () if entry.get("type") == kind), None)
-
-    def _is_true(self, kind: str) -> bool:
-        found = self.condition(kind)
-        return found is not None and found.get("status") == "True"
-
     @cached_property
     def established(self) -> bool:
-        """Whether discovery shows the resource."""
-        return self._is_true("Established")
+        """Whether the CRD is established, so that discovery lists its resource."""
+        return conditions.is_true(self.raw, "Established")
 
     @cached_property
     def names_accepted(self) -> bool:
-        return self._is_true("NamesAccepted")
+        """Whether the requested names have no conflicts."""
+        return conditions.is_true(self.raw, "NamesAccepted")
 
     @cached_property
     def served(self) -> bool:
-        """Whether requests for the resource are answered at all. The path's version must be served besides."""
+        """Whether the server handles requests to the CRD's served versions."""
         return self.established or self.names_accepted
 
     @cached_property
     def terminating(self) -> bool:
-        """Whether the objects of the definition are being deleted, so that no new ones may be created."""
-        return self._is_true("Terminating")
+        """Whether the CRD is being deleted, so that no custom resources may be created."""
+        return conditions.is_true(self.raw, "Terminating")
 
     @cached_property
     def conversion(self) -> JsonObject:
-        """``spec.conversion``: its strategy and, if that is Webhook, the webhook."""
+        """The conversion strategy and its webhook, if any."""
         conversion: JsonObject = self.spec.get("conversion") or {"strategy": "None"}
         return conversion

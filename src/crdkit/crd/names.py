@@ -1,104 +1,72 @@
-"""Which names a definition gets: those it asks for, unless another of its group holds them."""
+"""Name conflicts between the CRDs of an API group: the decisions of the naming controller."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, NamedTuple
+from typing import Final
 
-from crdkit.crd.conditions import Condition, find, matches, with_conditions
+from crdkit.crd.conditions import Condition, find, has_condition, is_true, with_conditions
 from crdkit.gocompat import fmt
+from crdkit.meta.errors import join_messages
 from crdkit.meta.types import JsonObject
-from crdkit.schema.equality import same
 
 _ACCEPTED: Final = Condition("NamesAccepted", "True", "NoConflicts", "no conflicts found")
 _NOT_ACCEPTED: Final = Condition("Established", "False", "NotAccepted", "not all names are accepted")
 _INSTALLING: Final = Condition("Established", "False", "Installing", "the initial names have been accepted")
-_RESOURCE_NAMES: Final = (("plural", "PluralConflict"), ("singular", "SingularConflict"))
-_KIND_NAMES: Final = (("kind", "KindConflict"), ("listKind", "ListKindConflict"))
+_NAMESPACES: Final = (
+    {"plural": "PluralConflict", "singular": "SingularConflict", "shortNames": "ShortNamesConflict"},
+    {"kind": "KindConflict", "listKind": "ListKindConflict"},
+)
+"""The sets of fields whose names can conflict with each other, and the condition reason for each field."""
 
 
-class _NamesInUse(NamedTuple):
-    """The names held in a group. Resources and kinds are apart."""
+def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> JsonObject | None:
+    """Return the CRD with updated ``status.acceptedNames`` and conditions, or None if nothing changes.
 
-    resources: frozenset[str]
-    kinds: frozenset[str]
-
-    @classmethod
-    def by(cls, definitions: Iterable[JsonObject], group: str) -> _NamesInUse:
-        """The accepted names of the group's definitions."""
-        held = [
-            definition["status"]["acceptedNames"] for definition in definitions if definition["spec"]["group"] == group
-        ]
-        resources = {
-            name
-            for names in held
-            for name in (names["plural"], names.get("singular", ""), *(names.get("shortNames") or ()))
-        }
-        kinds = {name for names in held for name in (names["kind"], names.get("listKind", ""))}
-        return cls(frozenset(resources), frozenset(kinds))
+    ``stored`` holds at least all CRDs of the group, including this one. If the requested names already equal the
+    accepted ones, the conditions are left alone even if they disagree.
+    """
+    requested, current = _normalize(crd["spec"]["names"]), _normalize(crd["status"]["acceptedNames"])
+    if requested == current:
+        return None
+    in_group = [other["status"]["acceptedNames"] for other in stored if other["spec"]["group"] == crd["spec"]["group"]]
+    accepted, condition = _resolve_conflicts(requested, current, in_group)
+    if accepted == current and has_condition(crd, condition):
+        return None
+    updated = {**crd, "status": {**crd["status"], "acceptedNames": accepted}}
+    return with_conditions(updated, condition, _established(crd, condition), now=now)
 
 
-class Verdict(NamedTuple):
-    """The names that a definition gets, and whether these are the ones it wants."""
-
-    names: JsonObject
-    condition: Condition
-
-
-def _resolve_conflicts(wanted: JsonObject, held: JsonObject, taken: _NamesInUse) -> Verdict:
-    """Grant each name that is free or held already; short names only together. The last conflict is the one told."""
-    granted, conflict = dict(held), _ACCEPTED
-    for group, used in ((_RESOURCE_NAMES, taken.resources), (_KIND_NAMES, taken.kinds)):
-        for field, reason in group:
-            name = wanted.get(field, "")
-            if name != held.get(field, "") and name in used:
-                conflict = _conflict(reason, [name])
-            else:
-                granted[field] = name
-        if group is _RESOURCE_NAMES:
-            mine = held.get("shortNames") or ()
-            lost = [name for name in wanted.get("shortNames") or () if name not in mine and name and name in used]
-            if lost:
-                conflict = _conflict("ShortNamesConflict", lost)
-            else:
-                granted["shortNames"] = wanted.get("shortNames")
-    granted["categories"] = wanted.get("categories")
-    return Verdict(_ordered(granted), conflict)
+def _resolve_conflicts(
+    requested: JsonObject, current: JsonObject, in_group: list[JsonObject]
+) -> tuple[JsonObject, Condition]:
+    """Accept each field whose names are free or already ours. The condition reports only the last conflict."""
+    accepted, condition = dict(requested), _ACCEPTED
+    for reasons in _NAMESPACES:
+        in_use = {name for names in in_group for field in reasons for name in _names(names, field)}
+        for field, reason in reasons.items():
+            unavailable = in_use.difference(_names(current, field))
+            if conflicts := [name for name in _names(requested, field) if name in unavailable]:
+                accepted[field] = current.get(field)
+                message = join_messages(f"{fmt.quote(name)} is already in use" for name in conflicts)
+                condition = Condition("NamesAccepted", "False", reason, message)
+    return _normalize(accepted), condition
 
 
-def _conflict(reason: str, names: list[str]) -> Condition:
-    texts = list(dict.fromkeys(f"{fmt.quote(name)} is already in use" for name in names))
-    return Condition("NamesAccepted", "False", reason, texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]")
+def _names(names: JsonObject, field: str) -> list[str]:
+    value = names.get(field) or []
+    return [value] if isinstance(value, str) else value
 
 
-def _ordered(names: JsonObject) -> JsonObject:
-    """In the order in which names are written; only plural and kind are written although empty."""
+def _normalize(names: JsonObject) -> JsonObject:
+    """Put names into Go's field order and omit the empty optional ones."""
     fields = ("plural", "singular", "shortNames", "kind", "listKind", "categories")
     return {field: names.get(field, "") for field in fields if field in ("plural", "kind") or names.get(field)}
 
 
-def accept_names(definition: JsonObject, group: Iterable[JsonObject], now: str) -> JsonObject | None:
-    """The definition with its names settled, or None if there is nothing to write.
-
-    ``group`` are the stored definitions, this one among them; those of other groups do not matter. While the names asked for are the
-    accepted ones nothing is done, not even where the condition tells otherwise.
-    """
-    wanted, status = definition["spec"]["names"], definition["status"]
-    held = status["acceptedNames"]
-    if same(_ordered(wanted), _ordered(held)):
-        return None
-    names, condition = _resolve_conflicts(wanted, held, _NamesInUse.by(group, definition["spec"]["group"]))
-    if same(names, _ordered(held)) and matches(find(definition, "NamesAccepted"), condition):
-        return None
-    named = {**definition, "status": {**status, "acceptedNames": names}}
-    return with_conditions(named, condition, _established(definition, condition), now=now)
-
-
-def _established(definition: JsonObject, accepted: Condition) -> Condition:
-    """What is said of the definition being established: it stays as it was, unless that is not so yet and its names are accepted now."""
-    before = find(definition, "Established")
-    if accepted.status == "True" and not (before and before["status"] == "True"):
+def _established(crd: JsonObject, names_accepted: Condition) -> Condition:
+    """Return the Established condition to write alongside NamesAccepted. An established CRD stays established."""
+    if names_accepted.status == "True" and not is_true(crd, "Established"):
         return _INSTALLING
-    if before is None:
-        return _NOT_ACCEPTED
-    return Condition("Established", before["status"], before.get("reason", ""), before.get("message", ""))
+    entry = find(crd, "Established")
+    return _NOT_ACCEPTED if entry is None else Condition.of(entry)

@@ -1,29 +1,27 @@
-"""What a write may change: status and spec are kept apart, the generation counts changes of the spec."""
+"""The fields of a CRD that the server sets on a write: its status and generation."""
 
 from __future__ import annotations
-
-import copy
 
 from crdkit.crd.decoding import normalize
 from crdkit.crd.defaulting import storage_versions
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.equality import same
 
 
-def prepare_create(definition: JsonObject) -> None:
-    """Make a decoded and defaulted definition ready to be created, in place: its status begins anew."""
-    definition["metadata"]["generation"] = 1
-    stored = storage_versions(definition["spec"])[:1] or None
-    definition["status"] = {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}, "storedVersions": stored}
+def prepare_create(crd: JsonObject) -> None:
+    """Reset the status and generation of a decoded and defaulted CRD, in place."""
+    crd["metadata"]["generation"] = 1
+    stored = storage_versions(crd["spec"])[:1] or None
+    crd["status"] = {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}, "storedVersions": stored}
 
 
 def prepare_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> None:
-    """Make a changed definition ready, in place: status stays, but a new storage version joins the stored ones."""
-    new["status"] = copy.deepcopy(old["status"])
+    """Restore the old status, add a new storage version to it, and increment the generation if the spec changed."""
+    new["status"] = deep_copy(old["status"])
     metadata = new["metadata"]
     generation = old["metadata"].get("generation", 0)
-    unchanged = same(new["spec"], old["spec"]) or same(
+    unchanged = deep_equal(new["spec"], old["spec"]) or deep_equal(
         normalize(new, kube=kube)["spec"], normalize(old, kube=kube)["spec"]
     )
     metadata["generation"] = generation if unchanged else generation + 1
@@ -34,9 +32,6 @@ def prepare_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> No
 
 
 def prepare_status_update(new: JsonObject, old: JsonObject) -> None:
-    """Make a definition sent to its status ready, in place: the spec stays, and so does most of the metadata.
-
-    Labels, annotations, finalizers and owners are taken over.
-    """
-    new["spec"] = copy.deepcopy(old["spec"])
+    """Restore the old spec and generation for a write to ``/status``. Other metadata may change."""
+    new["spec"] = deep_copy(old["spec"])
     new["metadata"]["generation"] = old["metadata"].get("generation", 0)

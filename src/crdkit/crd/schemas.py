@@ -1,4 +1,4 @@
-"""Walking through the schemas of a definition."""
+"""Traversal of the OpenAPI schemas in a decoded CRD."""
 
 from __future__ import annotations
 
@@ -7,31 +7,29 @@ from typing import Final
 
 from crdkit.meta.types import Json, JsonObject
 
-_SINGLE: Final = ("items", "not", "additionalProperties", "additionalItems")
-_LISTS: Final = ("items", "allOf", "anyOf", "oneOf")
-_MAPS: Final = ("properties", "patternProperties", "definitions", "dependencies")
+_SCHEMA_KEYWORDS: Final = ("items", "not", "additionalProperties", "additionalItems", "allOf", "anyOf", "oneOf")
+_MAP_KEYWORDS: Final = ("properties", "patternProperties", "definitions", "dependencies")
 
 
-def schemas_of(definition: JsonObject) -> Iterator[JsonObject]:
-    """The schema of each version that has one."""
-    for version in definition["spec"]["versions"] or ():
-        root = (version.get("schema") or {}).get("openAPIV3Schema")
-        if root is not None:
-            yield root
+def version_schema(version: JsonObject) -> JsonObject | None:
+    """Return the openAPIV3Schema of an entry of ``spec.versions``, if it has one."""
+    return (version.get("schema") or {}).get("openAPIV3Schema")
 
 
-def nodes(schema: JsonObject) -> Iterator[JsonObject]:
-    """The schema and all schemas within."""
-    yield schema
-    for inner in _below(schema):
-        if isinstance(inner, dict):
-            yield from nodes(inner)
+def all_nodes(crd: JsonObject) -> Iterator[JsonObject]:
+    """Yield every schema node of every version of a CRD."""
+    return nodes([version_schema(version) for version in crd["spec"]["versions"] or ()])
 
 
-def _below(schema: JsonObject) -> Iterator[Json]:
-    yield from (schema.get(key) for key in _SINGLE)
-    for key in _LISTS:
-        if isinstance(found := schema.get(key), list):
-            yield from found
-    for key in _MAPS:
-        yield from (schema.get(key) or {}).values()
+def nodes(schema: Json) -> Iterator[JsonObject]:
+    """Yield a schema, or each in a list of schemas, followed by all its subschemas."""
+    pending = [schema]
+    while pending:
+        node = pending.pop()
+        if isinstance(node, list):
+            pending += reversed(node)
+        elif isinstance(node, dict):
+            yield node
+            children = [node[keyword] for keyword in _SCHEMA_KEYWORDS if keyword in node]
+            children += [list(node[keyword].values()) for keyword in _MAP_KEYWORDS if node.get(keyword)]
+            pending += reversed(children)

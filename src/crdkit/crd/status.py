@@ -1,7 +1,7 @@
-"""What becomes of a definition after it was written: each function computes one write, or None if there is nothing to do.
+"""The status transitions of a CRD, from creation to deletion.
 
-A real server's controllers make these writes one by one, and a watch shows each. Whoever stores definitions calls `next_status` after a
-write until it answers None.
+Each function computes one write of kube-apiserver's CRD controllers, so that watchers see the same events. It returns
+a shallow copy of the CRD, or None if there is nothing to write. ``now`` is an RFC 3339 timestamp.
 """
 
 from __future__ import annotations
@@ -9,121 +9,93 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from crdkit.crd import names
 from crdkit.crd.approval import approval_condition
 from crdkit.crd.ca_bundle import has_valid_ca_bundle
-from crdkit.crd.conditions import Condition, find, is_true, matches, with_conditions
+from crdkit.crd.conditions import Condition, find, has_condition, is_true, with_conditions
 from crdkit.crd.model import CLEANUP_FINALIZER
+from crdkit.crd.names import accept_names
+from crdkit.crd.non_structural import NON_STRUCTURAL, non_structural_condition
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
-_ESTABLISHED: Final = Condition("Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
-_INVALID_BUNDLE: Final = Condition(
-    "Established", "False", "InvalidCABundle", "The conversion webhook CABundle is invalid"
-)
-_PENDING: Final = Condition(
-    "Terminating",
-    "True",
-    "InstanceDeletionPending",
-    "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
-)
-_IN_PROGRESS: Final = Condition(
-    "Terminating", "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress"
-)
 _COMPLETED: Final = Condition("Terminating", "False", "InstanceDeletionCompleted", "removed all instances")
 _NEVER_ESTABLISHED: Final = Condition("Terminating", "False", "NeverEstablished", "resource was never established")
 
-_NON_STRUCTURAL: Final = "NonStructuralSchema"
 
+def next_status(crd: JsonObject, group: Iterable[JsonObject], now: str, kube: KubeVersion) -> JsonObject | None:
+    """Return the CRD after its next status update. Call this after every write until it returns None.
 
-def next_status(definition: JsonObject, group: Iterable[JsonObject], now: str, kube: KubeVersion) -> JsonObject | None:
-    """The next write that a stored definition needs: its names settled, established, its approval told. None: all is done.
-
-    ``group`` are the stored definitions, this one among them. The result is a new object, the argument stays as it is.
+    ``group`` holds the stored CRDs of the same API group, including this one.
     """
     return (
-        names.accept_names(definition, group, now)
-        or establish(definition, now)
-        or _update_approval(definition, now)
-        or untell_structure(definition)
+        accept_names(crd, group, now)
+        or _set_condition(crd, _established_condition(crd), now)
+        or _set_condition(crd, approval_condition(crd), now)
+        or _update_non_structural(crd, now, kube)
     )
 
 
-def establish(definition: JsonObject, now: str) -> JsonObject | None:
-    """Established, once the names are accepted; not while the webhook's bundle of authorities is none."""
-    if not is_true(definition, "NamesAccepted") or is_true(definition, "Established"):
+def _set_condition(crd: JsonObject, condition: Condition | None, now: str) -> JsonObject | None:
+    return None if condition is None or has_condition(crd, condition) else with_conditions(crd, condition, now=now)
+
+
+def _established_condition(crd: JsonObject) -> Condition | None:
+    if not is_true(crd, "NamesAccepted") or is_true(crd, "Established"):
         return None
-    condition = _ESTABLISHED if has_valid_ca_bundle(definition["spec"].get("conversion")) else _INVALID_BUNDLE
-    if matches(find(definition, "Established"), condition):
-        return None
-    return with_conditions(definition, condition, now=now)
+    if not has_valid_ca_bundle(crd["spec"].get("conversion")):
+        return Condition("Established", "False", "InvalidCABundle", "The conversion webhook CABundle is invalid")
+    return Condition("Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
 
 
-def _update_approval(definition: JsonObject, now: str) -> JsonObject | None:
-    """The condition of definitions in protected groups."""
-    condition = approval_condition(definition)
-    if condition is None or matches(find(definition, condition.type), condition):
-        return None
-    return with_conditions(definition, condition, now=now)
+def _update_non_structural(crd: JsonObject, now: str, kube: KubeVersion) -> JsonObject | None:
+    condition = non_structural_condition(crd, kube)
+    if condition is None and find(crd, NON_STRUCTURAL) is not None:
+        remaining = [entry for entry in crd["status"]["conditions"] if entry["type"] != NON_STRUCTURAL]
+        return {**crd, "status": {**crd["status"], "conditions": remaining}}
+    return _set_condition(crd, condition, now)
 
 
-def untell_structure(definition: JsonObject) -> JsonObject | None:
-    """All schemas are structural here: who says otherwise by hand is corrected."""
-    if find(definition, _NON_STRUCTURAL) is None:
-        return None
-    status = definition["status"]
-    return {
-        **definition,
-        "status": {**status, "conditions": [each for each in status["conditions"] if each["type"] != _NON_STRUCTURAL]},
-    }
+def _terminating(reason: str, message: str) -> Condition:
+    return Condition("Terminating", "True", reason, message)
 
 
-def mark_for_deletion(definition: JsonObject, now: str) -> JsonObject:
-    """The answer to a first DELETE: the deletion's time, the finalizer that waits for the objects, and Terminating."""
-    metadata = dict(definition["metadata"])
-    metadata["deletionTimestamp"] = now
+def mark_for_deletion(crd: JsonObject, now: str) -> JsonObject:
+    """Handle the first DELETE of a CRD: set its deletionTimestamp, cleanup finalizer and Terminating condition."""
+    metadata = {**crd["metadata"], "deletionTimestamp": now}
     finalizers = metadata.get("finalizers") or []
     if CLEANUP_FINALIZER not in finalizers:
         metadata["finalizers"] = [*finalizers, CLEANUP_FINALIZER]
-    return with_conditions({**definition, "metadata": metadata}, _PENDING, now=now)
+    message = "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
+    return with_conditions({**crd, "metadata": metadata}, _terminating("InstanceDeletionPending", message), now=now)
 
 
-def needs_cleanup(definition: JsonObject) -> bool:
-    """Whether a definition is being deleted and its objects have not been looked after yet."""
-    metadata = definition["metadata"]
+def needs_cleanup(crd: JsonObject) -> bool:
+    """Return whether a CRD is being deleted and still waits for the deletion of its custom resources."""
+    metadata = crd["metadata"]
     return bool(metadata.get("deletionTimestamp")) and CLEANUP_FINALIZER in (metadata.get("finalizers") or ())
 
 
-def begin_cleanup(definition: JsonObject, now: str) -> JsonObject | None:
-    """The write before the objects are deleted; None if it was made."""
-    if matches(find(definition, "Terminating"), _IN_PROGRESS):
-        return None
-    return with_conditions(definition, _IN_PROGRESS, now=now)
+def begin_cleanup(crd: JsonObject, now: str) -> JsonObject | None:
+    """Record that the custom resources are being deleted."""
+    condition = _terminating("InstanceDeletionInProgress", "CustomResource deletion is in progress")
+    return _set_condition(crd, condition, now)
 
 
-def fail_cleanup(definition: JsonObject, now: str, why: str) -> JsonObject | None:
-    """Objects could not be listed or deleted; ``why`` begins with ``could not list instances: `` or ``could not issue all deletes: ``."""
-    return _unless_said(definition, Condition("Terminating", "True", "InstanceDeletionFailed", why), now)
+def fail_cleanup(crd: JsonObject, now: str, message: str) -> JsonObject | None:
+    """Record that the custom resources could not be listed or deleted."""
+    return _set_condition(crd, _terminating("InstanceDeletionFailed", message), now)
 
 
-def await_cleanup(definition: JsonObject, now: str, why: str) -> JsonObject | None:
-    """Objects are held by finalizers for longer than is waited for."""
-    message = f"could not confirm zero CustomResources remaining: {why}"
-    return _unless_said(definition, Condition("Terminating", "True", "InstanceDeletionCheck", message), now)
+def await_cleanup(crd: JsonObject, now: str, cause: str) -> JsonObject | None:
+    """Record that custom resources remain after the timeout, typically because of their finalizers."""
+    message = f"could not confirm zero CustomResources remaining: {cause}"
+    return _set_condition(crd, _terminating("InstanceDeletionCheck", message), now)
 
 
-def _unless_said(definition: JsonObject, condition: Condition, now: str) -> JsonObject | None:
-    if matches(find(definition, condition.type), condition):
-        return None
-    return with_conditions(definition, condition, now=now)
-
-
-def finish_cleanup(definition: JsonObject, now: str) -> JsonObject:
-    """No objects are left: the finalizer goes, and with the last one the definition. One never established has no objects to delete."""
-    condition = _COMPLETED if is_true(definition, "Established") else _NEVER_ESTABLISHED
-    metadata = dict(definition["metadata"])
-    finalizers = [finalizer for finalizer in metadata.get("finalizers") or () if finalizer != CLEANUP_FINALIZER]
-    metadata.pop("finalizers", None)
-    if finalizers:
+def finish_cleanup(crd: JsonObject, now: str) -> JsonObject:
+    """Record that no custom resources remain, and remove the cleanup finalizer."""
+    condition = _COMPLETED if is_true(crd, "Established") else _NEVER_ESTABLISHED
+    metadata = dict(crd["metadata"])
+    if finalizers := [name for name in metadata.pop("finalizers", None) or () if name != CLEANUP_FINALIZER]:
         metadata["finalizers"] = finalizers
-    return with_conditions({**definition, "metadata": metadata}, condition, now=now)
+    return with_conditions({**crd, "metadata": metadata}, condition, now=now)

@@ -1,4 +1,4 @@
-"""Definitions as apiextensions.k8s.io/v1beta1 has them: no API of today, but the form in which a real server stores them."""
+"""Conversion from apiextensions.k8s.io/v1beta1, which is no longer served but is still used for CRDs in etcd."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ _SHARED: Final = (
     ("additionalPrinterColumns", "additionalPrinterColumns"),
     ("selectableFields", "selectableFields"),
 )
-"""What the spec may say for all versions at once, and what each version calls it."""
+"""The top-level spec fields that apply to all versions, each with its name within a version."""
 
 
-def to_v1(definition: JsonObject) -> JsonObject:
-    """A definition of v1beta1, as it is stored, as one of v1. The one given stays as it is, but parts are shared."""
-    spec = definition["spec"]
-    shared = {own: spec[name] for name, own in _SHARED if spec.get(name)}
+def to_v1(crd: JsonObject) -> JsonObject:
+    """Convert a stored v1beta1 CRD to v1. The result shares unchanged parts with the argument."""
+    spec = crd["spec"]
+    shared = {version_field: spec[name] for name, version_field in _SHARED if spec.get(name)}
     versions = spec.get("versions") or [{"name": spec.get("version", ""), "served": True, "storage": True}]
     new_spec: JsonObject = {
         "group": spec.get("group"),
@@ -29,9 +29,9 @@ def to_v1(definition: JsonObject) -> JsonObject:
         "versions": [_version({**version, **shared}) for version in versions],
         "conversion": _conversion(spec.get("conversion") or {"strategy": "None"}),
     }
-    if spec.get("preserveUnknownFields") is not False:  # which it is only if that is said
+    if spec.get("preserveUnknownFields") is not False:  # The v1beta1 default is true.
         new_spec["preserveUnknownFields"] = True
-    return {**definition, "apiVersion": _V1, "spec": new_spec}
+    return {**crd, "apiVersion": _V1, "spec": new_spec}
 
 
 def _version(version: JsonObject) -> JsonObject:

@@ -35,7 +35,7 @@ async def convert(definition: CRD, obj: JsonObject, wanted: str, converter: Conv
         raise ValueError(msg)
     metadata_of(obj)
     source.compiled.coerce(obj)
-    source.compiled.default(obj)
+    source.compiled.apply_defaults(obj)
     if source is target:
         return obj
     (converted,) = await converter.convert([obj], target.api_version)

@@ -19,8 +19,8 @@ from crdkit.offline.checking import Input
 from crdkit.offline.definition import is_definition
 from crdkit.offline.documents import Document, Unreadable
 from crdkit.offline.reports import counted
-from crdkit.schema.rules.cost_report import Bound, CostEstimate, Suggestion, estimate_rules
-from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
+from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
+from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
 
 _LONGEST_TEXT: Final = 72

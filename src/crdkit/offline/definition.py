@@ -184,11 +184,11 @@ class Definition:
         """Make of an accepted object, in place, what is read again once it is stored, in the version that objects are stored in."""
         storage = self.stored.storage_version
         if resource.served.storage or self.uses_webhook:
-            resource.served.compiled.default(obj)  # a status that was dropped may have a default
+            resource.served.compiled.apply_defaults(obj)  # a status that was dropped may have a default
             return
         obj["apiVersion"] = storage.api_version
         storage.compiled.coerce(obj)
-        storage.compiled.default(obj)
+        storage.compiled.apply_defaults(obj)
         obj["apiVersion"] = resource.info.api_version
         resource.served.compiled.coerce(obj)
 
@@ -216,7 +216,9 @@ class Definition:
     def default(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """The object with its defaults filled in."""
         result: JsonObject = deep_copy(obj)
-        self._known_resource(result, version).served.compiled.default(result)
+        compiled = self._known_resource(result, version).served.compiled
+        compiled.drop_nulls(result)
+        compiled.apply_defaults(result)
         return result
 
     def _version_of(self, obj: JsonObject) -> str:
@@ -263,7 +265,7 @@ class Definition:
             raise ValueError(msg)
         metadata_of(old)
         version.compiled.coerce(old, drop_invalid=True)
-        version.compiled.default(old)
+        version.compiled.apply_defaults(old)
         old["metadata"].setdefault("generation", 1)
         if self.namespaced:
             old["metadata"].setdefault("namespace", "default")

@@ -1,98 +1,71 @@
-"""Ratcheting: on an update, what was wrong before may stay wrong as long as it does not change."""
+"""Pairing the values of an updated object with their old values, for ratcheting (KEP-4008) and transition rules."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
-from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
-from crdkit.schema.equality import same
-from crdkit.schema.structural import Structural
-from crdkit.schema.validation.dialect import Reading
-from crdkit.schema.validation.interpreter import examine
-from crdkit.schema.validation.report import Report
+from crdkit.meta.values import deep_equal
+from crdkit.schema.structural import ABSENT, Structural
 
-_TYPE_FIELDS: Final = ("apiVersion", "kind")
-
-
-def examine_update(schema: Structural, value: Json, old: Json, reading: Reading) -> Report:
-    """Validate a value that takes the place of ``old``, as `examine` does, but without the faults of what has not changed."""
-    return _examine(schema, Correlated(schema, value, old), "", reading)
-
-
-def _examine(schema: Structural, node: Correlated, name: str, reading: Reading) -> Report:
-    def descend(step: str | int, child: Structural, item: Json, child_name: str) -> Report:
-        correlated = node.child(step)
-        if correlated is None or (not name and step in _TYPE_FIELDS):
-            return examine(child, item, child_name, reading)
-        return _examine(child, correlated, child_name, reading)
-
-    report = examine(schema, node.value, name, reading, descend)
-    if report.faults and node.is_unchanged():
-        report.faults = {}
-    return report
+_KEY_TYPES: Final = frozenset((str, int, float, bool))
 
 
 class Correlated:
-    """A value beside the old one that it stands for, found by the way the schema says: fields by name, items of map lists by key."""
+    """A value and its old value. Fields correlate by name, map list items by key, and other list items not at all.
+
+    Children and comparisons are cached, so comparing at every level of an object takes linear time in total.
+    """
+
+    __slots__ = ("_children", "_old_items", "_unchanged", "old", "schema", "value")
 
     def __init__(self, schema: Structural, value: Json, old: Json) -> None:
         self.schema = schema
         self.value = value
         self.old = old
-        self._children: dict[str | int, Correlated] = {}
+        self._children: dict[str | int, Correlated | None] = {}
         self._unchanged: bool | None = None
         self._old_items: dict[object, JsonObject] | None = None
 
     def child(self, step: str | int) -> Correlated | None:
-        """The child at a key or index; None where no old value stands for it, or the schema does not know it."""
-        found = self._children.get(step)
-        if found is None:
-            found = self._field(step) if isinstance(step, str) else self._item(step)
-            if found is not None:
-                self._children[step] = found
-        return found
+        """Return a field or item of the new value, or None if it has no old value or no schema."""
+        if step not in self._children:
+            self._children[step] = self._field(step) if isinstance(step, str) else self._item(step)
+        return self._children[step]
 
     def _field(self, name: str) -> Correlated | None:
-        if (
-            not isinstance(self.value, dict)
-            or not isinstance(self.old, dict)
-            or name not in self.value
-            or name not in self.old
-        ):
-            return None
         schema = self.schema.properties.get(name) or self.schema.values
-        return None if schema is None else Correlated(schema, self.value[name], self.old[name])
+        if schema is None or type(self.old) is not dict or name not in self.old:
+            return None
+        return Correlated(schema, self.value[name], self.old[name])
 
     def _item(self, index: int) -> Correlated | None:
-        if self.schema.items is None or self.schema.list_type != "map" or not isinstance(self.old, list):
+        if self.schema.items is None or self.schema.list_type != "map" or type(self.old) is not list:
             return None
-        item = self.value[index]
-        old = self._old_by_key().get(self._identity(item))
-        return None if old is None else Correlated(self.schema.items, item, old)
-
-    def _old_by_key(self) -> dict[object, JsonObject]:
         if self._old_items is None:
-            self._old_items = {}
-            for item in self.old if self.schema.type == "array" else ():
-                identity = self._identity(item)
-                if identity is not None:
-                    self._old_items.setdefault(identity, item)
-        return self._old_items
+            # Reversed, so that the first of several items with the same key wins.
+            self._old_items = {key: item for item in reversed(self.old) if (key := self._key(item)) is not None}
+        old = self._old_items.get(self._key(self.value[index]))
+        return None if old is None else Correlated(self.schema.items, self.value[index], old)
 
-    def _identity(self, item: Json) -> object:
-        """What tells an item of a map list from others; None where a key is missing or no scalar."""
-        keys = self.schema.list_map_keys
-        if not isinstance(item, dict) or any(type(item.get(key)) not in _KEY_TEXTS for key in keys):
+    def _key(self, item: Json) -> object:
+        """Return the identity of a map list item, or None if a key field is missing or not a scalar."""
+        if type(item) is not dict:
             return None
-        if len(keys) == 1:
-            value = item[keys[0]]
-            return type(value), value
-        return tuple(_KEY_TEXTS[type(item[key])](item[key]) for key in keys)
+        names, parts = self.schema.list_map_keys, []
+        for name in names:
+            part = item.get(name)
+            if type(part) not in _KEY_TYPES:
+                return None
+            # kube-apiserver formats composite keys as a string, which rounds floats to six decimals.
+            parts.append((type(part), f"{part:f}" if type(part) is float and len(names) > 1 else part))
+        return tuple(parts)
 
     def is_unchanged(self) -> bool:
-        """Whether the value equals the old one. A field that the schema does not know counts as changed; the order of a map list does not."""
+        """Return whether the value equals the old one, ignoring the order of map lists.
+
+        As in kube-apiserver, a field without a schema always counts as changed.
+        """
         if self._unchanged is None:
             self._unchanged = self._compare()
         return self._unchanged
@@ -101,22 +74,24 @@ class Correlated:
         value, old = self.value, self.old
         if type(value) is not type(old):
             return False
-        if isinstance(value, dict):
-            return len(value) == len(old) and all(self._is_child_unchanged(name) for name in value)
-        if isinstance(value, list) and self.schema.list_type == "map":
-            return len(value) == len(old) and all(self._is_child_unchanged(index) for index in range(len(value)))
-        return same(value, old)
+        if type(value) is dict:
+            return len(value) == len(old) and self._compare_fields(value, old)
+        if type(value) is list and self.schema.list_type == "map":
+            return len(value) == len(old) and all(map(self._is_child_unchanged, range(len(value))))
+        return value is old or deep_equal(value, old)
+
+    def _compare_fields(self, obj: JsonObject, old: JsonObject) -> bool:
+        if not obj.keys() <= self.schema.properties.keys() and self.schema.values is None:
+            return False
+        for name, value in obj.items():
+            kind = type(value)
+            if kind is dict or kind is list:
+                if not self._is_child_unchanged(name):
+                    return False
+            elif value != old.get(name, ABSENT) or kind is not type(old[name]):
+                return False
+        return True
 
     def _is_child_unchanged(self, step: str | int) -> bool:
         child = self.child(step)
         return child is not None and child.is_unchanged()
-
-
-_KeyText: TypeAlias = Callable[[Json], str]
-_KEY_TEXTS: Final[dict[type, _KeyText]] = {
-    bool: lambda value: "true" if value else "false",
-    float: lambda value: f"{value:f}",
-    int: str,
-    str: fmt.quote,
-}
-"""How the parts of a key of several fields are told apart."""

@@ -1,64 +1,61 @@
-"""Defaults as they are filled in: without the fields that the schema does not know.
+"""Pruning of the defaults in a schema, so that defaulting never adds an unknown field.
 
-Mostly they have none, or the definition is refused; but nobody looks at those of a map's values, and below.
+CRD validation rejects most such defaults, but not those under additionalProperties or in embedded metadata.
 """
 
 from __future__ import annotations
 
-import dataclasses
-from typing import Final, TypeAlias
+from collections.abc import Iterator
+from typing import TypeAlias
 
 from crdkit.meta.types import Json
 from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
+from crdkit.schema.embedded import EmbeddedResources
 from crdkit.schema.pruning import prune
-from crdkit.schema.structural import Structural
+from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS, Structural
 
-_ANY_KEY: Final = "*"
-_Path: TypeAlias = tuple[str | None, ...]
-"""The fields that lead to a place; None stands for an item of a list."""
-
-
-def with_pruned_defaults(schema: Structural) -> Structural:
-    """The schema, or one like it where some defaults had to be pruned."""
-    return _Pruning(schema).visit(schema, (), in_map=False) if _has_defaults_in_maps(schema, in_map=False) else schema
+Steps: TypeAlias = tuple[str | int, ...]
+"""The way from a resource to one of its values: field names, and 0 for a list item."""
 
 
-def _has_defaults_in_maps(node: Structural, *, in_map: bool) -> bool:
-    if in_map and node.has_default:
-        return True
-    if node.items is not None and _has_defaults_in_maps(node.items, in_map=in_map):
-        return True
-    if node.values is not None and _has_defaults_in_maps(node.values, in_map=True):
-        return True
-    return any(_has_defaults_in_maps(child, in_map=in_map) for child in node.properties.values())
+def wrap(value: Json, steps: Steps) -> Json:
+    """Return the smallest object that has a copy of ``value`` at ``steps``."""
+    value = deep_copy(value)
+    for step in reversed(steps):
+        value = {step: value} if isinstance(step, str) else [value]
+    return value
 
 
-class _Pruning:
-    def __init__(self, root: Structural) -> None:
-        self._root = root
+def prune_defaults(root: Structural, kube: KubeVersion) -> None:
+    """Replace each default in a newly built schema with the part of it that would survive decoding."""
+    candidates = list(_prunable_defaults(root, ()))
+    if not candidates:
+        return
+    embedded = EmbeddedResources(root, kube)
+    for node, steps in candidates:
+        value = wrap(node.default, steps)
+        embedded.coerce(value, drop_invalid=True)
+        prune(root, value, is_resource=True)
+        node.default = _unwrap(value, steps)
 
-    def visit(self, node: Structural, path: _Path, *, in_map: bool) -> Structural:
-        changes: dict[str, object] = {}
-        if in_map and node.has_default and isinstance(node.default, dict | list):
-            default = self._pruned(node.default, path)
-            if default != node.default:
-                changes["default"] = default
-        properties = {name: self.visit(child, (*path, name), in_map=in_map) for name, child in node.properties.items()}
-        if any(properties[name] is not child for name, child in node.properties.items()):
-            changes["properties"] = properties
-        if node.items is not None and (items := self.visit(node.items, (*path, None), in_map=in_map)) is not node.items:
-            changes["items"] = items
-        if (
-            node.values is not None
-            and (values := self.visit(node.values, (*path, _ANY_KEY), in_map=True)) is not node.values
-        ):
-            changes["additional_properties"] = values
-        return dataclasses.replace(node, **changes) if changes else node  # type: ignore[arg-type]
 
-    def _pruned(self, default: Json, path: _Path) -> Json:
-        """A default pruned at its place within an object: what stands above may keep what it does not know."""
-        value = holder = deep_copy(default)
-        for step in reversed(path):
-            holder = [holder] if step is None else {step: holder}
-        prune(self._root, holder, is_resource=True)
-        return value
+def _prunable_defaults(node: Structural, steps: Steps) -> Iterator[tuple[Structural, Steps]]:
+    if isinstance(node.default, dict | list) or (node.has_default and not RESOURCE_FIELDS.isdisjoint(steps)):
+        yield node, steps
+    for name, child in node.properties.items():
+        yield from _prunable_defaults(child, (*steps, name))
+    if node.items is not None:
+        yield from _prunable_defaults(node.items, (*steps, 0))
+    if node.values is not None:
+        yield from _prunable_defaults(node.values, (*steps, "*"))
+
+
+def _unwrap(value: Json, steps: Steps) -> Json:
+    """Return the value at ``steps``, or `ABSENT` if it was pruned."""
+    for step in steps:
+        try:
+            value = value[step]
+        except (LookupError, TypeError):
+            return ABSENT
+    return ABSENT if value is None else value

@@ -1,81 +1,73 @@
-"""Defaults: what a schema says a field is where an object does not."""
+"""Applying the defaults of a schema to an object.
+
+See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TypeAlias
+from typing import Final
 
-from crdkit.meta.types import Json
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_copy
 from crdkit.schema.structural import Structural
 
-Default: TypeAlias = Callable[[Json], None]
+MAX_ADDED_BYTES: Final = 3 << 20
+"""The most that defaults may add to one object: the request size limit, and twice what storage accepts."""
 
 
-def compile_defaulting(schema: Structural) -> Default | None:
-    """Build the function that fills defaults in, in place. None: there is nothing to fill in anywhere.
+class Defaulter:
+    """The defaults at and below a schema node. Subtrees without defaults are left out and never visited."""
 
-    A field that is missing, or null where it must not be, takes its default, which is then filled in below like any value;
-    a null among a map's values or in a list takes the default of those. (Without one a null there stays null.)
-    """
-    fills = [
-        (name, _copier(child.default), child.nullable) for name, child in schema.properties.items() if child.has_default
-    ]
-    fields = [
-        (name, below) for name, child in schema.properties.items() if (below := compile_defaulting(child)) is not None
-    ]
-    fill_values = _compile_children(schema.values)
-    fill_items = _compile_children(schema.items)
-    if not fills and not fields and fill_values is None and fill_items is None:
-        return None
-    named = schema.properties.keys()
+    __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values")
 
-    def fill(value: Json) -> None:
-        if value.__class__ is dict:
-            for name, default, nullable in fills:
-                if name not in value or (value[name] is None and not nullable):
-                    value[name] = default()
-            for name, below in fields:
-                if name in value:
-                    below(value[name])
-            if fill_values is not None:
-                for name in value.keys() - named:
-                    fill_values(value, name)
-        elif value.__class__ is list and fill_items is not None:
+    def __init__(self, schema: Structural) -> None:
+        self._schema = schema
+        self._size = len(json.encode(schema.default)) if schema.has_default else 0
+        children = {name: child for name, node in schema.properties.items() if (child := self._child(node))}
+        self._defaulted = {name: child for name, child in children.items() if schema.properties[name].has_default}
+        self._properties = children
+        self._items = self._child(schema.items)
+        self._values = self._child(schema.values)
+        self._has_nested = bool(children or self._items or self._values)
+
+    @staticmethod
+    def _child(schema: Structural | None) -> Defaulter | None:
+        if schema is None:
+            return None
+        child = Defaulter(schema)
+        return child if schema.has_default or child._has_nested else None
+
+    def apply(self, value: Json, budget: int = MAX_ADDED_BYTES) -> int:
+        """Apply defaults inside a value, in place, and return how many bytes of ``budget`` are left.
+
+        A default replaces a missing field or a non-nullable null, and then receives nested defaults itself.
+        Raises `StatusError` (413) when the budget runs out.
+        """
+        if type(value) is dict:
+            return self._apply_to_object(value, budget)
+        if type(value) is list and self._items is not None:
             for index in range(len(value)):
-                fill_items(value, index)
+                budget = self._items.apply_at(value, index, budget)
+        return budget
 
-    return fill
+    def _apply_to_object(self, obj: JsonObject, budget: int) -> int:
+        for name in obj:
+            if (child := self._properties.get(name, self._values)) is not None:
+                budget = child.apply_at(obj, name, budget)
+        for name, child in self._defaulted.items():
+            if name not in obj:
+                budget = child.apply_at(obj, name, budget - len(name) - len('"":,'), missing=True)
+        return budget
 
-
-def _compile_children(schema: Structural | None) -> Callable[[Json, str | int], None] | None:
-    """What is done to each value of a map or item of a list, given the container and the place."""
-    if schema is None:
-        return None
-    below = compile_defaulting(schema)
-    default = _copier(schema.default) if schema.has_default and not schema.nullable else None
-    if below is None and default is None:
-        return None
-
-    def fill_child(container: Json, place: str | int) -> None:
-        if default is not None and container[place] is None:
-            container[place] = default()
-        if below is not None:
-            below(container[place])
-
-    return fill_child
-
-
-def _copier(default: Json) -> Callable[[], Json]:
-    """Each object gets a value of its own, since the next owner may change it."""
-    if isinstance(default, dict | list):
-        return lambda: copy_json(default)
-    return lambda: default
-
-
-def copy_json(value: Json) -> Json:
-    """A deep copy of a JSON value."""
-    if value.__class__ is dict:
-        return {name: copy_json(item) for name, item in value.items()}
-    if value.__class__ is list:
-        return [copy_json(item) for item in value]
-    return value
+    def apply_at(self, parent: Json, key: str | int, budget: int, *, missing: bool = False) -> int:
+        """Default ``parent[key]``, which this node describes, and everything inside it. Return the budget left."""
+        schema = self._schema
+        if missing or (parent[key] is None and schema.has_default and not schema.nullable):
+            budget -= self._size
+            if budget < 0:
+                message = f"Request entity too large: defaults would add more than {MAX_ADDED_BYTES} bytes"
+                raise StatusError(failure(413, "RequestEntityTooLarge", message))
+            parent[key] = deep_copy(schema.default)
+        return self.apply(parent[key], budget) if self._has_nested else budget

@@ -1,4 +1,4 @@
-"""Paths that name a field of a schema's objects: ``.spec.size``, ``['a.b']``, ``.labels['app']``, as rules and selectable fields give them."""
+"""The simple JSON paths of a rule's fieldPath and of selectable fields: ``.spec.size``, ``.labels['app']``."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.schema.structural import Structural
 
-_PART: Final = re.compile(r"(?s:'(?:.*?)(?<!\\)'|'.*|[.\[\]]|[^.\[\]'][^.\[\]]*)")
+_TOKEN: Final = re.compile(r"(?s:'(?:.*?)(?<!\\)'|'.*|[.\[\]]|[^.\[\]'][^.\[\]]*)")
 _ESCAPE: Final = re.compile(r"\\.")
 _ESCAPES: Final = {
     r"\a": "\a", r"\b": "\b", r"\f": "\f", r"\n": "\n", r"\r": "\r", r"\t": "\t", r"\v": "\v", r"\'": "'", r"\\": "\\",
@@ -20,11 +20,11 @@ _UNEXPECTED_END: Final = "unexpected end of JSON path"
 
 
 class InvalidFieldPath(ValueError):
-    """A path is malformed or names no field. The text is what a client is told."""
+    """A path is malformed or does not name a field. The message is for the client."""
 
 
 class ResolvedPath(NamedTuple):
-    """What a path leads to. ``node`` is None for a value of a map whose values have no schema."""
+    """The field that a path names. ``node`` is None for a map value without a schema."""
 
     path: FieldPath
     names: tuple[str, ...]
@@ -32,51 +32,46 @@ class ResolvedPath(NamedTuple):
 
 
 def resolve(path: str, schema: Structural, *, brackets: bool = True) -> ResolvedPath:
-    """Follow a path from the root of a schema. Raises `InvalidFieldPath`.
+    """Follow a path through the properties and map values of a schema. Raises `InvalidFieldPath`.
 
-    It may go through properties and the values of maps, never through lists. Without ``brackets`` only ``.name`` is allowed.
+    Paths cannot enter lists. Without ``brackets``, only the ``.name`` notation is allowed.
     """
     at, names = ROOT, list[str]()
-    found: Structural | None = schema
-    parts = (match.group() for match in _PART.finditer(path))
-    for part in parts:
-        if part == "[" and not brackets:
-            msg = "array notation is not allowed"
-            raise InvalidFieldPath(msg)
-        if part not in (".", "["):
-            msg = f"expected [ or . but got: {part}"
-            raise InvalidFieldPath(msg)
-        name = _bracketed(parts) if part == "[" else _next(parts)
-        if found is None:
+    node: Structural | None = schema
+    tokens = (match.group() for match in _TOKEN.finditer(path))
+    for token in tokens:
+        if token == "[" and not brackets:
+            raise InvalidFieldPath("array notation is not allowed")
+        if token not in (".", "["):
+            raise InvalidFieldPath(f"expected [ or . but got: {token}")
+        name = _bracketed(tokens) if token == "[" else _next(tokens)
+        if node is None:
             raise InvalidFieldPath(_NO_FIELD)
-        at, found = _step(at, found, name)
+        at, node = _step(at, node, name)
         names.append(name)
-        if part == "[" and (closing := _next(parts)) != "]":
-            msg = f"expected ] but got {closing}"
-            raise InvalidFieldPath(msg)
-    return ResolvedPath(at, tuple(names), found)
+        if token == "[" and (closing := _next(tokens)) != "]":
+            raise InvalidFieldPath(f"expected ] but got {closing}")
+    return ResolvedPath(at, tuple(names), node)
 
 
-def _next(parts: Iterator[str]) -> str:
-    part = next(parts, None)
-    if part is None:
+def _next(tokens: Iterator[str]) -> str:
+    token = next(tokens, None)
+    if token is None:
         raise InvalidFieldPath(_UNEXPECTED_END)
-    return part
+    return token
 
 
-def _bracketed(parts: Iterator[str]) -> str:
-    part = _next(parts)
-    if len(part) < 2 or not (part.startswith("'") and part.endswith("'")):
-        msg = f"expected single quoted string but got {part}"
-        raise InvalidFieldPath(msg)
-    return _ESCAPE.sub(_unescape, part[1:-1])
+def _bracketed(tokens: Iterator[str]) -> str:
+    token = _next(tokens)
+    if len(token) < 2 or not (token.startswith("'") and token.endswith("'")):
+        raise InvalidFieldPath(f"expected single quoted string but got {token}")
+    return _ESCAPE.sub(_unescape, token[1:-1])
 
 
 def _unescape(match: re.Match[str]) -> str:
     escape = match.group()
     if escape not in _ESCAPES:
-        msg = f"invalid string literal: invalid escape char {escape}"
-        raise InvalidFieldPath(msg)
+        raise InvalidFieldPath(f"invalid string literal: invalid escape char {escape}")
     return _ESCAPES[escape]
 
 

@@ -1,216 +1,186 @@
-"""Schemas and rules as the structs that the real server holds them in, for the errors that tell a whole one."""
+"""Rendering of schemas and rules as kube-apiserver's internal Go structs, for errors that print a whole value."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from crdkit.gocompat import fmt
 from crdkit.gocompat.fmt import Rendered
 from crdkit.meta.types import Json, JsonObject
 
-ADDRESS: Final = "0xc000000000"
-"""Go syntax tells where a pointer points to. Ours point nowhere, so all are told alike."""
-
-Render = Callable[[Json], Rendered]
-_PACKAGE: Final = "apiextensions."
+_ADDRESS: Final = "0xc000000000"
+"""Stands in for the memory address that Go prints for a pointer."""
+_IRREGULAR_NAMES: Final = {"id": "ID", "url": "URL", "jsonPath": "JSONPath", "$ref": "Ref", "$schema": "Schema"}
 
 
-class _Field(NamedTuple):
-    """A field of a struct: its Go name, the keyword it is read from, how it is rendered if set, and if not."""
+class GoType(NamedTuple):
+    """A Go type's name, and the function that renders a JSON value as that type. None renders as the zero value."""
 
     name: str
-    keyword: str
-    render: Render
-    unset: Rendered
+    render: Callable[[Json], Rendered]
 
 
-def schema_struct(schema: JsonObject) -> Rendered:
-    """A decoded schema as an ``apiextensions.JSONSchemaProps``."""
-    return _struct("JSONSchemaProps", _SCHEMA, schema)
-
-
-def set_fields(schema: JsonObject) -> Iterator[str]:
-    """The Go names of the fields that differ from their zero values, in Go's order. An empty list does, an empty text does not."""
-    for field in _SCHEMA:
-        value = schema.get(field.keyword)
-        if value is not None and (field.render is not _plain or field.render(value) != field.unset):
-            yield field.name
-
-
-def rule_struct(rule: JsonObject) -> Rendered:
-    """A rule as an ``apiextensions.ValidationRule``."""
-    return _struct("ValidationRule", _RULE, rule)
-
-
-def items_struct(items: Json) -> Rendered:
-    """The value of ``items`` as an ``apiextensions.JSONSchemaPropsOrArray``; what is neither object nor list is an empty one."""
-    single = _pointer("JSONSchemaProps", schema_struct)
-    several = _slice("[]apiextensions.JSONSchemaProps", schema_struct)
-    return _pair(
-        "JSONSchemaPropsOrArray",
-        ("Schema", single(items) if isinstance(items, dict) else _nil("*apiextensions.JSONSchemaProps")),
-        ("JSONSchemas", several(items) if isinstance(items, list) else _nil("[]apiextensions.JSONSchemaProps")),
-    )
-
-
-def _struct(name: str, fields: Sequence[_Field], value: JsonObject) -> Rendered:
-    parts = []
-    for field in fields:
-        found = value.get(field.keyword)
-        parts.append((field.name, field.unset if found is None else field.render(found)))
-    return _pair(name, *parts)
-
-
-def _pair(name: str, *parts: tuple[str, Rendered]) -> Rendered:
-    as_json = ",".join(f'"{field}":{text.json}' for field, text in parts)
-    as_go = ", ".join(f"{field}:{text.go}" for field, text in parts)
-    return Rendered("{" + as_json + "}", f"{_PACKAGE}{name}{{{as_go}}}")
-
-
-def _nil(go_type: str) -> Rendered:
-    return Rendered("null", f"({go_type})(nil)" if go_type.startswith("*") else f"{go_type}(nil)")
-
-
-def _plain(value: Json) -> Rendered:
+def _literal(value: Json) -> Rendered:
     return Rendered(fmt.to_json(value), fmt.go_syntax(value))
 
 
-def _free(value: Json) -> Rendered:
-    return _nil("apiextensions.JSON") if value is None else _plain(value)
+def _nillable(name: str, render: Callable[[Json], Rendered]) -> GoType:
+    return GoType(name, lambda value: Rendered("null", f"{name}(nil)") if value is None else render(value))
 
 
-def _number(value: Json) -> Rendered:
-    number = float(value)
-    return Rendered(fmt.json_float(number), f"(*float64)({ADDRESS})")
+def _field_name(json_name: str) -> str:
+    words = json_name.replace("x-kubernetes-", "x-").split("-")
+    return _IRREGULAR_NAMES.get(json_name) or "".join(word[0].upper() + word[1:] for word in words)
 
 
-def _pointer(name: str, render: Render) -> Render:
-    def pointer(value: Json) -> Rendered:
-        go_type = name if name.islower() else _PACKAGE + name
-        return Rendered(render(value).json, f"(*{go_type})({ADDRESS})")
-
-    return pointer
+def pointer_to(target: GoType) -> GoType:
+    """Return a pointer type."""
+    name = f"(*{target.name})"
+    return _nillable(name, lambda value: Rendered(target.render(value).json, f"{name}({_ADDRESS})"))
 
 
-def _slice(go_type: str, render: Render) -> Render:
-    def slice_(values: Json) -> Rendered:
-        items = [render(value) for value in values]
-        return Rendered(
-            "[" + ",".join(item.json for item in items) + "]",
-            f"{go_type}{{{', '.join(item.go for item in items)}}}",
-        )
+def slice_of(element: GoType, name: str = "") -> GoType:
+    """Return a slice type, optionally a named one."""
+    name = name or f"[]{element.name}"
 
-    return slice_
+    def render(values: Json) -> Rendered:
+        items = [element.render(value) for value in values]
+        as_json, as_go = ",".join(item.json for item in items), ", ".join(item.go for item in items)
+        return Rendered(f"[{as_json}]", f"{name}{{{as_go}}}")
 
-
-def _map(go_type: str, render: Render) -> Render:
-    def map_(values: Json) -> Rendered:
-        items = [(name, render(values[name])) for name in sorted(values)]
-        return Rendered(
-            "{" + ",".join(f"{fmt.json_string(name)}:{item.json}" for name, item in items) + "}",
-            f"{go_type}{{{', '.join(f'{fmt.quote(name)}:{item.go}' for name, item in items)}}}",
-        )
-
-    return map_
+    return _nillable(name, render)
 
 
-def _schema_or_bool(value: Json) -> Rendered:
-    schema = (
-        _pointer("JSONSchemaProps", schema_struct)(value)
-        if isinstance(value, dict)
-        else _nil("*apiextensions.JSONSchemaProps")
-    )
-    return _pair("JSONSchemaPropsOrBool", ("Allows", _plain(value is not False)), ("Schema", schema))
+def _map_of(element: GoType, name: str = "") -> GoType:
+    name = name or f"map[string]{element.name}"
+
+    def render(values: Json) -> Rendered:
+        return _composite(name, {key: element.render(values[key]) for key in sorted(values)}, fmt.quote)
+
+    return _nillable(name, render)
 
 
-def _schema_or_strings(value: Json) -> Rendered:
-    is_schema = isinstance(value, dict)
-    schema = _pointer("JSONSchemaProps", schema_struct)(value) if is_schema else _nil("*apiextensions.JSONSchemaProps")
-    names = _nil("[]string") if is_schema else _slice("[]string", _plain)(value)
-    return _pair("JSONSchemaPropsOrStringArray", ("Schema", schema), ("Property", names))
+def struct(name: str, fields: Mapping[str, GoType]) -> GoType:
+    """Return a struct type of the apiextensions package. ``fields`` maps JSON names to types, in Go's order."""
+    name = f"apiextensions.{name}"
+    named = [(_field_name(key), key, type_) for key, type_ in fields.items()]
+
+    def render(value: Json) -> Rendered:
+        return _composite(name, {field: type_.render(value.get(key)) for field, key, type_ in named}, str)
+
+    return GoType(name, render)
 
 
-def _external_docs(value: Json) -> Rendered:
-    parts = (("Description", _plain(value.get("description", ""))), ("URL", _plain(value.get("url", ""))))
-    return _pair("ExternalDocumentation", *parts)
+def _composite(name: str, entries: Mapping[str, Rendered], format_key: Callable[[str], str]) -> Rendered:
+    as_json = ",".join(f"{fmt.json_string(key)}:{value.json}" for key, value in entries.items())
+    as_go = ", ".join(f"{format_key(key)}:{value.go}" for key, value in entries.items())
+    return Rendered(f"{{{as_json}}}", f"{name}{{{as_go}}}")
 
 
-def _text(name: str, keyword: str) -> _Field:
-    return _Field(name, keyword, _plain, _plain(""))
+def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoType:
+    """Return the struct type for a keyword that holds either a schema or, alternatively, a list or a boolean."""
+    type_ = struct(name, fields)
+
+    def render(value: Json) -> Rendered:
+        field = "schema" if isinstance(value, dict) else list_field if isinstance(value, list) else ""
+        return type_.render({field: value, "allows": value is not False})
+
+    return GoType(type_.name, render)
 
 
-def _switch(name: str, keyword: str) -> _Field:
-    return _Field(name, keyword, _plain, _plain(False))
+def schema_struct(schema: JsonObject) -> Rendered:
+    """Render a decoded schema as an ``apiextensions.JSONSchemaProps``."""
+    return _SCHEMA_STRUCT.render(schema)
 
 
-def _optional(name: str, keyword: str, go_type: str, render: Render = _plain) -> _Field:
-    nil_type = go_type if go_type.islower() else _PACKAGE + go_type
-    return _Field(name, keyword, _pointer(go_type, render), _nil("*" + nil_type))
+def rule_struct(rule: JsonObject) -> Rendered:
+    """Render a rule as an ``apiextensions.ValidationRule``."""
+    return _RULE.render(rule)
 
 
-def _several(name: str, keyword: str, go_type: str, render: Render) -> _Field:
-    return _Field(name, keyword, _slice(go_type, render), _nil(go_type))
+def items_struct(items: Json) -> Rendered:
+    """Render the value of ``items`` as an ``apiextensions.JSONSchemaPropsOrArray``."""
+    return _ITEMS.render(items)
 
 
-def _named(name: str, keyword: str, go_type: str, render: Render = schema_struct) -> _Field:
-    return _Field(name, keyword, _map(go_type, render), _nil(go_type))
+def set_fields(schema: JsonObject) -> Iterator[str]:
+    """Yield the Go names of a schema's non-zero fields in Go's order. An empty list counts as non-zero."""
+    for keyword, type_ in _SCHEMA_FIELDS.items():
+        value = schema.get(keyword)
+        if value or (value is not None and type_ not in (STRING, BOOL)):
+            yield _field_name(keyword)
 
 
-_RULE: Final = (
-    _text("Rule", "rule"),
-    _text("Message", "message"),
-    _text("MessageExpression", "messageExpression"),
-    _optional("Reason", "reason", "FieldValueErrorReason"),
-    _text("FieldPath", "fieldPath"),
-    _optional("OptionalOldSelf", "optionalOldSelf", "bool"),
+STRING: Final = GoType("string", lambda value: _literal(value or ""))
+BOOL: Final = GoType("bool", lambda value: _literal(bool(value)))
+INT: Final = GoType("int64", lambda value: _literal(value or 0))
+SCHEMA: Final = GoType("apiextensions.JSONSchemaProps", schema_struct)
+
+_FLOAT: Final = GoType("float64", lambda value: _literal(float(value)))
+_JSON: Final = _nillable("apiextensions.JSON", _literal)
+_ITEMS: Final = _union(
+    "JSONSchemaPropsOrArray", {"schema": pointer_to(SCHEMA), "JSONSchemas": slice_of(SCHEMA)}, "JSONSchemas"
 )
-_SCHEMAS: Final = "[]apiextensions.JSONSchemaProps"
-_SCHEMA_MAP: Final = "map[string]apiextensions.JSONSchemaProps"
-_SCHEMA: Final = (
-    _text("ID", "id"),
-    _text("Schema", "$schema"),
-    _optional("Ref", "$ref", "string"),
-    _text("Description", "description"),
-    _text("Type", "type"),
-    _switch("Nullable", "nullable"),
-    _text("Format", "format"),
-    _text("Title", "title"),
-    _optional("Default", "default", "JSON"),
-    _optional("Maximum", "maximum", "float64", _number),
-    _switch("ExclusiveMaximum", "exclusiveMaximum"),
-    _optional("Minimum", "minimum", "float64", _number),
-    _switch("ExclusiveMinimum", "exclusiveMinimum"),
-    _optional("MaxLength", "maxLength", "int64"),
-    _optional("MinLength", "minLength", "int64"),
-    _text("Pattern", "pattern"),
-    _optional("MaxItems", "maxItems", "int64"),
-    _optional("MinItems", "minItems", "int64"),
-    _switch("UniqueItems", "uniqueItems"),
-    _optional("MultipleOf", "multipleOf", "float64", _number),
-    _several("Enum", "enum", "[]apiextensions.JSON", _free),
-    _optional("MaxProperties", "maxProperties", "int64"),
-    _optional("MinProperties", "minProperties", "int64"),
-    _several("Required", "required", "[]string", _plain),
-    _optional("Items", "items", "JSONSchemaPropsOrArray", items_struct),
-    _several("AllOf", "allOf", _SCHEMAS, schema_struct),
-    _several("OneOf", "oneOf", _SCHEMAS, schema_struct),
-    _several("AnyOf", "anyOf", _SCHEMAS, schema_struct),
-    _optional("Not", "not", "JSONSchemaProps", schema_struct),
-    _named("Properties", "properties", _SCHEMA_MAP),
-    _optional("AdditionalProperties", "additionalProperties", "JSONSchemaPropsOrBool", _schema_or_bool),
-    _named("PatternProperties", "patternProperties", _SCHEMA_MAP),
-    _named("Dependencies", "dependencies", "apiextensions.JSONSchemaDependencies", _schema_or_strings),
-    _optional("AdditionalItems", "additionalItems", "JSONSchemaPropsOrBool", _schema_or_bool),
-    _named("Definitions", "definitions", "apiextensions.JSONSchemaDefinitions"),
-    _optional("ExternalDocs", "externalDocs", "ExternalDocumentation", _external_docs),
-    _optional("Example", "example", "JSON"),
-    _optional("XPreserveUnknownFields", "x-kubernetes-preserve-unknown-fields", "bool"),
-    _switch("XEmbeddedResource", "x-kubernetes-embedded-resource"),
-    _switch("XIntOrString", "x-kubernetes-int-or-string"),
-    _several("XListMapKeys", "x-kubernetes-list-map-keys", "[]string", _plain),
-    _optional("XListType", "x-kubernetes-list-type", "string"),
-    _optional("XMapType", "x-kubernetes-map-type", "string"),
-    _several("XValidations", "x-kubernetes-validations", "apiextensions.ValidationRules", rule_struct),
+_DEPENDENCY: Final = _union(
+    "JSONSchemaPropsOrStringArray", {"schema": pointer_to(SCHEMA), "property": slice_of(STRING)}, "property"
 )
-"""All fields of a JSONSchemaProps, in Go's order."""
+_SCHEMA_OR_BOOL: Final = _union("JSONSchemaPropsOrBool", {"allows": BOOL, "schema": pointer_to(SCHEMA)})
+_RULE: Final = struct(
+    "ValidationRule",
+    {
+        "rule": STRING,
+        "message": STRING,
+        "messageExpression": STRING,
+        "reason": pointer_to(GoType("apiextensions.FieldValueErrorReason", _literal)),
+        "fieldPath": STRING,
+        "optionalOldSelf": pointer_to(BOOL),
+    },
+)
+_SCHEMA_FIELDS: Final = {
+    "id": STRING,
+    "$schema": STRING,
+    "$ref": pointer_to(STRING),
+    "description": STRING,
+    "type": STRING,
+    "nullable": BOOL,
+    "format": STRING,
+    "title": STRING,
+    "default": pointer_to(_JSON),
+    "maximum": pointer_to(_FLOAT),
+    "exclusiveMaximum": BOOL,
+    "minimum": pointer_to(_FLOAT),
+    "exclusiveMinimum": BOOL,
+    "maxLength": pointer_to(INT),
+    "minLength": pointer_to(INT),
+    "pattern": STRING,
+    "maxItems": pointer_to(INT),
+    "minItems": pointer_to(INT),
+    "uniqueItems": BOOL,
+    "multipleOf": pointer_to(_FLOAT),
+    "enum": slice_of(_JSON),
+    "maxProperties": pointer_to(INT),
+    "minProperties": pointer_to(INT),
+    "required": slice_of(STRING),
+    "items": pointer_to(_ITEMS),
+    "allOf": slice_of(SCHEMA),
+    "oneOf": slice_of(SCHEMA),
+    "anyOf": slice_of(SCHEMA),
+    "not": pointer_to(SCHEMA),
+    "properties": _map_of(SCHEMA),
+    "additionalProperties": pointer_to(_SCHEMA_OR_BOOL),
+    "patternProperties": _map_of(SCHEMA),
+    "dependencies": _map_of(_DEPENDENCY, "apiextensions.JSONSchemaDependencies"),
+    "additionalItems": pointer_to(_SCHEMA_OR_BOOL),
+    "definitions": _map_of(SCHEMA, "apiextensions.JSONSchemaDefinitions"),
+    "externalDocs": pointer_to(struct("ExternalDocumentation", {"description": STRING, "url": STRING})),
+    "example": pointer_to(_JSON),
+    "x-kubernetes-preserve-unknown-fields": pointer_to(BOOL),
+    "x-kubernetes-embedded-resource": BOOL,
+    "x-kubernetes-int-or-string": BOOL,
+    "x-kubernetes-list-map-keys": slice_of(STRING),
+    "x-kubernetes-list-type": pointer_to(STRING),
+    "x-kubernetes-map-type": pointer_to(STRING),
+    "x-kubernetes-validations": slice_of(_RULE, "apiextensions.ValidationRules"),
+}
+_SCHEMA_STRUCT: Final[GoType] = struct("JSONSchemaProps", _SCHEMA_FIELDS)

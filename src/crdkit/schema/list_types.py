@@ -1,64 +1,65 @@
-"""Lists of type set and map: no item, or no item's key, may come twice."""
+"""Duplicate detection in lists whose ``x-kubernetes-list-type`` is ``set`` or ``map``."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from typing import Final
+from collections.abc import Iterable, Iterator, Sequence
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
-from crdkit.meta.types import Json, JsonObject
-from crdkit.schema.structural import Structural
-
-_UNSPECIFIED: Final = object()
-
-
-def check_list_types(schema: Structural, value: Json, at: FieldPath) -> Iterator[FieldError]:
-    """Every duplicate in a value and below it; where something comes more often, its second appearance is told."""
-    if isinstance(value, list):
-        if schema.list_type == "set":
-            yield from (errors.duplicate(at.index(index), value[index]) for index in repeated(value))
-        elif schema.list_type == "map":
-            yield from _check_keys(value, schema.list_map_keys, at)
-        if schema.items is not None:
-            for index, item in enumerate(value):
-                yield from check_list_types(schema.items, item, at.index(index))
-    elif isinstance(value, dict):
-        # A schema has named fields or a map's values, hardly ever both: then a value is checked by each.
-        if (values := schema.values) is not None:
-            for key, item in value.items():
-                yield from check_list_types(values, item, at.key(key))
-        for key, item in value.items():
-            if (child := schema.properties.get(key)) is not None:
-                yield from check_list_types(child, item, at / key)
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import Json
+from crdkit.schema.structural import ABSENT, Structural
+from crdkit.schema.traversal import NodeFilter
 
 
-def _check_keys(items: list[Json], keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
+class UniqueLists:
+    """The set and map lists that a schema declares."""
+
+    def __init__(self, schema: Structural) -> None:
+        self._nodes = NodeFilter(schema, lambda node: node.list_type in ("set", "map"))
+
+    def validate(self, obj: Json) -> Iterator[FieldError]:
+        """Report the second occurrence of each duplicated item or key."""
+        for schema, items, at in self._nodes.find(obj, ROOT):
+            if not isinstance(items, list):
+                continue
+            if schema.list_type == "map":
+                yield from _validate_map_list(items, schema.list_map_keys, at)
+            else:
+                for index in duplicate_indexes(items):
+                    yield errors.duplicate(at.index(index), items[index])
+
+
+def _validate_map_list(items: list[Json], keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
     for index, item in enumerate(items):
         if item is not None and not isinstance(item, dict):
             yield errors.invalid(at.index(index), item, "must be an object for an array of list-type map")
             return
-    found = [key_of(item, keys) for item in items]
-    # One key alone is compared as a value, so that 1 and 1.0 differ; several are compared as JSON, where they do not.
-    identities = [item.get(keys[0], _UNSPECIFIED) for item in found] if len(keys) == 1 else found
-    yield from (errors.duplicate(at.index(index), found[index]) for index in repeated(identities))
+    if len(items) < 2:
+        return
+    objects = [item or {} for item in items]
+    if len(keys) == 1:
+        identities = [item.get(keys[0], ABSENT) for item in objects]
+    else:
+        identities = [tuple(_key_part(item.get(key, ABSENT)) for key in keys) for item in objects]
+    for index in duplicate_indexes(identities):
+        yield errors.duplicate(at.index(index), {key: objects[index][key] for key in keys if key in objects[index]})
 
 
-def key_of(item: JsonObject | None, keys: Sequence[str]) -> JsonObject:
-    """The fields of an item that make its key; one that is not there is no part of it."""
-    return {key: item[key] for key in keys if key in item} if item else {}
+def _key_part(value: Json) -> object:
+    """Return the identity of one of several keys. Unlike a single key they compare as JSON, where 1 equals 1.0."""
+    return value if type(value) is str or value is ABSENT else (fmt.to_json(value),)
 
 
-def repeated(items: Sequence[Json]) -> list[int]:
-    """The indexes at which an item comes for the second time. Scalars differ by type too, lists and objects by their JSON."""
-    seen: dict[object, int] = {}
+def duplicate_indexes(items: Iterable[Json]) -> list[int]:
+    """Return where items occur for the second time. Scalars compare by type and value, lists and objects as JSON."""
+    counts: dict[object, int] = {}
     indexes = []
     for index, item in enumerate(items):
-        compound = isinstance(item, dict | list)
-        identity = (type(item), fmt.to_json(item)) if compound else (type(item), item)
-        times = seen[identity] = seen.get(identity, 0) + 1
-        if times == 2:
+        kind = type(item)
+        identity = kind, fmt.to_json(item) if kind is dict or kind is list else item
+        count = counts[identity] = counts.get(identity, 0) + 1
+        if count == 2:
             indexes.append(index)
     return indexes

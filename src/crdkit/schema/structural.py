@@ -1,44 +1,38 @@
-"""The structural schema: an OpenAPI v3 schema as a tree of typed nodes, the form that all other parts of this room read."""
+"""The structural schema: an OpenAPI v3 schema as a tree of typed nodes (KEP-2335)."""
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import field
-from typing import Final, TypeAlias
+from typing import Final
 
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
 
 class Absent(enum.Enum):
-    """Tells a value that is not there from null."""
+    """The type of `ABSENT`, which distinguishes a missing value from null."""
 
     ABSENT = enum.auto()
 
 
 ABSENT: Final = Absent.ABSENT
 
+TYPE_FIELDS: Final = ("apiVersion", "kind")
+RESOURCE_FIELDS: Final = frozenset((*TYPE_FIELDS, "metadata"))
+"""The fields that every resource has, whether or not its schema specifies them."""
+
 
 class NotStructural(Exception):
-    """A schema uses a keyword that a structural schema has no place for. The text is what a client is told."""
-
-
-@record
-class ExternalDocs:
-    """A pointer to documentation elsewhere."""
-
-    description: str = ""
-    url: str = ""
+    """A schema uses a keyword that structural schemas do not support. The message is for the client."""
 
 
 @record(frozen=False)
 class Structural:
-    """One node of a schema; its fields are named after the keywords.
+    """One node of a schema, with a field for each keyword. Unset keywords are "", False, None or empty.
 
-    What is not set has the keyword's zero value: "" for texts, False for switches, None or an empty collection otherwise.
-    A node never changes once it is built; it is not declared frozen only because that makes building thrice as slow.
-    The branches of ``all_of``, ``any_of``, ``one_of`` and ``not_`` are nodes too: in a valid definition they hold value validations, properties and items only.
+    Junctor branches are nodes too. Apart from the pruning of defaults, nodes are not modified after `build`.
     """
 
     type: str = ""
@@ -47,7 +41,7 @@ class Structural:
     default: Json | Absent = ABSENT
     nullable: bool = False
     example: Json | Absent = ABSENT
-    external_docs: ExternalDocs | None = None
+    external_docs: JsonObject | None = None
 
     properties: Mapping[str, Structural] = field(default_factory=dict)
     additional_properties: Structural | bool | None = None
@@ -82,26 +76,29 @@ class Structural:
     one_of: tuple[Structural, ...] = ()
     not_: Structural | None = None
 
-    given_empty: frozenset[str] = frozenset()
-    """Keywords given as an empty list or map, which is not the same as none where the real server compares nodes."""
+    empty_keywords: frozenset[str] = frozenset()
+    """Keywords set to an empty list or map, which kube-apiserver distinguishes from unset ones."""
 
     @property
     def has_default(self) -> bool:
+        """Whether the node has a default."""
         return self.default is not ABSENT
 
     @property
     def values(self) -> Structural | None:
-        """The schema that a map's values have; None where additionalProperties is a boolean or not set."""
+        """The schema of a map's values, or None if additionalProperties is unset or a boolean."""
         return self.additional_properties if isinstance(self.additional_properties, Structural) else None
 
 
-_PLAIN: Final = {
+_VERBATIM: Final = {
     "type": "type",
     "title": "title",
     "description": "description",
     "default": "default",
     "nullable": "nullable",
     "example": "example",
+    "externalDocs": "external_docs",
+    "x-kubernetes-preserve-unknown-fields": "preserve_unknown_fields",
     "x-kubernetes-embedded-resource": "embedded_resource",
     "x-kubernetes-int-or-string": "int_or_string",
     "x-kubernetes-list-type": "list_type",
@@ -127,96 +124,47 @@ _SEQUENCES: Final = {
     "enum": "enum",
     "required": "required",
 }
-_EMPTY_DIFFERS: Final = ("required", "x-kubernetes-list-map-keys", "x-kubernetes-validations", "properties")
+_EMPTY_IS_SET: Final = ("required", "x-kubernetes-list-map-keys", "x-kubernetes-validations", "properties")
 _JUNCTORS: Final = {"allOf": "all_of", "anyOf": "any_of", "oneOf": "one_of"}
 
-# An empty value of these counts as unset; the two of ANY_VALUE stand in the way even when empty or false.
-_UNSUPPORTED: Final = {
-    "id": "'id'",
-    "$schema": "'schema'",
-    "$ref": "'$ref'",
-    "patternProperties": "'patternProperties'",
-    "dependencies": "'dependencies'",
-    "additionalItems": "'additionalItems'",
-    "definitions": "'definitions'",
-}
-_ANY_VALUE: Final = "additionalItems"
-
-Fields: TypeAlias = dict[str, Json]
+_UNSUPPORTED: Final = ("id", "$schema", "$ref", "patternProperties", "dependencies", "additionalItems", "definitions")
 
 
 def build(schema: JsonObject) -> Structural:
-    """Build the tree of a decoded schema. Raises `NotStructural` where it has a keyword that no structural schema may have.
+    """Convert a decoded openAPIV3Schema. Raises `NotStructural` if it uses an unsupported keyword.
 
-    The values of ``default``, ``enum``, ``example`` and the rules are shared with ``schema``, not copied.
+    Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied.
     """
-    _refuse_unsupported(schema)
-    fields: Fields = {}
+    _reject_unsupported(schema)
+    fields: dict[str, Json] = {}
     for keyword, value in schema.items():
         if value is None:
             continue
-        if name := _PLAIN.get(keyword):
+        if name := _VERBATIM.get(keyword):
             fields[name] = value
         elif name := _SEQUENCES.get(keyword):
             fields[name] = tuple(value)
         elif name := _JUNCTORS.get(keyword):
-            fields[name] = _branches(value)
-        elif read := _NESTED.get(keyword):
-            read(fields, value)
-        if keyword in _EMPTY_DIFFERS and not value:
-            fields["given_empty"] = fields.get("given_empty", frozenset()) | {keyword}
+            fields[name] = tuple(build(branch or {}) for branch in value)
+        elif keyword == "properties":
+            fields["properties"] = {name: build(child or {}) for name, child in value.items()}
+        elif keyword == "additionalProperties":
+            fields["additional_properties"] = value if isinstance(value, bool) else build(value)
+        elif keyword == "items" and isinstance(value, dict):
+            fields["items"] = build(value)
+        elif keyword == "not":
+            fields["not_"] = build(value)
+        if not value and keyword in _EMPTY_IS_SET:
+            fields["empty_keywords"] = fields.get("empty_keywords", frozenset()) | {keyword}
     return Structural(**fields)
 
 
-def _refuse_unsupported(schema: JsonObject) -> None:
-    if _UNSUPPORTED.keys().isdisjoint(schema):
-        return
-    for keyword, told in _UNSUPPORTED.items():
-        if schema.get(keyword) or (keyword == _ANY_VALUE and schema.get(keyword) is not None):
-            msg = f"OpenAPIV3Schema {told} is not supported"
-            raise NotStructural(msg)
-
-
-def _branches(schemas: Sequence[JsonObject]) -> tuple[Structural, ...]:
-    return tuple(build(branch or {}) for branch in schemas)
-
-
-def _properties(fields: Fields, value: Json) -> None:
-    fields["properties"] = {name: build(child or {}) for name, child in value.items()}
-
-
-def _items(fields: Fields, value: Json) -> None:
-    if isinstance(value, list) and value:
-        msg = "OpenAPIV3Schema 'items' must be a schema, but is an array"
-        raise NotStructural(msg)
-    if isinstance(value, dict):
-        fields["items"] = build(value)
-
-
-def _additional_properties(fields: Fields, value: Json) -> None:
-    fields["additional_properties"] = value if isinstance(value, bool) else build(value)
-
-
-def _not(fields: Fields, value: Json) -> None:
-    fields["not_"] = build(value)
-
-
-def _preserve(fields: Fields, value: Json) -> None:
-    if not value:
-        msg = "internal error: 'x-kubernetes-preserve-unknown-fields' must be true or undefined"
-        raise NotStructural(msg)
-    fields["preserve_unknown_fields"] = True
-
-
-def _external_docs(fields: Fields, value: Json) -> None:
-    fields["external_docs"] = ExternalDocs(value.get("description", ""), value.get("url", ""))
-
-
-_NESTED: Final = {
-    "properties": _properties,
-    "items": _items,
-    "additionalProperties": _additional_properties,
-    "not": _not,
-    "x-kubernetes-preserve-unknown-fields": _preserve,
-    "externalDocs": _external_docs,
-}
+def _reject_unsupported(schema: JsonObject) -> None:
+    for keyword in _UNSUPPORTED:
+        # An empty value counts as unset, except for additionalItems.
+        if keyword in schema and (schema[keyword] or (keyword == "additionalItems" and schema[keyword] is not None)):
+            raise NotStructural(f"OpenAPIV3Schema '{keyword.replace('$schema', 'schema')}' is not supported")
+    if isinstance(schema.get("items"), list) and schema["items"]:
+        raise NotStructural("OpenAPIV3Schema 'items' must be a schema, but is an array")
+    if schema.get("x-kubernetes-preserve-unknown-fields") is False:
+        raise NotStructural("internal error: 'x-kubernetes-preserve-unknown-fields' must be true or undefined")

@@ -1,4 +1,4 @@
-"""What the checks say of a schema, as a client reads it."""
+"""Helpers for testing the schema checks."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from crdkit.meta.version import V1_36, KubeVersion
 from crdkit.schema.checks import RuleChecks, check_schema
 
 
-def told(
+def schema_errors(
     schema: JsonObject, *, kube: KubeVersion = V1_36, status: bool = False, rules: RuleChecks | None = None
 ) -> list[str]:
-    """The errors of a schema at ``S``, sorted."""
+    """Return the sorted error messages for a schema at the path ``S``."""
     errors = check_schema(schema, ROOT / "S", kube=kube, status_subresource=status, rules=rules)
     return sorted(error.text(kube) for error in errors)
 
 
 def spec(node: JsonObject) -> JsonObject:
-    """A schema whose objects have ``node`` as their spec."""
+    """Return a root schema with ``node`` as ``spec``."""
     return {"type": "object", "properties": {"spec": node}}
 
 
 def field(node: JsonObject) -> JsonObject:
-    """A schema whose objects have ``node`` as ``spec.v``."""
+    """Return a root schema with ``node`` as ``spec.v``."""
     return spec({"type": "object", "properties": {"v": node}})

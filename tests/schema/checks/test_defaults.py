@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.helpers import field, spec, told
+from tests.schema.checks.helpers import field, schema_errors, spec
 
 FIELD: Final = "S.properties[spec].properties[v]"
 V: Final = f"{FIELD}.default"
@@ -72,18 +72,18 @@ EMBEDDED: Final[JsonObject] = {
         ({"type": "object", "additionalProperties": {"type": "integer", "default": "x"}}, []),
     ],
 )
-def test_a_default_is_a_value_that_passes(node: JsonObject, errors: list[str]) -> None:
-    assert told(field(node)) == errors
+def test_defaults_must_be_valid(node: JsonObject, errors: list[str]) -> None:
+    assert schema_errors(field(node)) == errors
 
 
-def test_unknown_fields_and_wrong_values_are_both_told() -> None:
+def test_unknown_fields_and_invalid_values_are_both_reported() -> None:
     schema = spec({"type": "object", "properties": {"a": {"type": "integer"}}, "default": {"ghost": 1, "a": "x"}})
     at = "S.properties[spec].default"
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         f'{at}.a: Invalid value: "string": a in body must be of type integer: "string"',
         f'{at}: Invalid value: {{"a":"x","ghost":1}}: must not have unknown fields',
     ]
-    assert told(schema, kube=V1_33)[1] == (
+    assert schema_errors(schema, kube=V1_33)[1] == (
         f'{at}: Invalid value: map[string]interface {{}}{{"a":"x", "ghost":1}}: must not have unknown fields'
     )
 
@@ -91,8 +91,8 @@ def test_unknown_fields_and_wrong_values_are_both_told() -> None:
 @pytest.mark.parametrize("schema", [{"type": "object", "default": {}}, field({**EMBEDDED, "default": {}})])
 def test_a_resource_has_a_kind(schema: JsonObject) -> None:
     at = "S.default" if "default" in schema else V
-    assert told(schema) == [f"{at}.apiVersion: Required value", f"{at}.kind: Required value"]
-    assert told(schema, kube=V1_33) == [
+    assert schema_errors(schema) == [f"{at}.apiVersion: Required value", f"{at}.kind: Required value"]
+    assert schema_errors(schema, kube=V1_33) == [
         f"{at}.apiVersion: Required value: must not be empty",
         f"{at}.kind: Required value: must not be empty",
     ]
@@ -110,19 +110,19 @@ def test_a_resource_has_a_kind(schema: JsonObject) -> None:
     ],
 )
 def test_a_resource_within_a_default(default: Json, error: str) -> None:
-    assert told(field({**EMBEDDED, "default": default})) == [error]
+    assert schema_errors(field({**EMBEDDED, "default": default})) == [error]
 
 
 def test_metadata_of_a_resource_within_a_default_is_rewritten() -> None:
     default = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "labels": {}, "odd": 1}}
-    assert told(field({**EMBEDDED, "default": default})) == []
+    assert schema_errors(field({**EMBEDDED, "default": default})) == []
     assert default["metadata"] == {"name": "a"}
 
 
 def test_a_default_in_the_metadata_of_a_resource_makes_valid_metadata() -> None:
     labels = {"type": "object", "additionalProperties": {"type": "string"}, "default": {"a b": "c"}}
     schema = field({**EMBEDDED, "properties": {"metadata": {"type": "object", "properties": {"labels": labels}}}})
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         (
             'S.properties[spec].properties[v].properties[metadata].properties[labels].default: Invalid value: {"a b":"c"}: must result in valid'
             " metadata: metadata.labels: Invalid value: \"a b\": name part must consist of alphanumeric characters, '-', '_' or '.', and must"
@@ -132,7 +132,7 @@ def test_a_default_in_the_metadata_of_a_resource_makes_valid_metadata() -> None:
     ]
 
 
-def test_structural_flaws_hide_wrong_defaults() -> None:
-    assert told({"type": "object", "properties": {"a": {"type": "string", "default": 1}, "b": {"type": "array"}}}) == [
-        "S.properties[b].items: Required value: must be specified"
-    ]
+def test_structural_errors_hide_invalid_defaults() -> None:
+    assert schema_errors(
+        {"type": "object", "properties": {"a": {"type": "string", "default": 1}, "b": {"type": "array"}}}
+    ) == ["S.properties[b].items: Required value: must be specified"]

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.helpers import field, told
+from tests.schema.checks.helpers import field, schema_errors
 
 V = "S.properties[spec].properties[v]"
 PATTERN: list[JsonObject] = [{"type": "integer"}, {"type": "string"}]
@@ -26,33 +26,35 @@ PATTERN: list[JsonObject] = [{"type": "integer"}, {"type": "string"}]
     ],
 )
 @pytest.mark.parametrize("junctor", ["allOf", "anyOf", "oneOf", "not"])
-def test_a_branch_shapes_nothing(junctor: str, keyword: str, value: Json, wanted: str) -> None:
+def test_branches_reject_structural_keywords(junctor: str, keyword: str, value: Json, wanted: str) -> None:
     branch: JsonObject = {keyword: value}
     at = f"{V}.not" if junctor == "not" else f"{V}.{junctor}[0]"
     schema = field({"type": "object", junctor: branch if junctor == "not" else [branch]})
-    assert told(schema) == [f"{at}.{keyword}: Forbidden: must be {wanted} to be structural"]
+    assert schema_errors(schema) == [f"{at}.{keyword}: Forbidden: must be {wanted} to be structural"]
 
 
 @pytest.mark.parametrize(
     "branch", [{"additionalProperties": False}, {"nullable": False}, {"title": ""}, {"example": 1}, {"minimum": 1}]
 )
 def test_a_branch_may_validate_and_have_empty_keywords(branch: JsonObject) -> None:
-    assert told(field({"type": "object", "anyOf": [branch]})) == []
+    assert schema_errors(field({"type": "object", "anyOf": [branch]})) == []
 
 
-def test_metadata_is_not_spoken_of_in_a_branch() -> None:
+def test_branches_may_not_specify_metadata() -> None:
     schema = field({"type": "object", "not": {"properties": {"metadata": {"required": ["a"]}}}})
-    assert told(schema) == [f"{V}.not.properties[metadata]: Forbidden: must not be specified in a nested context"]
+    assert schema_errors(schema) == [
+        f"{V}.not.properties[metadata]: Forbidden: must not be specified in a nested context"
+    ]
 
 
 @pytest.mark.parametrize("node", [{"anyOf": PATTERN}, {"allOf": [{"anyOf": PATTERN, "minimum": 1}, {"maximum": 2}]}])
 def test_int_or_string_may_be_spelled_out(node: JsonObject) -> None:
-    assert told(field({"x-kubernetes-int-or-string": True, **node})) == []
+    assert schema_errors(field({"x-kubernetes-int-or-string": True, **node})) == []
 
 
 def test_a_branch_of_int_or_string_may_spell_out_that_it_has_no_additional_properties() -> None:
     assert (
-        told(
+        schema_errors(
             field(
                 {
                     "x-kubernetes-int-or-string": True,
@@ -65,38 +67,38 @@ def test_a_branch_of_int_or_string_may_spell_out_that_it_has_no_additional_prope
 
 
 @pytest.mark.parametrize("empty", [{"required": []}, {"properties": {}}])
-def test_what_is_empty_is_more_than_int_or_string(empty: JsonObject) -> None:
-    assert told(field({"x-kubernetes-int-or-string": True, "anyOf": [PATTERN[0] | empty, PATTERN[1]]})) == [
+def test_empty_keywords_defeat_the_int_or_string_exception(empty: JsonObject) -> None:
+    assert schema_errors(field({"x-kubernetes-int-or-string": True, "anyOf": [PATTERN[0] | empty, PATTERN[1]]})) == [
         f"{V}.anyOf[{index}].type: Forbidden: must be empty to be structural" for index in (0, 1)
     ]
 
 
-def test_the_spelling_of_int_or_string_is_exact() -> None:
-    assert told(field({"x-kubernetes-int-or-string": True, "anyOf": PATTERN[::-1]})) == [
+def test_the_int_or_string_exception_needs_an_exact_match() -> None:
+    assert schema_errors(field({"x-kubernetes-int-or-string": True, "anyOf": PATTERN[::-1]})) == [
         f"{V}.anyOf[0].type: Forbidden: must be empty to be structural",
         f"{V}.anyOf[1].type: Forbidden: must be empty to be structural",
     ]
     later = {"x-kubernetes-int-or-string": True, "allOf": [{"minimum": 1}, {"anyOf": PATTERN}]}
-    assert told(field(later)) == [
+    assert schema_errors(field(later)) == [
         f"{V}.allOf[1].anyOf[0].type: Forbidden: must be empty to be structural",
         f"{V}.allOf[1].anyOf[1].type: Forbidden: must be empty to be structural",
     ]
 
 
-def test_old_servers_overlook_an_example_in_the_spelling() -> None:
+def test_1_33_ignores_examples_in_int_or_string_branches() -> None:
     schema = field(
         {"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer", "example": 1}, {"type": "string"}]}
     )
-    assert told(schema, kube=V1_33) == []
-    assert told(schema) == [
+    assert schema_errors(schema, kube=V1_33) == []
+    assert schema_errors(schema) == [
         f"{V}.anyOf[0].type: Forbidden: must be empty to be structural",
         f"{V}.anyOf[1].type: Forbidden: must be empty to be structural",
     ]
 
 
-def test_a_pattern_is_one_of_go_anywhere() -> None:
+def test_patterns_must_be_valid_go_regexps() -> None:
     schema = field({"type": "integer", "pattern": "(?!a)", "not": {"pattern": "a**"}})
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         (
             f'{V}.not.pattern: Invalid value: "a**": must be a valid regular expression, but isn\'t: '
             "error parsing regexp: invalid nested repetition operator: `**`"

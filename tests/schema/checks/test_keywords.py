@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.types import Json, JsonObject
-from tests.schema.checks.helpers import field, told
+from tests.schema.checks.helpers import field, schema_errors
 
 V = "S.properties[spec].properties[v]"
 
@@ -20,22 +20,24 @@ V = "S.properties[spec].properties[v]"
         ("additionalItems", False),
     ],
 )
-def test_keywords_without_support(keyword: str, value: Json) -> None:
-    assert told(field({"type": "object", keyword: value})) == [f"{V}.{keyword}: Forbidden: {keyword} is not supported"]
+def test_unsupported_keywords(keyword: str, value: Json) -> None:
+    assert schema_errors(field({"type": "object", keyword: value})) == [
+        f"{V}.{keyword}: Forbidden: {keyword} is not supported"
+    ]
 
 
 @pytest.mark.parametrize(("keyword", "value"), [("id", ""), ("definitions", {}), ("patternProperties", {})])
-def test_some_of_them_pass_when_empty(keyword: str, value: Json) -> None:
-    assert told(field({"type": "object", keyword: value})) == []
+def test_some_unsupported_keywords_may_be_empty(keyword: str, value: Json) -> None:
+    assert schema_errors(field({"type": "object", keyword: value})) == []
 
 
-def test_what_stands_below_them_is_checked_too() -> None:
+def test_schemas_under_unsupported_keywords_are_checked() -> None:
     node = {
         "type": "object",
         "definitions": {"d": {"type": "text"}},
         "dependencies": {"a": ["b"], "c": {"uniqueItems": True}},
     }
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{V}.definitions: Forbidden: definitions is not supported",
         (
             f'{V}.definitions[d].type: Unsupported value: "text": '
@@ -47,7 +49,7 @@ def test_what_stands_below_them_is_checked_too() -> None:
 
 
 def test_a_list_of_items() -> None:
-    assert told(field({"type": "array", "items": [{"type": "null"}]})) == [
+    assert schema_errors(field({"type": "array", "items": [{"type": "null"}]})) == [
         f"{V}.items: Forbidden: items must be a schema object and not an array",
         f"{V}.items[0].type: Forbidden: type cannot be set to null, use nullable as an alternative",
         f'{V}.items[0].type: Unsupported value: "null": supported values: "array", "boolean", "integer", "number", "object", "string"',
@@ -57,30 +59,32 @@ def test_a_list_of_items() -> None:
 @pytest.mark.parametrize("values", [False, {"type": "string"}])
 def test_a_map_has_no_properties(values: Json) -> None:
     node = {"type": "object", "properties": {"a": {"type": "string"}}, "additionalProperties": values}
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{V}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive"
     ]
-    assert told(field({**node, "additionalProperties": True})) == []
-    assert told(field({**node, "properties": {}})) == []
+    assert schema_errors(field({**node, "additionalProperties": True})) == []
+    assert schema_errors(field({**node, "properties": {}})) == []
 
 
-def test_unknown_fields_are_preserved_or_nothing_is_said() -> None:
-    assert told(field({"type": "object", "x-kubernetes-preserve-unknown-fields": False})) == [
+def test_preserve_unknown_fields_may_not_be_false() -> None:
+    assert schema_errors(field({"type": "object", "x-kubernetes-preserve-unknown-fields": False})) == [
         f"{V}.x-kubernetes-preserve-unknown-fields: Invalid value: false: must be true or undefined"
     ]
 
 
-def test_what_no_structural_schema_may_have_hides_what_is_not_structural() -> None:
+def test_unsupported_keywords_hide_structural_errors() -> None:
     hidden: JsonObject = {"type": "array"}
     schema = {"type": "object", "properties": {"a": hidden, "b": {"id": "x", "type": "string"}}}
-    assert told(schema) == ["S.properties[b].id: Forbidden: id is not supported"]
+    assert schema_errors(schema) == ["S.properties[b].id: Forbidden: id is not supported"]
 
 
-def test_the_schema_keyword_is_told_only_when_nothing_else_is() -> None:
-    assert told(field({"type": "string", "$schema": "x"})) == [
+def test_the_schema_keyword_is_reported_only_without_other_errors() -> None:
+    assert schema_errors(field({"type": "string", "$schema": "x"})) == [
         "S: Invalid value: \"\": OpenAPIV3Schema 'schema' is not supported"
     ]
-    assert told({"type": "object", "nullable": True, "$schema": "x"}) == [
+    assert schema_errors({"type": "object", "nullable": True, "$schema": "x"}) == [
         "S.nullable: Forbidden: nullable cannot be true at the root"
     ]
-    assert told(field({"type": "string", "$schema": "x", "id": "y"})) == [f"{V}.id: Forbidden: id is not supported"]
+    assert schema_errors(field({"type": "string", "$schema": "x", "id": "y"})) == [
+        f"{V}.id: Forbidden: id is not supported"
+    ]

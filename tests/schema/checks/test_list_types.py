@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.helpers import field, told
+from tests.schema.checks.helpers import field, schema_errors
 
 V = "S.properties[spec].properties[v]"
 
@@ -21,7 +21,7 @@ def map_of(items: JsonObject, *keys: str) -> JsonObject:
 
 def test_the_types_of_lists_and_maps() -> None:
     node = {"type": "object", "x-kubernetes-list-type": "bag", "x-kubernetes-map-type": "loose"}
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f'{V}.type: Invalid value: "object": must be array if x-kubernetes-list-type is specified',
         f'{V}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"',
         f'{V}.x-kubernetes-map-type: Unsupported value: "loose": supported values: "atomic", "granular"',
@@ -32,7 +32,7 @@ def test_the_types_of_lists_and_maps() -> None:
 def test_a_map_needs_a_single_schema(items: bool | list[JsonObject], several: str) -> None:
     node = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"], "items": items}
     detail = "must only have a single schema if x-kubernetes-list-type is map"
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f'{V}.items: Invalid value: {{"Schema":null,"JSONSchemas":{several}}}: {detail}',
         f"{V}.items: Required value: must be specified",
     ]
@@ -44,7 +44,7 @@ def test_no_type_at_all() -> None:
         "x-kubernetes-list-type": "atomic",
         "x-kubernetes-map-type": "atomic",
     }
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{V}.type: Required value: must be array if x-kubernetes-list-type is specified",
         f"{V}.type: Required value: must be object if x-kubernetes-map-type is specified",
     ]
@@ -59,26 +59,26 @@ def test_no_type_at_all() -> None:
         {"type": "array", "items": {"type": "string"}},
     ],
 )
-def test_what_a_set_may_have(items: JsonObject) -> None:
-    assert told(set_of(items)) == []
+def test_allowed_set_items(items: JsonObject) -> None:
+    assert schema_errors(set_of(items)) == []
 
 
 def test_items_of_a_set_are_atomic() -> None:
     schema = set_of({"type": "object"})
     at = f"{V}.items.x-kubernetes-map-type"
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         f"{at}: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set"
     ]
-    assert told(schema, kube=V1_33) == [
+    assert schema_errors(schema, kube=V1_33) == [
         f'{at}: Invalid value: "null": must be atomic as item of a list with x-kubernetes-list-type=set'
     ]
-    assert told(set_of({"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"})) == [
+    assert schema_errors(set_of({"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"})) == [
         f'{V}.items.x-kubernetes-list-type: Invalid value: "set": must be atomic as item of a list with x-kubernetes-list-type=set'
     ]
 
 
 def test_items_of_sets_and_maps_are_not_null() -> None:
-    assert told(set_of({"type": "string", "nullable": True})) == [
+    assert schema_errors(set_of({"type": "string", "nullable": True})) == [
         f"{V}.items.nullable: Forbidden: cannot be nullable when x-kubernetes-list-type is set"
     ]
 
@@ -86,14 +86,14 @@ def test_items_of_sets_and_maps_are_not_null() -> None:
 def test_keys_need_a_map() -> None:
     node: JsonObject = {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-map-keys": ["k"]}
     detail = "must be map if x-kubernetes-list-map-keys is non-empty"
-    assert told(field(node)) == [f"{V}.x-kubernetes-list-type: Required value: {detail}"]
-    assert told(field({**node, "x-kubernetes-list-type": "set"})) == [
+    assert schema_errors(field(node)) == [f"{V}.x-kubernetes-list-type: Required value: {detail}"]
+    assert schema_errors(field({**node, "x-kubernetes-list-type": "set"})) == [
         f'{V}.x-kubernetes-list-type: Invalid value: "set": {detail}'
     ]
 
 
 def test_a_map_needs_keys_and_objects() -> None:
-    assert told(map_of({"type": "string"})) == [
+    assert schema_errors(map_of({"type": "string"})) == [
         f'{V}.items.type: Invalid value: "string": must be object if parent array\'s x-kubernetes-list-type is map',
         f"{V}.x-kubernetes-list-map-keys: Required value: must not be empty if x-kubernetes-list-type is map",
     ]
@@ -101,7 +101,7 @@ def test_a_map_needs_keys_and_objects() -> None:
 
 def test_a_map_without_items() -> None:
     node = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"]}
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{V}.items: Required value: must be specified",
         f"{V}.items: Required value: must have a schema if x-kubernetes-list-type is map",
     ]
@@ -118,7 +118,7 @@ def test_keys_are_scalar_fields_that_always_have_a_value() -> None:
         },
     }
     keys = f'{V}.x-kubernetes-list-map-keys: Invalid value: ["k","o","d","d","gone"]'
-    assert told(map_of(items, "k", "o", "d", "d", "gone")) == [
+    assert schema_errors(map_of(items, "k", "o", "d", "d", "gone")) == [
         (
             f"{V}.items.properties[k].default: Required value: this property is in x-kubernetes-list-map-keys,"
             " so it must have a default or be a required property"
@@ -130,8 +130,8 @@ def test_keys_are_scalar_fields_that_always_have_a_value() -> None:
     ]
 
 
-def test_old_servers_tell_keys_in_go_syntax() -> None:
+def test_1_33_shows_keys_in_go_syntax() -> None:
     items = {"type": "object", "properties": {"a": {"type": "string"}}}
-    assert told(map_of(items, "k"), kube=V1_33) == [
+    assert schema_errors(map_of(items, "k"), kube=V1_33) == [
         f'{V}.x-kubernetes-list-map-keys: Invalid value: []string{{"k"}}: entries must all be names of item properties'
     ]

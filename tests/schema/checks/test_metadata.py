@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_33
-from tests.schema.checks.helpers import field, told
+from tests.schema.checks.helpers import field, schema_errors
 
 ONLY_NAMES = "S.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified"
 
@@ -15,7 +15,7 @@ def with_metadata(metadata: JsonObject) -> JsonObject:
 
 @pytest.mark.parametrize("keyword", ["required", "x-kubernetes-list-map-keys", "x-kubernetes-validations"])
 def test_an_empty_list_is_set_too(keyword: str) -> None:
-    assert told(with_metadata({"type": "object", keyword: []})) == [ONLY_NAMES]
+    assert schema_errors(with_metadata({"type": "object", keyword: []})) == [ONLY_NAMES]
 
 
 @pytest.mark.parametrize(
@@ -31,7 +31,7 @@ def test_an_empty_list_is_set_too(keyword: str) -> None:
     ],
 )
 def test_names_may_be_restricted(metadata: JsonObject) -> None:
-    assert told(with_metadata(metadata)) == []
+    assert schema_errors(with_metadata(metadata)) == []
 
 
 @pytest.mark.parametrize(
@@ -44,27 +44,29 @@ def test_names_may_be_restricted(metadata: JsonObject) -> None:
     ],
 )
 def test_nothing_else_of_metadata_may_be_restricted(addition: JsonObject) -> None:
-    assert told(with_metadata({"type": "object", **addition})) == [ONLY_NAMES]
+    assert schema_errors(with_metadata({"type": "object", **addition})) == [ONLY_NAMES]
 
 
-def test_old_servers_overlook_documentation() -> None:
+def test_1_33_ignores_documentation_keywords() -> None:
     schema = with_metadata({"type": "object", "example": {"name": "a"}, "externalDocs": {"url": "u"}})
-    assert told(schema) == [ONLY_NAMES]
-    assert told(schema, kube=V1_33) == []
+    assert schema_errors(schema) == [ONLY_NAMES]
+    assert schema_errors(schema, kube=V1_33) == []
 
 
-def test_types_of_the_fields_of_every_object() -> None:
+def test_types_of_api_version_kind_and_metadata() -> None:
     schema = {"type": "object", "properties": {"kind": {"type": "integer"}, "metadata": {}}}
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         'S.properties[kind].type: Invalid value: "integer": must be string',
         'S.properties[metadata].type: Invalid value: "": must be object',
         "S.properties[metadata].type: Required value: must not be empty for specified object fields",
     ]
 
 
-def test_a_plain_field_may_have_fields_of_these_names() -> None:
+def test_ordinary_objects_may_reuse_resource_field_names() -> None:
     assert (
-        told(field({"type": "object", "properties": {"kind": {"type": "integer"}, "metadata": {"type": "string"}}}))
+        schema_errors(
+            field({"type": "object", "properties": {"kind": {"type": "integer"}, "metadata": {"type": "string"}}})
+        )
         == []
     )
 
@@ -77,7 +79,7 @@ def test_no_defaults_in_metadata_at_the_root() -> None:
             "metadata": {"type": "object", "properties": {"name": {"type": "string", "default": "a"}}},
         },
     }
-    assert told(schema) == [
+    assert schema_errors(schema) == [
         "S.properties[kind].default: Forbidden: must not be set in top-level kind",
         "S.properties[metadata].properties[name].default: Forbidden: must not be set in top-level metadata",
     ]
@@ -102,7 +104,7 @@ def test_no_defaults_in_maps_within_metadata_and_no_embedded_resources() -> None
         },
     }
     at = "S.properties[spec].properties[v].properties[metadata].properties"
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{at}[labels].additionalProperties.default: Forbidden: must not be set inside additionalProperties applying to object metadata",
         f"{at}[o].x-kubernetes-embedded-resource: Forbidden: must not be used inside of resource meta",
     ]

@@ -10,12 +10,12 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
 from crdkit.schema.checks import RuleSite, Step
 from crdkit.schema.structural import Structural
-from tests.schema.checks.helpers import field, spec, told
+from tests.schema.checks.helpers import field, schema_errors, spec
 
 RULES = "S.properties[spec].properties[v].x-kubernetes-validations[0]"
 
 
-def ruled(rule: JsonObject, **node: Json) -> JsonObject:
+def with_rules(rule: JsonObject, **node: Json) -> JsonObject:
     return field({"type": "object", "x-kubernetes-validations": [rule], **node})
 
 
@@ -41,50 +41,50 @@ def ruled(rule: JsonObject, **node: Json) -> JsonObject:
         ({"rule": "true", "fieldPath": "a"}, '.fieldPath: Invalid value: "a": must be a valid path'),
     ],
 )
-def test_the_texts_of_a_rule(rule: JsonObject, error: str) -> None:
-    assert told(ruled(rule)) == [RULES + error]
+def test_invalid_rule_fields(rule: JsonObject, error: str) -> None:
+    assert schema_errors(with_rules(rule)) == [RULES + error]
 
 
 @pytest.mark.parametrize("rule", [{"rule": "\ntrue\n", "message": "\nm\n"}, {"rule": "a\n||b", "message": "m"}])
-def test_line_breaks_around_do_no_harm(rule: JsonObject) -> None:
-    assert told(ruled(rule)) == []
+def test_surrounding_line_breaks_are_allowed(rule: JsonObject) -> None:
+    assert schema_errors(with_rules(rule)) == []
 
 
-def test_a_field_path_leads_somewhere() -> None:
+def test_field_path_must_name_a_field() -> None:
     assert (
-        told(
-            ruled(
+        schema_errors(
+            with_rules(
                 {"rule": "true", "fieldPath": "['a.b'].c"},
                 properties={"a.b": {"type": "object", "properties": {"c": {"type": "string"}}}},
             )
         )
         == []
     )
-    assert told(ruled({"rule": "true", "fieldPath": " \n"})) == [
+    assert schema_errors(with_rules({"rule": "true", "fieldPath": " \n"})) == [
         f'{RULES}.fieldPath: Invalid value: " \\n": must be a valid path',
         f'{RULES}.fieldPath: Invalid value: " \\n": must be non-empty if specified',
         f'{RULES}.fieldPath: Invalid value: " \\n": must not contain line breaks',
     ]
 
 
-def test_old_servers_name_the_field() -> None:
+def test_1_33_repeats_the_field_name() -> None:
     rule = {"rule": "true", "message": "a\nb", "fieldPath": ".x"}
-    assert told(ruled(rule), kube=V1_33) == [
+    assert schema_errors(with_rules(rule), kube=V1_33) == [
         f'{RULES}.fieldPath: Invalid value: ".x": fieldPath must be a valid path',
         f'{RULES}.message: Invalid value: "a\\nb": message must not contain line breaks',
     ]
 
 
 class Recorder:
-    """Tells which rules it was given to compile, and which defaults to run rules on."""
+    """Records the rules it is asked to compile and the defaults it is asked to validate."""
 
     def __init__(self) -> None:
-        self.places: list[RuleSite] | None = None
+        self.sites: list[RuleSite] | None = None
         self.defaults: list[str] = []
 
-    def compile(self, places: Sequence[RuleSite]) -> list[FieldError]:
-        self.places = list(places)
-        return [invalid(place.at, None, "compiled") for place in places]
+    def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
+        self.sites = list(sites)
+        return [invalid(place.at, None, "compiled") for place in sites]
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
         del node, default, is_root
@@ -95,16 +95,16 @@ class Recorder:
 RULE: JsonObject = {"x-kubernetes-validations": [{"rule": "true"}]}
 
 
-def test_rules_are_compiled_from_below() -> None:
+def test_children_are_compiled_first() -> None:
     recorder = Recorder()
     items = {"type": "object", **RULE}
     schema = spec({"type": "object", **RULE, "properties": {"l": {"type": "array", "items": items}}})
-    assert told(schema, rules=recorder) == [
+    assert schema_errors(schema, rules=recorder) == [
         "S.properties[spec].properties[l].items: Invalid value: null: compiled",
         "S.properties[spec]: Invalid value: null: compiled",
     ]
-    assert recorder.places
-    inner, outer = recorder.places
+    assert recorder.sites
+    inner, outer = recorder.sites
     assert (inner.step, str(inner.uncorrelatable), inner.parent and inner.parent.parent) == (
         Step.ITEMS,
         "S.properties[spec].properties[l]",
@@ -113,10 +113,10 @@ def test_rules_are_compiled_from_below() -> None:
     assert (outer.step, outer.uncorrelatable, outer.parent and outer.parent.step) == (Step.PROPERTY, None, Step.ROOT)
 
 
-def test_an_error_below_a_node_hides_its_rules_and_one_beside_it_does_not() -> None:
+def test_only_errors_at_or_below_a_node_skip_its_rules() -> None:
     bad = {"type": "string", "uniqueItems": True}
     schema = spec({"type": "object", **RULE, "properties": {"bad": bad, "good": {"type": "string", **RULE}}})
-    assert told(schema, rules=Recorder()) == [
+    assert schema_errors(schema, rules=Recorder()) == [
         (
             "S.properties[spec].properties[bad].uniqueItems: Forbidden:"
             " uniqueItems cannot be set to true since the runtime complexity becomes quadratic"
@@ -128,15 +128,15 @@ def test_an_error_below_a_node_hides_its_rules_and_one_beside_it_does_not() -> N
 @pytest.mark.parametrize(
     "flaw", [{"type": "array"}, {"type": "integer", "default": "x"}, {"type": "string", "id": "x"}]
 )
-def test_a_schema_with_flaws_in_structure_or_defaults_has_no_rule_compiled(flaw: JsonObject) -> None:
+def test_structure_and_default_errors_skip_rule_compilation(flaw: JsonObject) -> None:
     recorder = Recorder()
-    told({"type": "object", "properties": {"a": {"type": "string", **RULE}, "b": flaw}}, rules=recorder)
-    assert recorder.places is None
+    schema_errors({"type": "object", "properties": {"a": {"type": "string", **RULE}, "b": flaw}}, rules=recorder)
+    assert recorder.sites is None
 
 
 def test_rules_run_on_defaults_that_pass() -> None:
     recorder = Recorder()
-    assert told(field({"type": "integer", "default": 1, **RULE}), rules=recorder) == [
+    assert schema_errors(field({"type": "integer", "default": 1, **RULE}), rules=recorder) == [
         "S.properties[spec].properties[v]: Invalid value: null: compiled",
     ]
     assert recorder.defaults == ["S.properties[spec].properties[v].default"]

@@ -4,7 +4,7 @@ import pytest
 
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_33
-from tests.schema.checks.helpers import told
+from tests.schema.checks.helpers import schema_errors
 
 ALLOWED = (
     "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems"
@@ -22,14 +22,14 @@ WHOLE = (
 )
 
 
-def test_the_whole_schema_is_told() -> None:
+def test_the_error_shows_the_whole_schema() -> None:
     schema = {"type": "object", "minProperties": 1}
-    assert told(schema, status=True) == [f"S: Invalid value: {WHOLE}: {ALLOWED}"]
-    assert told(schema) == []
+    assert schema_errors(schema, status=True) == [f"S: Invalid value: {WHOLE}: {ALLOWED}"]
+    assert schema_errors(schema) == []
 
 
-def test_old_servers_tell_it_in_go_syntax() -> None:
-    (error,) = told({"type": "object", "minProperties": 1}, status=True, kube=V1_33)
+def test_1_33_shows_the_schema_in_go_syntax() -> None:
+    (error,) = schema_errors({"type": "object", "minProperties": 1}, status=True, kube=V1_33)
     assert error.startswith(
         'S: Invalid value: apiextensions.JSONSchemaProps{ID:"", Schema:"", Ref:(*string)(nil), Description:"", Type:"object", '
     )
@@ -48,12 +48,12 @@ def test_old_servers_tell_it_in_go_syntax() -> None:
         ("maxItems", 0),
     ],
 )
-def test_what_the_root_may_have(keyword: str, value: Json) -> None:
-    assert told({"type": "object", keyword: value}, status=True) == []
+def test_allowed_root_keywords(keyword: str, value: Json) -> None:
+    assert schema_errors({"type": "object", keyword: value}, status=True) == []
 
 
-def test_a_wrong_type_ends_the_walk() -> None:
-    assert told({"type": "array", "items": {"type": "string"}, "minProperties": 1}, status=True) == [
+def test_a_wrong_type_hides_later_errors() -> None:
+    assert schema_errors({"type": "array", "items": {"type": "string"}, "minProperties": 1}, status=True) == [
         'S.type: Invalid value: "array": must be object at the root',
         'S.type: Invalid value: "array": only "object" is allowed as the type at the root of the schema if the status subresource is enabled',
     ]

@@ -7,13 +7,13 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import V1_36
 from crdkit.schema.checks.structure import check_structure
 from crdkit.schema.structural import build
-from tests.schema.checks.helpers import field, spec, told
+from tests.schema.checks.helpers import field, schema_errors, spec
 
 V = "S.properties[spec].properties[v]"
 
 
-def test_a_plain_schema_passes() -> None:
-    assert told(field({"type": "string"})) == []
+def test_a_minimal_schema_is_valid() -> None:
+    assert schema_errors(field({"type": "string"})) == []
 
 
 @pytest.mark.parametrize(
@@ -54,33 +54,35 @@ def test_a_plain_schema_passes() -> None:
     ],
 )
 def test_each_node_has_its_type(schema: JsonObject, error: str) -> None:
-    assert told(schema) == [error]
+    assert schema_errors(schema) == [error]
 
 
 @pytest.mark.parametrize("switch", ["x-kubernetes-int-or-string", "x-kubernetes-preserve-unknown-fields"])
-def test_two_switches_make_up_for_a_type(switch: str) -> None:
-    assert told(field({switch: True})) == []
-    assert told({"x-kubernetes-preserve-unknown-fields": True}) == []
+def test_int_or_string_and_preserve_unknown_fields_need_no_type(switch: str) -> None:
+    assert schema_errors(field({switch: True})) == []
+    assert schema_errors({"x-kubernetes-preserve-unknown-fields": True}) == []
 
 
-def test_int_or_string_stands_alone() -> None:
+def test_int_or_string_excludes_other_extensions() -> None:
     node = {
         "x-kubernetes-int-or-string": True,
         "x-kubernetes-preserve-unknown-fields": True,
         "x-kubernetes-embedded-resource": True,
         "type": "object",
     }
-    assert told(field(node)) == [
+    assert schema_errors(field(node)) == [
         f"{V}.x-kubernetes-embedded-resource: Invalid value: true: must be false if x-kubernetes-int-or-string is true",
         f"{V}.x-kubernetes-preserve-unknown-fields: Invalid value: true: must be false if x-kubernetes-int-or-string is true",
     ]
 
 
 def test_an_embedded_resource_is_an_object_with_fields() -> None:
-    assert told(field({"x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True})) == [
+    assert schema_errors(
+        field({"x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True})
+    ) == [
         f"{V}.type: Required value: must be object if x-kubernetes-embedded-resource is true",
     ]
-    assert told(
+    assert schema_errors(
         field({"type": "object", "x-kubernetes-embedded-resource": True, "additionalProperties": {"type": "string"}})
     ) == [
         f"{V}.additionalProperties: Forbidden: must not be used if x-kubernetes-embedded-resource is set",
@@ -91,7 +93,7 @@ def test_an_embedded_resource_is_an_object_with_fields() -> None:
     ]
 
 
-def test_structural_errors_come_sorted_by_their_texts() -> None:
+def test_structural_errors_are_sorted_by_message() -> None:
     schema = {"properties": {"b": {}, "a": {"type": "array"}}}
     texts = [error.text() for error in check_structure(build(schema), ROOT / "S", kube=V1_36)]
     assert texts == sorted(texts)

@@ -1,10 +1,12 @@
-"""Formats of texts: what passes and what does not."""
+"""Valid and invalid values for each string format."""
 
 from __future__ import annotations
 
 import pytest
 
-from crdkit.schema.formats import strings
+from crdkit.meta.version import V1_36
+from crdkit.schema.formats.recognized import string_format
+from crdkit.schema.formats.strings import FORMATS
 
 GOOD = {
     "bsonobjectid": ("507f1f77bcf86cd799439011",),
@@ -75,16 +77,35 @@ BAD = {
 
 
 @pytest.mark.parametrize("name", GOOD)
-def test_what_passes(name: str) -> None:
-    check = strings.check(name)
-    assert [text for text in GOOD[name] if not check(text)] == []
+def test_valid_values(name: str) -> None:
+    check = string_format(name, V1_36)
+    assert [value for value in GOOD[name] if not check(value)] == []
 
 
 @pytest.mark.parametrize("name", BAD)
-def test_what_does_not(name: str) -> None:
-    check = strings.check(name)
-    assert [text for text in BAD[name] if check(text)] == []
+def test_invalid_values(name: str) -> None:
+    check = string_format(name, V1_36)
+    assert [value for value in BAD[name] if check(value)] == []
 
 
 def test_dashes_do_not_matter() -> None:
-    assert strings.check("i-p-v-4") is strings.check("ipv4")
+    assert string_format("i-p-v-4", V1_36) is string_format("ipv4", V1_36)
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "valid"),
+    [
+        ("duration", "11s" * 40 + "!", True),
+        ("duration", "1" * 300_000, False),
+        ("duration", "1" * 5000 + "d", False),
+        ("duration", "0" * 5000 + "1d", True),
+        ("ipv4", "1.1.1." + "1" * 5000, False),
+        ("ipv4", "1.1.1." + "0" * 5000, True),
+        ("cidr", "1.1.1.1/" + "1" * 5000, False),
+        ("email", "a" * 300_000 + "(", False),
+        ("email", "a " * 30_000 + "<a@b>", True),
+    ],
+    ids=lambda value: str(value)[:12],
+)
+def test_long_values_neither_backtrack_nor_overflow(name: str, value: str, valid: bool) -> None:
+    assert FORMATS[name](value) is valid

@@ -1,4 +1,4 @@
-"""The smallest schemas with rules, and what is told of them and of objects, as texts."""
+"""Helpers for building schemas with rules and running them."""
 
 from __future__ import annotations
 
@@ -15,42 +15,42 @@ from crdkit.schema.rules.rule_set import SchemaRules
 Schema = dict[str, Any]
 
 
-def ruled(schema: Schema, *rules: str | Schema) -> Schema:
-    """A node with rules; a rule may be given by its text."""
+def with_rules(schema: Schema, *rules: str | Schema) -> Schema:
+    """Add rules to a schema node. A string is short for ``{"rule": string}``."""
     written = [{"rule": rule} if isinstance(rule, str) else rule for rule in rules]
     return {**schema, "x-kubernetes-validations": written}
 
 
-def rooted(**fields: Schema) -> Schema:
-    """The schema of objects that have these fields in ``spec``."""
+def spec_schema(**fields: Schema) -> Schema:
+    """Return a root schema with the given fields in ``spec``."""
     return {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
 
 
-def told(
+def schema_errors(
     schema: Schema,
     *,
     kube: KubeVersion = V1_36,
     known: ExistingRules = NO_EXISTING_RULES,
     enforce_expression_limit: bool = True,
 ) -> list[str]:
-    """What is wrong with a schema, whose path is written S."""
+    """Return the error messages for a schema at the path ``S``."""
     rules = RuleChecker(kube, known, enforce_expression_limit=enforce_expression_limit)
     found = check_schema(schema, ROOT / "S", kube=kube, status_subresource=False, rules=rules)
     return [error.text(kube) for error in found]
 
 
 def rules_of(schema: Schema, kube: KubeVersion = V1_36) -> SchemaRules:
-    """The rules of a schema."""
+    """Compile the rules of a schema."""
     rules = CompiledSchema(schema, kube=kube).rules
     assert rules is not None
     return rules
 
 
-def outcome(schema: Schema, spec: Any, old: Any = None, *, kube: KubeVersion = V1_36) -> RuleResults:
-    """What the rules come to for an object of this ``spec``."""
+def run_rules(schema: Schema, spec: Any, old: Any = None, *, kube: KubeVersion = V1_36) -> RuleResults:
+    """Run the rules on an object with the given spec."""
     return rules_of(schema, kube).validate({"spec": spec}, None if old is None else {"spec": old})
 
 
 def failures(schema: Schema, spec: Any, old: Any = None, *, kube: KubeVersion = V1_36) -> list[str]:
-    """What the rules say of an object of this ``spec``."""
-    return [error.text(kube) for error in outcome(schema, spec, old, kube=kube).errors]
+    """Return the rule error messages for an object with the given spec."""
+    return [error.text(kube) for error in run_rules(schema, spec, old, kube=kube).errors]

@@ -1,4 +1,4 @@
-"""Random rules on the nodes of one schema, and random objects that may keep them or not."""
+"""Hypothesis strategies for rules on one fixed schema, and for objects that may violate them."""
 
 from __future__ import annotations
 
@@ -47,21 +47,21 @@ UNSTEADY: tuple[Json, ...] = (
     {"rule": "!has(self.m) || self.m.size() == 0 || self.m.map(k, self.m[k])[0] != 'x'"},
     {"rule": "!has(self.n) || (self.n > 1 ? self.b == 'y' : true) || true"},
 )
-"""For objects; they may come to something else once an object has been stored, or cost something else."""
+"""Object rules whose result or cost may change once the object has been stored."""
 FAILING: tuple[Json, ...] = (
     {"rule": "self.n > 0", "message": "some"},
     {"rule": "int(self.a) > 0", "reason": "FieldValueDuplicate"},
     {"rule": "self.m.map(k, self.m[k])[0] != 'x'"},
 )
-"""For objects; there often is an error."""
-TEXTS = st.sampled_from(("x", "y", "z", "zz", "7", ""))
+"""Object rules that often fail to evaluate."""
+STRINGS = st.sampled_from(("x", "y", "z", "zz", "7", ""))
 NUMBERS = st.sampled_from((0, 1, 2, 3, 4, 1.0))
-ITEMS = st.fixed_dictionaries({"k": TEXTS}, optional={"v": TEXTS})
+ITEMS = st.fixed_dictionaries({"k": STRINGS}, optional={"v": STRINGS})
 LISTS = st.lists(ITEMS, max_size=3, unique_by=lambda item: item["k"])
-MAPS = st.dictionaries(TEXTS, TEXTS, max_size=2)
+MAPS = st.dictionaries(STRINGS, STRINGS, max_size=2)
 FIELDS: dict[str, st.SearchStrategy[Json]] = {
-    "a": TEXTS,
-    "b": TEXTS,
+    "a": STRINGS,
+    "b": STRINGS,
     "n": NUMBERS,
     "f": st.sampled_from((0, 0.5, 1)),
     "i": st.lists(NUMBERS, max_size=2),
@@ -124,6 +124,6 @@ OF_ROOTS: tuple[Json, ...] = (
 
 @st.composite
 def schemas(draw: st.DrawFn) -> Json:
-    """Schemas that differ in their rules alone, so that most of those are compiled already."""
+    """Generate schemas that differ only in their rules, so that most rules come from the cache."""
     below = {"spec": draw(_inner(o=_inner(), p=_inner())), "status": draw(_inner())}
     return {"type": "object", "properties": below, **draw(_rules(OF_ROOTS))}

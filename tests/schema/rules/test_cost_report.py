@@ -3,65 +3,68 @@ from __future__ import annotations
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_36
 from crdkit.schema.rules.cost_report import CostEstimate, estimate_rules
-from tests.schema.rules.helpers import Schema, rooted, ruled, told
+from tests.schema.rules.helpers import Schema, schema_errors, spec_schema, with_rules
 
-TEXT = {"type": "string"}
+STRING = {"type": "string"}
 
 
-def prices(schema: Schema) -> list[CostEstimate]:
+def estimates(schema: Schema) -> list[CostEstimate]:
     return estimate_rules(schema, ROOT / "S", V1_36)
 
 
-def remedies(price: CostEstimate) -> list[tuple[list[str], int | None]]:
+def suggestions(estimate: CostEstimate) -> list[tuple[list[str], int | None]]:
     return [
-        ([f"{bound.at} {bound.keyword}" for bound in remedy.bounds], remedy.max_value) for remedy in price.suggestions
+        ([f"{bound.at} {bound.keyword}" for bound in suggestion.bounds], suggestion.max_value)
+        for suggestion in estimate.suggestions
     ]
 
 
-def test_a_rule_costs_what_it_costs_each_time_as_often_as_it_can_be_needed() -> None:
-    (price,) = prices(rooted(v={"type": "array", "maxItems": 7, "items": ruled({"type": "integer"}, "self > 1")}))
-    assert (price.per_evaluation, price.cardinality, price.total) == (2, 7, 14)
-    assert str(price.at) == "S.properties[spec].properties[v].items.x-kubernetes-validations[0].rule"
+def test_total_is_cost_per_evaluation_times_cardinality() -> None:
+    (estimate,) = estimates(
+        spec_schema(v={"type": "array", "maxItems": 7, "items": with_rules({"type": "integer"}, "self > 1")})
+    )
+    assert (estimate.per_evaluation, estimate.cardinality, estimate.total) == (2, 7, 14)
+    assert str(estimate.at) == "S.properties[spec].properties[v].items.x-kubernetes-validations[0].rule"
 
 
-def test_the_limit_that_is_missing_is_named_with_the_number_that_would_do() -> None:
+def test_suggests_the_missing_limit_and_its_largest_value() -> None:
     def schema(limit: int | None = None) -> Schema:
-        items = ruled({"type": "string", "maxLength": 100}, "self.contains('xyz')")
-        return rooted(v={"type": "array", "items": items} | ({"maxItems": limit} if limit else {}))
+        items = with_rules({"type": "string", "maxLength": 100}, "self.contains('xyz')")
+        return spec_schema(v={"type": "array", "items": items} | ({"maxItems": limit} if limit else {}))
 
-    (price,) = prices(schema())
-    ((bounds, enough),) = remedies(price)
+    (estimate,) = estimates(schema())
+    ((bounds, enough),) = suggestions(estimate)
     assert bounds == ["S.properties[spec].properties[v] maxItems"]
     assert enough is not None
-    assert told(schema(enough)) == []
-    assert told(schema(enough + 1)) != []
+    assert schema_errors(schema(enough)) == []
+    assert schema_errors(schema(enough + 1)) != []
 
 
-def test_limits_of_what_a_rule_looks_at_count_too() -> None:
+def test_suggests_limits_on_the_values_a_rule_reads() -> None:
     def schema(limit: int | None = None) -> Schema:
-        text = TEXT | ({"maxLength": limit} if limit else {})
+        text = STRING | ({"maxLength": limit} if limit else {})
         items = {"type": "object", "properties": {"a": text}}
-        return rooted(
-            v=ruled({"type": "array", "maxItems": 100, "items": items}, "self.all(x, self.exists(y, x.a == y.a))")
+        return spec_schema(
+            v=with_rules({"type": "array", "maxItems": 100, "items": items}, "self.all(x, self.exists(y, x.a == y.a))")
         )
 
-    (price,) = prices(schema())
-    bounds, enough = remedies(price)[0]
+    (estimate,) = estimates(schema())
+    bounds, enough = suggestions(estimate)[0]
     assert bounds == ["S.properties[spec].properties[v].items.properties[a] maxLength"] or enough is not None
     if "maxLength" in bounds[0]:
         assert enough is not None
-        assert told(schema(enough)) == []
-        assert told(schema(enough + 1)) != []
+        assert schema_errors(schema(enough)) == []
+        assert schema_errors(schema(enough + 1)) != []
 
 
-def test_where_no_single_limit_does_all_missing_ones_are_tried_together() -> None:
-    inner = {"type": "array", "items": {"type": "array", "items": ruled(TEXT, "self.matches('^a+$')")}}
-    (price,) = prices(rooted(v=inner, w=TEXT))
-    assert [len(remedy.bounds) for remedy in price.suggestions] == [2]
-    (rule,) = prices(
-        rooted(
-            v=ruled(
-                {"type": "array", "items": {"type": "array", "items": TEXT}},
+def test_suggests_all_missing_limits_if_one_is_not_enough() -> None:
+    inner = {"type": "array", "items": {"type": "array", "items": with_rules(STRING, "self.matches('^a+$')")}}
+    (estimate,) = estimates(spec_schema(v=inner, w=STRING))
+    assert [len(suggestion.bounds) for suggestion in estimate.suggestions] == [2]
+    (rule,) = estimates(
+        spec_schema(
+            v=with_rules(
+                {"type": "array", "items": {"type": "array", "items": STRING}},
                 "self.all(x, x.all(y, self.exists(z, z.exists(q, q == y))))",
             )
         )
@@ -71,6 +74,6 @@ def test_where_no_single_limit_does_all_missing_ones_are_tried_together() -> Non
     assert together.max_value is not None
 
 
-def test_a_rule_that_does_not_compile_has_an_error_for_a_price() -> None:
-    (price,) = prices(rooted(v=ruled(TEXT, "self")))
-    assert (price.error, price.total) == ("cel expression must evaluate to a bool", 0)
+def test_reports_compile_errors() -> None:
+    (estimate,) = estimates(spec_schema(v=with_rules(STRING, "self")))
+    assert (estimate.error, estimate.total) == ("cel expression must evaluate to a bool", 0)

@@ -1,4 +1,4 @@
-"""The quick walk and the slow one agree: on what passes, and on what it costs."""
+"""Generated rule code agrees with the interpreter on results and costs."""
 
 from __future__ import annotations
 
@@ -7,22 +7,23 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
 
-from crdkit.meta.paths import ROOT
-from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.schema.rules.generator import DOUBTS, Broken, QuickRules
-from crdkit.schema.rules.plans import plan_rules
-from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
+from crdkit.meta.version import SUPPORTED, V1_36, KubeVersion
+from crdkit.schema.rules.rule_set import SchemaRules
+from crdkit.schema.rules.tree import RuleNode
 from crdkit.schema.structural import Structural, build
-from tests.schema.rules.helpers import failures, rooted, ruled, rules_of
+from tests.schema.rules.helpers import failures, spec_schema, with_rules
+from tests.schema.rules.strategies import OBJECTS, schemas
 from tests.vectors.expressions import load
 
 VECTORS = sorted((Path(__file__).parents[2] / "vectors" / "data").glob("*.jsonl"))
-TEXT = {"type": "string"}
+STRING = {"type": "string"}
 
 
-def ruled_nodes(path: Path) -> Iterator[tuple[str, Structural, Any, Any, bool]]:
-    """The vectors of a file with rules, or with expressions that might be rules: schema, value, older value, whether it is a root."""
+def rule_vectors(path: Path) -> Iterator[tuple[str, Structural, Any, Any, bool]]:
+    """Yield the ID, schema, value, old value and root flag of each vector that can run as a rule."""
     for vector in load(path):
         schema, is_tree = vector.get("schema"), vector["mode"] == "tree"
         if schema is None or vector.get("self") is None or vector.get("vars") or vector.get("isRoot"):
@@ -38,42 +39,36 @@ def ruled_nodes(path: Path) -> Iterator[tuple[str, Structural, Any, Any, bool]]:
         yield vector["id"], build(schema), vector["self"], old, is_tree
 
 
+def run(mode: str, schema: Structural, new: Any, old: Any, kube: KubeVersion, *, is_root: bool = True):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("CRDKIT_CODEGEN", mode)
+        rules = SchemaRules.of(schema, kube, is_root=is_root)
+        return rules and rules.validate(new, old)
+
+
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 @pytest.mark.parametrize("path", VECTORS, ids=lambda path: path.stem)
-def test_they_agree_on_the_vectors(path: Path, kube: KubeVersion) -> None:
-    for name, node, value, old, is_root in ruled_nodes(path):
-        plan, rules = plan_rules(node, kube, is_root=is_root), SchemaRules.of(node, kube, is_root=is_root)
-        if plan is None or rules is None:
-            continue
-        broken: list[Broken] = []
-        try:
-            cost = QuickRules(plan).walk(value, old, broken)
-        except DOUBTS:
-            continue
-        slow = rules.validate_value(value, old, ROOT)
-        assert (name, len(slow.errors), BUDGET - slow.budget) == (name, len(broken), cost)
+def test_results_and_costs_agree_on_the_vectors(path: Path, kube: KubeVersion) -> None:
+    for name, node, value, old, is_root in rule_vectors(path):
+        interpreted = run("never", node, value, old, kube, is_root=is_root)
+        assert run("always", node, value, old, kube, is_root=is_root) == interpreted, name
 
 
-def test_a_schema_that_is_used_often_still_tells_what_is_wrong() -> None:
-    schema = rooted(
-        v=ruled(TEXT, "self == 'y'"), w={"type": "array", "items": ruled(TEXT, "self != 'x' || self == oldSelf")}
-    )
-    rules = rules_of(schema)
-    for _ in range(30):
-        assert rules.validate({"spec": {"v": "y", "w": ["a"]}}).errors == []
-        assert [error.path for error in rules.validate({"spec": {"v": "x"}}).errors] == ["spec.v"]
+@settings(max_examples=30, deadline=None)
+@given(schemas(), OBJECTS, st.none() | OBJECTS, st.sampled_from(SUPPORTED))
+def test_results_and_costs_agree_on_random_objects(schema: Any, new: Any, old: Any, kube: KubeVersion) -> None:
+    assert run("never", build(schema), new, old, kube) == run("always", build(schema), new, old, kube)
 
 
-@pytest.mark.parametrize("value", [1, [], None, {"spec": 1}])
-def test_values_of_wrong_kinds_are_left_to_the_slow_walk(value: Any) -> None:
-    rules = rules_of(rooted(v=ruled(TEXT, "self == 'y'")))
-    for _ in range(20):
-        assert rules.validate({"spec": value}).errors == []
+@pytest.mark.parametrize(("mode", "cost"), [("always", 2), ("auto", None), ("never", None)])
+def test_the_setting_decides_whether_generated_code_runs(mode, cost, monkeypatch) -> None:
+    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
+    schema = build(with_rules(STRING, "self == 'y'"))
+    assert RuleNode(schema, schema, V1_36).run_generated("y", None) == cost
 
 
-def test_deeply_nested_conditions_are_no_trouble() -> None:
+@pytest.mark.usefixtures("codegen_mode")
+def test_deeply_nested_conditions() -> None:
     rule = "self == ''" + "".join(f" || (self == '{number}'" for number in range(120)) + ")" * 120
-    rules = rules_of(rooted(v=ruled(TEXT, rule)))
-    for _ in range(20):
-        assert rules.validate({"spec": {"v": "119"}}).errors == []
-    assert failures(rooted(v=ruled(TEXT, rule)), {"v": "no"}) != []
+    assert failures(spec_schema(v=with_rules(STRING, rule)), {"v": "119"}) == []
+    assert len(failures(spec_schema(v=with_rules(STRING, rule)), {"v": "no"})) == 1

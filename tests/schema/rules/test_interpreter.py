@@ -7,23 +7,24 @@ import pytest
 
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.version import V1_33
-from tests.schema.rules.helpers import Schema, failures, outcome, rooted, ruled, rules_of
+from tests.schema.rules.helpers import Schema, failures, rules_of, run_rules, spec_schema, with_rules
 
-TEXT = {"type": "string"}
+STRING = {"type": "string"}
 NUMBER = {"type": "integer"}
 
 
+@pytest.mark.usefixtures("codegen_mode")
 class TestWording:
-    def test_a_scalar_is_told_by_its_value_an_object_not_at_all(self) -> None:
-        assert failures(rooted(v=ruled(TEXT, "self == 'y'")), {"v": "x"}) == [
+    def test_errors_show_scalar_values_only(self) -> None:
+        assert failures(spec_schema(v=with_rules(STRING, "self == 'y'")), {"v": "x"}) == [
             "spec.v: Invalid value: \"x\": failed rule: self == 'y'"
         ]
-        assert failures(rooted(v=ruled({"type": "object"}, "false")), {"v": {}}) == [
+        assert failures(spec_schema(v=with_rules({"type": "object"}, "false")), {"v": {}}) == [
             "spec.v: Invalid value: failed rule: false"
         ]
 
-    def test_1_33_tells_the_type(self) -> None:
-        assert failures(rooted(v=ruled(NUMBER, "self > 1")), {"v": 1}, kube=V1_33) == [
+    def test_1_33_shows_the_type(self) -> None:
+        assert failures(spec_schema(v=with_rules(NUMBER, "self > 1")), {"v": 1}, kube=V1_33) == [
             'spec.v: Invalid value: "integer": failed rule: self > 1'
         ]
 
@@ -41,21 +42,21 @@ class TestWording:
         ],
     )
     def test_messages_and_reasons(self, rule: Schema, error: str) -> None:
-        assert failures(rooted(v=ruled(NUMBER, {"rule": "self > 1", **rule})), {"v": 1}) == [error]
+        assert failures(spec_schema(v=with_rules(NUMBER, {"rule": "self > 1", **rule})), {"v": 1}) == [error]
 
-    def test_a_field_path_leads_on(self) -> None:
-        node = {"type": "object", "properties": {"m": {"type": "object", "additionalProperties": TEXT}}}
-        assert failures(rooted(v=ruled(node, {"rule": "false", "fieldPath": ".m['a.b/c']"})), {"v": {}}) == [
+    def test_field_path_extends_the_error_path(self) -> None:
+        node = {"type": "object", "properties": {"m": {"type": "object", "additionalProperties": STRING}}}
+        assert failures(spec_schema(v=with_rules(node, {"rule": "false", "fieldPath": ".m['a.b/c']"})), {"v": {}}) == [
             "spec.v.m[a.b/c]: Invalid value: failed rule: false"
         ]
 
-    def test_what_an_evaluation_comes_to_grief_with(self) -> None:
-        node = ruled(
-            {"type": "object", "properties": {"a": TEXT, "p": {"x-kubernetes-int-or-string": True}}},
+    def test_evaluation_errors(self) -> None:
+        node = with_rules(
+            {"type": "object", "properties": {"a": STRING, "p": {"x-kubernetes-int-or-string": True}}},
             "self.a == 'x'",
             "self.p > 'a'",
         )
-        assert failures(rooted(v=node), {"v": {"p": 1}}) == [
+        assert failures(spec_schema(v=node), {"v": {"p": 1}}) == [
             "spec.v: Invalid value: \"object\": no such key: a evaluating rule: self.a == 'x'",
             (
                 "spec.v: Invalid value: \"object\": 'no such overload': call arguments did not match a supported operator, function or macro"
@@ -65,15 +66,19 @@ class TestWording:
 
     def test_a_message_that_fails_is_logged(self, caplog: pytest.LogCaptureFixture) -> None:
         with caplog.at_level(logging.WARNING):
-            failures(rooted(v=ruled(NUMBER, {"rule": "false", "messageExpression": "string(1 / self)"})), {"v": 0})
+            failures(
+                spec_schema(v=with_rules(NUMBER, {"rule": "false", "messageExpression": "string(1 / self)"})), {"v": 0}
+            )
         assert caplog.messages == ["spec.v: messageExpression 'string(1 / self)' failed: division by zero"]
 
 
+@pytest.mark.usefixtures("codegen_mode")
 class TestOrder:
-    def test_a_node_comes_before_what_is_in_it(self) -> None:
-        items = ruled({"type": "string"}, "self != 'x'")
-        schema = rooted(
-            v=ruled({"type": "array", "items": items}, "false", "self.size() > 9"), w=ruled(NUMBER, "self > 1")
+    def test_parents_run_before_children(self) -> None:
+        items = with_rules({"type": "string"}, "self != 'x'")
+        schema = spec_schema(
+            v=with_rules({"type": "array", "items": items}, "false", "self.size() > 9"),
+            w=with_rules(NUMBER, "self > 1"),
         )
         assert failures(schema, {"v": ["x", "y", "x"], "w": 1}) == [
             "spec.v: Invalid value: failed rule: false",
@@ -83,104 +88,113 @@ class TestOrder:
             "spec.w: Invalid value: 1: failed rule: self > 1",
         ]
 
-    def test_null_has_no_rules(self) -> None:
-        assert failures(rooted(v=ruled({**TEXT, "nullable": True}, "false")), {"v": None}) == []
+    def test_rules_do_not_run_on_null(self) -> None:
+        assert failures(spec_schema(v=with_rules({**STRING, "nullable": True}, "false")), {"v": None}) == []
 
     def test_the_values_of_maps_are_named_by_their_keys(self) -> None:
         assert failures(
-            rooted(v={"type": "object", "additionalProperties": ruled(TEXT, "self != 'x'")}), {"v": {"k": "x"}}
+            spec_schema(v={"type": "object", "additionalProperties": with_rules(STRING, "self != 'x'")}),
+            {"v": {"k": "x"}},
         ) == ["spec.v[k]: Invalid value: \"x\": failed rule: self != 'x'"]
 
 
 def map_list(*rules: str | Schema) -> Schema:
-    items = {"type": "object", "required": ["k"], "properties": {"k": TEXT, "n": NUMBER}}
+    items = {"type": "object", "required": ["k"], "properties": {"k": STRING, "n": NUMBER}}
     return {
         "type": "array",
         "x-kubernetes-list-type": "map",
         "x-kubernetes-list-map-keys": ["k"],
-        "items": ruled(items, *rules),
+        "items": with_rules(items, *rules),
     }
 
 
+@pytest.mark.usefixtures("codegen_mode")
 class TestTransitions:
-    def test_a_new_value_has_none(self) -> None:
-        schema = rooted(v=ruled(NUMBER, "self >= oldSelf"))
+    def test_transition_rules_are_skipped_for_new_values(self) -> None:
+        schema = spec_schema(v=with_rules(NUMBER, "self >= oldSelf"))
         assert failures(schema, {"v": 1}) == []
         assert failures(schema, {"v": 1}, {}) == []
         assert failures(schema, {"v": 1}, {"v": 2}) == ["spec.v: Invalid value: 1: failed rule: self >= oldSelf"]
 
     @pytest.mark.parametrize("rule", ["oldSelf.value() == self", "oldSelf.orValue('z') != self"])
-    def test_an_older_value_of_another_type_is_there_but_cannot_be_taken(self, rule: str) -> None:
-        schema = rooted(v=ruled({"type": "string"}, {"rule": rule, "optionalOldSelf": True}))
+    def test_an_old_value_of_the_wrong_type_is_present_but_unreadable(self, rule: str) -> None:
+        schema = spec_schema(v=with_rules({"type": "string"}, {"rule": rule, "optionalOldSelf": True}))
         detail = "unsupported conversion to ref.Val: (*errors.errorString)invalid data, expected string, got int64"
         assert failures(schema, {"v": "a"}, {"v": 1}) == [
             f'spec.v: Invalid value: "string": {detail} evaluating rule: {rule}'
         ]
-        there = rooted(v=ruled({"type": "string"}, {"rule": "oldSelf.hasValue()", "optionalOldSelf": True}))
+        there = spec_schema(v=with_rules({"type": "string"}, {"rule": "oldSelf.hasValue()", "optionalOldSelf": True}))
         assert failures(there, {"v": "a"}, {"v": 1}) == []
 
-    def test_an_older_list_with_items_of_another_type_tells_of_the_first(self) -> None:
-        schema = rooted(v=ruled({"type": "array", "items": {"type": "string"}}, "self.all(x, x in oldSelf)"))
+    def test_an_old_list_reports_its_first_wrongly_typed_item(self) -> None:
+        schema = spec_schema(v=with_rules({"type": "array", "items": {"type": "string"}}, "self.all(x, x in oldSelf)"))
         detail = "invalid data, expected string, got int64 evaluating rule: self.all(x, x in oldSelf)"
         assert failures(schema, {"v": ["a"]}, {"v": [1, True]}) == [f'spec.v: Invalid value: "array": {detail}']
         assert failures(schema, {"v": ["a"]}, {"v": [1, "a"]}) == []
 
-    def test_an_optional_older_value_is_asked_for(self) -> None:
-        schema = rooted(
-            v=ruled(NUMBER, {"rule": "oldSelf.hasValue() && self >= oldSelf.value()", "optionalOldSelf": True})
+    def test_optional_old_self(self) -> None:
+        schema = spec_schema(
+            v=with_rules(NUMBER, {"rule": "oldSelf.hasValue() && self >= oldSelf.value()", "optionalOldSelf": True})
         )
         assert len(failures(schema, {"v": 1})) == 1
         assert failures(schema, {"v": 1}, {"v": 1}) == []
 
     def test_items_of_map_lists_are_found_by_their_keys(self) -> None:
-        schema = rooted(v=map_list("self.n >= oldSelf.n"))
+        schema = spec_schema(v=map_list("self.n >= oldSelf.n"))
         old = {"v": [{"k": "a", "n": 1}, {"k": "b", "n": 5}]}
         assert failures(schema, {"v": [{"k": "b", "n": 4}, {"k": "a", "n": 1}, {"k": "c", "n": 0}]}, old) == [
             "spec.v[0]: Invalid value: failed rule: self.n >= oldSelf.n"
         ]
 
 
+@pytest.mark.usefixtures("codegen_mode")
 class TestRatcheting:
-    def told(self, schema: Schema, spec: Any, old: Any) -> tuple[list[str], list[str]]:
-        found = outcome(schema, spec, old)
+    def schema_errors(self, schema: Schema, spec: Any, old: Any) -> tuple[list[str], list[str]]:
+        found = run_rules(schema, spec, old)
         return [error.text() for error in found.errors], [error.text() for error in found.warnings]
 
     def test_a_failure_that_has_not_changed_becomes_a_warning(self) -> None:
-        schema = rooted(v=ruled(NUMBER, {"rule": "self < 5", "message": "five at most"}), w=NUMBER)
-        assert self.told(schema, {"v": 10, "w": 2}, {"v": 10, "w": 1}) == (
+        schema = spec_schema(v=with_rules(NUMBER, {"rule": "self < 5", "message": "five at most"}), w=NUMBER)
+        assert self.schema_errors(schema, {"v": 10, "w": 2}, {"v": 10, "w": 1}) == (
             [],
             ["spec.v: Invalid value: 10: five at most"],
         )
-        assert self.told(schema, {"v": 11, "w": 2}, {"v": 10, "w": 1}) == (
+        assert self.schema_errors(schema, {"v": 11, "w": 2}, {"v": 10, "w": 1}) == (
             ["spec.v: Invalid value: 11: five at most"],
             [],
         )
 
-    def test_rules_that_look_back_are_never_held_back(self) -> None:
-        schema = rooted(v=ruled(NUMBER, "self > oldSelf"))
-        assert self.told(schema, {"v": 1}, {"v": 1}) == (["spec.v: Invalid value: 1: failed rule: self > oldSelf"], [])
+    def test_transition_rules_are_never_ratcheted(self) -> None:
+        schema = spec_schema(v=with_rules(NUMBER, "self > oldSelf"))
+        assert self.schema_errors(schema, {"v": 1}, {"v": 1}) == (
+            ["spec.v: Invalid value: 1: failed rule: self > oldSelf"],
+            [],
+        )
 
-    def test_nor_are_evaluations_that_fail(self) -> None:
-        schema = rooted(v=ruled({"type": "object", "properties": {"a": TEXT}}, "self.a == ''"))
-        errors, warnings = self.told(schema, {"v": {}}, {"v": {}})
+    def test_evaluation_errors_are_never_ratcheted(self) -> None:
+        schema = spec_schema(v=with_rules({"type": "object", "properties": {"a": STRING}}, "self.a == ''"))
+        errors, warnings = self.schema_errors(schema, {"v": {}}, {"v": {}})
         assert (len(errors), warnings) == (1, [])
 
     def test_items_of_an_unchanged_list_are_unchanged(self) -> None:
-        schema = rooted(v={"type": "array", "items": ruled(TEXT, "self != 'x'")}, w=NUMBER)
-        assert self.told(schema, {"v": ["x"], "w": 2}, {"v": ["x"], "w": 1})[0] == []
-        assert len(self.told(schema, {"v": ["x", "y"]}, {"v": ["x"]})[0]) == 1
+        schema = spec_schema(v={"type": "array", "items": with_rules(STRING, "self != 'x'")}, w=NUMBER)
+        assert self.schema_errors(schema, {"v": ["x"], "w": 2}, {"v": ["x"], "w": 1})[0] == []
+        assert len(self.schema_errors(schema, {"v": ["x", "y"]}, {"v": ["x"]})[0]) == 1
 
-    def test_items_of_map_lists_are_judged_one_by_one(self) -> None:
-        schema = rooted(v=map_list("self.n < 5"))
+    def test_map_list_items_are_ratcheted_individually(self) -> None:
+        schema = spec_schema(v=map_list("self.n < 5"))
         new, old = [{"k": "b", "n": 1}, {"k": "a", "n": 9}], [{"k": "a", "n": 9}]
-        assert self.told(schema, {"v": new}, {"v": old}) == ([], ["spec.v[1]: Invalid value: failed rule: self.n < 5"])
+        assert self.schema_errors(schema, {"v": new}, {"v": old}) == (
+            [],
+            ["spec.v[1]: Invalid value: failed rule: self.n < 5"],
+        )
 
 
 class TestBudgets:
     LONG = "self.all(a, self.all(b, a + b >= 0))"
 
     def test_one_evaluation_may_cost_a_million(self) -> None:
-        schema = rooted(v=ruled({"type": "array", "items": NUMBER}, self.LONG, "false"))
+        schema = spec_schema(v=with_rules({"type": "array", "items": NUMBER}, self.LONG, "false"))
         assert failures(schema, {"v": [1] * 500}) == [
             (
                 "spec.v: Invalid value: \"array\": 'operation cancelled: actual cost limit exceeded': no further validation rules will be run due"
@@ -188,17 +202,28 @@ class TestBudgets:
             )
         ]
 
-    def test_an_object_ten_million(self) -> None:
-        lists = {"type": "array", "items": ruled({"type": "array", "items": NUMBER}, self.LONG)}
-        assert failures(rooted(v=lists), {"v": [[1] * 300] * 20}) == [
+    def test_one_object_may_cost_ten_million(self) -> None:
+        lists = {"type": "array", "items": with_rules({"type": "array", "items": NUMBER}, self.LONG)}
+        assert failures(spec_schema(v=lists), {"v": [[1] * 300] * 20}) == [
             'spec.v[15]: Invalid value: "array": validation failed due to running out of cost budget, no further validation rules will be run'
         ]
 
-    def test_who_does_not_want_to_wait_is_told_so(self) -> None:
-        schema = rooted(v=ruled({"type": "array", "items": NUMBER}, self.LONG))
-        rules = rules_of(schema)
-        for _ in range(20):
-            assert rules.validate({"spec": {"v": [1] * 10}}, inline_budget=50_000).errors == []
-            with pytest.raises(BudgetExceeded):
-                rules.validate({"spec": {"v": [1] * 300}}, inline_budget=50_000)
-        assert rules.validate({"spec": {"v": [1] * 300}}).errors == []
+    @pytest.mark.parametrize("rule", [LONG, {"rule": "self.size() < 20", "messageExpression": f"{LONG} ? 'a' : 'b'"}])
+    def test_compilation_and_expensive_expressions_leave_the_event_loop(self, rule) -> None:
+        rules = rules_of(spec_schema(v=with_rules({"type": "array", "items": NUMBER}, rule)))
+        small, large = {"spec": {"v": [1] * 10}}, {"spec": {"v": [1] * 300}}
+        with pytest.raises(BudgetExceeded):
+            rules.validate(small, inline_budget=50_000)
+        assert rules.validate(small).errors == []
+        assert rules.validate(small, inline_budget=50_000).errors == []
+        with pytest.raises(BudgetExceeded):
+            rules.validate(large, inline_budget=50_000)
+
+
+@pytest.mark.parametrize("type_", ["object", "string"])
+def test_rules_on_the_items_of_a_former_array_fail_even_if_unchanged(type_: str) -> None:
+    items = with_rules({"type": "object", "properties": {"n": NUMBER}}, "self.n < 5")
+    spec = {"l": [{"n": 1}]}
+    assert failures(spec_schema(l={"type": type_, "items": items}), spec, spec) == [
+        'spec.l[0]: Invalid value: "object": rule compiler initialization error: failed to convert to declType for CEL validation rules'
+    ]

@@ -1,4 +1,4 @@
-"""Every keyword's faults, in the words of a real server."""
+"""The errors for each OpenAPI keyword."""
 
 from __future__ import annotations
 
@@ -10,31 +10,33 @@ from crdkit.meta.version import V1_33, V1_36
 from crdkit.schema.compiled import CompiledSchema
 from tests.schema.helpers import errors_of, schema_of
 
+pytestmark = pytest.mark.usefixtures("codegen_mode")
+
 INT = {"type": "integer"}
-TEXT = {"type": "string"}
+STRING = {"type": "string"}
 
 
 @pytest.mark.parametrize(
     ("field", "value", "errors"),
     [
-        (TEXT, 5, ['spec.v: Invalid value: "integer": spec.v in body must be of type string: "integer"']),
-        (TEXT, None, ['spec.v: Invalid value: "null": spec.v in body must be of type string: "null"']),
-        ({**TEXT, "nullable": True}, None, []),
+        (STRING, 5, ['spec.v: Invalid value: "integer": spec.v in body must be of type string: "integer"']),
+        (STRING, None, ['spec.v: Invalid value: "null": spec.v in body must be of type string: "null"']),
+        ({**STRING, "nullable": True}, None, []),
         (
             {"x-kubernetes-int-or-string": True},
             True,
             ['spec.v: Invalid value: "boolean": spec.v in body must be of type integer,string: "boolean"'],
         ),
-        ({**TEXT, "maxLength": 3}, "é" * 4, ["spec.v: Too long: may not be more than 3 bytes"]),
-        ({**TEXT, "maxLength": 3}, "é" * 3, []),
-        ({**TEXT, "maxLength": 1, "pattern": "^x"}, "ab", ["spec.v: Too long: may not be more than 1 byte"]),
+        ({**STRING, "maxLength": 3}, "é" * 4, ["spec.v: Too long: may not be more than 3 bytes"]),
+        ({**STRING, "maxLength": 3}, "é" * 3, []),
+        ({**STRING, "maxLength": 1, "pattern": "^x"}, "ab", ["spec.v: Too long: may not be more than 1 byte"]),
         (
-            {**TEXT, "minLength": 3},
+            {**STRING, "minLength": 3},
             "ab",
             ['spec.v: Invalid value: "ab": spec.v in body should be at least 3 chars long'],
         ),
-        ({**TEXT, "pattern": "^x"}, "a\x00", ["spec.v: Invalid value: \"a\\x00\": spec.v in body should match '^x'"]),
-        ({**TEXT, "enum": ["b", "a"]}, "c", ['spec.v: Unsupported value: "c": supported values: "b", "a"']),
+        ({**STRING, "pattern": "^x"}, "a\x00", ["spec.v: Invalid value: \"a\\x00\": spec.v in body should match '^x'"]),
+        ({**STRING, "enum": ["b", "a"]}, "c", ['spec.v: Unsupported value: "c": supported values: "b", "a"']),
         (
             {"x-kubernetes-preserve-unknown-fields": True, "enum": [["a"], None, 1]},
             "c",
@@ -101,7 +103,7 @@ TEXT = {"type": "string"}
             ['spec.v: Invalid value: "a": spec.v.a in body is a forbidden property'],
         ),
         (
-            {"type": "array", "items": TEXT, "x-kubernetes-list-type": "set"},
+            {"type": "array", "items": STRING, "x-kubernetes-list-type": "set"},
             ["a", "b", "a", "a"],
             ['spec.v[2]: Duplicate value: "a"'],
         ),
@@ -111,7 +113,7 @@ TEXT = {"type": "string"}
                 "type": "object",
                 "additionalProperties": {
                     "type": "array",
-                    "items": {"type": "object", "properties": {"name": TEXT}},
+                    "items": {"type": "object", "properties": {"name": STRING}},
                     "x-kubernetes-list-type": "map",
                     "x-kubernetes-list-map-keys": ["name"],
                 },
@@ -121,7 +123,7 @@ TEXT = {"type": "string"}
         ),
     ],
 )
-def test_faults(field: dict[str, Any], value: object, errors: list[str]) -> None:
+def test_error_messages(field: dict[str, Any], value: object, errors: list[str]) -> None:
     assert errors_of(field, value) == errors
 
 
@@ -208,13 +210,13 @@ CHECKED = '<nil>: Invalid value: "": Checked value must be of type integer'
             ["spec.v: Invalid value: 4.02: spec.v in body should be a multiple of 0.01"],
         ),
         (
-            {**TEXT, "maxLength": 1},
+            {**STRING, "maxLength": 1},
             "ab",
             ["spec.v: Too long: may not be more than 1 byte"],
             ["spec.v: Too long: may not be more than 1 bytes"],
         ),
         (
-            {**TEXT, "format": "k8s-short-name"},
+            {**STRING, "format": "k8s-short-name"},
             "A",
             ['spec.v: Invalid value: "A": spec.v in body must be of type k8s-short-name: "A"'],
             [],
@@ -238,62 +240,62 @@ def test_versions_differ(field: dict[str, Any], value: object, new: list[str], o
     assert errors_of(field, value, kube=V1_33) == old
 
 
-def test_faults_of_the_object_itself_have_no_name() -> None:
+def test_errors_at_the_root_have_no_name() -> None:
     schema = schema_of(INT, minProperties=2, required=["spec", "other"])
-    found = CompiledSchema(schema, kube=V1_36).validate({"spec": {}})
-    assert [error.text(V1_36) for error in found] == [
+    actual = CompiledSchema(schema, kube=V1_36).validate({"spec": {}})
+    assert [error.text(V1_36) for error in actual] == [
         "<nil>: Invalid value: 1:  in body should have at least 2 properties",
         "other: Required value",
     ]
 
 
-def test_status_goes_by_names_of_its_own() -> None:
-    rules = CompiledSchema(
+def test_status_errors_use_names_relative_to_status() -> None:
+    compiled = CompiledSchema(
         {"type": "object", "properties": {"status": {"type": "object", "properties": {"load": INT}}}}, kube=V1_36
     )
-    found = rules.validate_status({"spec": "not looked at", "status": {"load": "x"}})
-    assert [error.text(V1_36) for error in found] == [
+    actual = compiled.validate_status({"spec": "not looked at", "status": {"load": "x"}})
+    assert [error.text(V1_36) for error in actual] == [
         'status.load: Invalid value: "string": load in body must be of type integer: "string"'
     ]
-    found = rules.validate_status({"status": []})
-    assert [error.text(V1_36) for error in found] == [
+    actual = compiled.validate_status({"status": []})
+    assert [error.text(V1_36) for error in actual] == [
         'status: Invalid value: "array":  in body must be of type object: "array"'
     ]
-    assert rules.validate_status({"spec": {}}) == []
+    assert compiled.validate_status({"spec": {}}) == []
 
 
 @pytest.mark.parametrize(
     ("field", "value", "blocks"),
     [
-        (TEXT, 1, True),
-        ({**TEXT, "maxLength": 1}, "ab", True),
-        ({**TEXT, "enum": ["a"]}, "b", True),
-        ({**TEXT, "format": "date"}, "b", True),
-        ({**TEXT, "pattern": "a"}, "b", False),
+        (STRING, 1, True),
+        ({**STRING, "maxLength": 1}, "ab", True),
+        ({**STRING, "enum": ["a"]}, "b", True),
+        ({**STRING, "format": "date"}, "b", True),
+        ({**STRING, "pattern": "a"}, "b", False),
         ({**INT, "minimum": 2}, 1, False),
-        ({"type": "array", "items": TEXT, "x-kubernetes-list-type": "set"}, ["a", "a"], False),
+        ({"type": "array", "items": STRING, "x-kubernetes-list-type": "set"}, ["a", "a"], False),
     ],
 )
-def test_some_faults_keep_rules_from_running(field: dict[str, Any], value: object, *, blocks: bool) -> None:
-    rules = CompiledSchema(schema_of(field), kube=V1_36)
-    assert rules.blocks_rules(rules.validate({"spec": {"v": value}})) is blocks
+def test_some_errors_block_rules(field: dict[str, Any], value: object, *, blocks: bool) -> None:
+    compiled = CompiledSchema(schema_of(field), kube=V1_36)
+    assert compiled.blocks_rules(compiled.validate({"spec": {"v": value}})) is blocks
 
 
-NASTY = ('"', "'", '"""', "\\", "\n", "{v}", "__import__('os')", "v", "return True", "#")
+HOSTILE_STRINGS = ('"', "'", '"""', "\\", "\n", "{v}", "__import__('os')", "v", "return True", "#")
 
 
-@pytest.mark.parametrize("text", NASTY)
-def test_what_users_write_is_never_code(text: str) -> None:
+@pytest.mark.parametrize("text", HOSTILE_STRINGS)
+def test_schema_strings_cannot_inject_code(text: str) -> None:
     field = {
         "type": "object",
         "properties": {text: {"type": "string", "enum": [text, "ok"], "default": text}},
         "required": [text],
         "anyOf": [{"required": [text]}],
     }
-    rules = CompiledSchema(schema_of(field), kube=V1_36)
+    compiled = CompiledSchema(schema_of(field), kube=V1_36)
     obj: dict[str, Any] = {"spec": {"v": {}}}
-    rules.default(obj)
+    compiled.apply_defaults(obj)
     assert obj == {"spec": {"v": {text: text}}}
-    assert rules.prune(obj) == []
-    assert rules.validate(obj) == []
-    assert len(rules.validate({"spec": {"v": {text: "other"}}})) == 1
+    assert compiled.prune(obj) == []
+    assert compiled.validate(obj) == []
+    assert len(compiled.validate({"spec": {"v": {text: "other"}}})) == 1

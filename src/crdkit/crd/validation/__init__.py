@@ -1,87 +1,104 @@
-"""What is wrong with a definition. Each file beside this one holds one subject; the order of errors is the real server's."""
+"""Validation of CRDs, with kube-apiserver's errors in its order. Each module covers one part of a CRD."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import chain
 
-from crdkit.crd.schemas import nodes, schemas_of
-from crdkit.crd.validation.approval import check_approval
+from crdkit.crd import approval
+from crdkit.crd.conditions import is_true
+from crdkit.crd.schemas import all_nodes
 from crdkit.crd.validation.conversion import check_conversion
 from crdkit.crd.validation.internal_spec import InternalSpec
 from crdkit.crd.validation.names import check_group, check_names, check_required, check_scope, crd_name_check
-from crdkit.crd.validation.options import ValidationOptions
+from crdkit.crd.validation.options import ValidationOptions, update_options
 from crdkit.crd.validation.status import check_status, check_stored_versions
-from crdkit.crd.validation.updates import check_immutable, update_options
-from crdkit.crd.validation.versions import check_common, check_schemas_given, check_versions
+from crdkit.crd.validation.versions import check_schemas_present, check_shared_fields, check_versions
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import objectmeta
 from crdkit.meta.version import KubeVersion
+from crdkit.schema.error_limits import limit_errors
 
 __all__ = ["validate_create", "validate_status_update", "validate_update"]
 
 
-def validate_create(definition: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
-    """Judge a new definition, which is decoded, defaulted and prepared (`preparing.prepare_create`), its name generated if need be."""
-    name_check = crd_name_check(definition["spec"])
-    found = objectmeta.check_create(
-        definition["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube
+def validate_create(crd: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
+    """Validate a new CRD that has been decoded, defaulted and passed through `preparing.prepare_create`."""
+    name_check = crd_name_check(crd["spec"])
+    metadata = objectmeta.check_create(
+        crd["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube
     )
-    found += _check_spec(definition, ROOT / "spec", ValidationOptions(kube))
-    found += _check_rest(definition, None)
-    return found
+    spec = _check_spec(crd, ValidationOptions(kube))
+    return limit_errors(chain(metadata, spec, _check_status_and_policies(crd, None)), kube)
 
 
 def validate_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
-    """Judge a changed definition, which is decoded, defaulted and prepared, beside the stored one."""
-    found = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
-    found += _check_spec(new, ROOT / "spec", update_options(new, old, kube=kube))
-    found += check_immutable(new, old, ROOT / "spec")
-    found += _check_rest(new, old)
-    return found
+    """Validate an updated CRD that has been decoded, defaulted and passed through `preparing.prepare_update`."""
+    metadata = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
+    spec = _check_spec(new, update_options(new, old, kube=kube))
+    return limit_errors(chain(metadata, spec, _check_immutable(new, old), _check_status_and_policies(new, old)), kube)
 
 
 def validate_status_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
-    """Judge a definition written through its status: conditions and stored versions are free."""
-    found = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
-    found += check_status(new["status"], ROOT / "status")
-    return found
+    """Validate a write to a CRD's ``/status``, which may set any conditions and storedVersions."""
+    metadata = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
+    return limit_errors(chain(metadata, check_status(new["status"], ROOT / "status")), kube)
 
 
-def _check_spec(definition: JsonObject, at: FieldPath, terms: ValidationOptions) -> Iterator[FieldError]:
-    raw = definition["spec"]
-    spec = InternalSpec.of(definition, kube=terms.kube)
-    yield from check_group(raw["group"], at / "group")
-    yield from check_scope(raw["scope"], at / "scope")
-    yield from check_schemas_given(spec, at, terms)
-    if raw.get("preserveUnknownFields") and _has_defaults(definition):
+def _check_spec(crd: JsonObject, options: ValidationOptions) -> Iterator[FieldError]:
+    spec, at = crd["spec"], ROOT / "spec"
+    internal = InternalSpec.of(crd, kube=options.kube)
+    yield from check_group(spec["group"], at / "group")
+    yield from check_scope(spec["scope"], at / "scope")
+    yield from check_schemas_present(spec, at, options)
+    if spec.get("preserveUnknownFields") and any("default" in node for node in all_nodes(crd)):
         yield errors.invalid(at / "preserveUnknownFields", True, "must be false in order to use defaults in the schema")
-    yield from check_versions(spec, at, terms)
-    yield from check_required(raw["names"], at / "names")
-    yield from check_names(raw["names"], at / "names")
-    yield from check_common(spec, at, terms)
-    conversion = raw["conversion"]
-    if raw.get("preserveUnknownFields") and conversion["strategy"] != "None":
+    yield from check_versions(internal, at, options)
+    yield from check_required(spec["names"], at / "names")
+    yield from check_names(spec["names"], at / "names")
+    yield from check_shared_fields(internal, at, options)
+    conversion = spec["conversion"]
+    if spec.get("preserveUnknownFields") and conversion["strategy"] != "None":
         detail = "must be None if spec.preserveUnknownFields is true"
         yield errors.invalid(at / "conversion" / "strategy", conversion["strategy"], detail)
-    yield from check_conversion(conversion, at / "conversion", check_bundle=terms.check_bundle, kube=terms.kube)
+    yield from check_conversion(conversion, at / "conversion", options)
 
 
-def _has_defaults(definition: JsonObject) -> bool:
-    return any("default" in node for schema in schemas_of(definition) for node in nodes(schema))
+def _check_immutable(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+    """Reject changes to the group and plural, and to the scope and kind of an established CRD."""
+    once_established = ("spec.scope", "spec.names.kind") if is_true(old, "Established") else ()
+    for path in (*once_established, "spec.group", "spec.names.plural"):
+        value, old_value = new, old
+        for field in path.split("."):
+            value, old_value = value[field], old_value[field]
+        if value != old_value:
+            yield errors.invalid(path, value, "field is immutable")
 
 
-def _check_rest(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-    status = new["status"]
-    yield from check_status(status, ROOT / "status")
-    yield from check_stored_versions(
-        status["storedVersions"], new["spec"]["versions"], ROOT / "status" / "storedVersions"
-    )
-    yield from check_approval(new, old)
-    if new["spec"].get("preserveUnknownFields") and not (old or {}).get("spec", {}).get("preserveUnknownFields"):
+def _check_status_and_policies(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
+    status, at = new["status"], ROOT / "status"
+    yield from check_status(status, at)
+    yield from check_stored_versions(status["storedVersions"], new["spec"]["versions"], at / "storedVersions")
+    yield from _check_approval(new, old)
+    if new["spec"].get("preserveUnknownFields") and not (old and old["spec"].get("preserveUnknownFields")):
         detail = (
             "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead"
         )
-        yield errors.invalid(ROOT / "spec" / "preserveUnknownFields", True, detail)
+        yield errors.invalid("spec.preserveUnknownFields", True, detail)
+
+
+def _check_approval(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
+    """Require the approval annotation in protected groups, unless an update leaves the approval state unchanged."""
+    if not approval.is_protected(new["spec"]["group"]):
+        return
+    state, message = approval.approval_of(new["metadata"])
+    if old is not None and approval.approval_of(old["metadata"]).state is state:
+        return
+    at = (ROOT / "metadata" / "annotations").key(approval.ANNOTATION)
+    if state is approval.ApprovalState.MISSING:
+        yield errors.required(at, message)
+    elif state is approval.ApprovalState.INVALID:
+        yield errors.invalid(at, new["metadata"]["annotations"][approval.ANNOTATION], message)

@@ -1,4 +1,4 @@
-"""Rules of printer columns."""
+"""Validation of ``additionalPrinterColumns``."""
 
 from __future__ import annotations
 
@@ -15,8 +15,9 @@ _FORMATS: Final = ("byte", "date", "date-time", "double", "float", "int32", "int
 
 
 def check_columns(columns: list[JsonObject] | None, at: FieldPath) -> Iterator[FieldError]:
-    for position, column in enumerate(columns or ()):
-        yield from _check_column(column, at.index(position))
+    """Validate the name, type, format and JSON path of each printer column."""
+    for index, column in enumerate(columns or ()):
+        yield from _check_column(column, at.index(index))
 
 
 def _check_column(column: JsonObject, at: FieldPath) -> Iterator[FieldError]:
@@ -27,8 +28,8 @@ def _check_column(column: JsonObject, at: FieldPath) -> Iterator[FieldError]:
         yield errors.required(at / "type", one_of)
     elif column["type"] not in _TYPES:
         yield errors.invalid(at / "type", column["type"], one_of)
-    if (given := column.get("format")) and given not in _FORMATS:
-        yield errors.invalid(at / "format", given, "must be one of " + ",".join(_FORMATS))
+    if (format_ := column.get("format")) and format_ not in _FORMATS:
+        yield errors.invalid(at / "format", format_, "must be one of " + ",".join(_FORMATS))
     if not column["jsonPath"]:
         yield errors.required(at / "JSONPath")
     elif not column["jsonPath"].startswith("."):

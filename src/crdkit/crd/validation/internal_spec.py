@@ -1,81 +1,44 @@
-"""The form in which the real server checks a definition: what all versions have in common stands at the top of the spec.
+"""kube-apiserver's internal form of a CRD spec, in which fields that are equal in all versions move to the top level.
 
-Errors tell places of this form: ``spec.validation.openAPIV3Schema`` where all versions have one schema, which a single one always has.
+Error paths refer to this form. A CRD with one version, for example, reports ``spec.validation.openAPIV3Schema``.
 """
 
 from __future__ import annotations
 
+from typing import Final
+
 from crdkit.crd.decoding import normalize
 from crdkit.meta.records import record
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.equality import same
 
-SHARED = ("schema", "subresources", "additionalPrinterColumns", "selectableFields")
+_SHAREABLE_FIELDS: Final = ("schema", "subresources", "additionalPrinterColumns", "selectableFields")
 
 
 @record
 class InternalSpec:
-    """A decoded spec in that form. ``shared`` is what all versions have in common; ``versions`` lack it."""
+    """The fields that all versions share, the versions without those fields, and the name of the first version."""
 
-    spec: JsonObject
-    version: str
-    versions: list[JsonObject] | None
     shared: JsonObject
+    versions: list[JsonObject] | None
+    first_version: str = ""
 
     @classmethod
-    def of(cls, definition: JsonObject, *, kube: KubeVersion) -> InternalSpec:
-        spec = definition["spec"]
-        versions = spec["versions"]
+    def of(cls, crd: JsonObject, *, kube: KubeVersion) -> InternalSpec:
+        """Convert a decoded CRD. Empty and missing lists and maps compare as equal."""
+        versions = crd["spec"]["versions"]
         if not versions:
-            return cls(spec, "", versions, {})
-        common = _common(definition, kube)
-        shared = {key: versions[0].get(key) for key in common}
-        return cls(spec, versions[0]["name"], [_without(version, common) for version in versions], shared)
+            return cls({}, versions)
+        first, *others = versions if len(versions) == 1 else normalize(crd, kube=kube)["spec"]["versions"]
+        shared = {
+            field: versions[0].get(field)
+            for field in _SHAREABLE_FIELDS
+            if all(deep_equal(other.get(field), first.get(field)) for other in others)
+        }
+        stripped = [{field: value for field, value in version.items() if field not in shared} for version in versions]
+        return cls(shared, stripped, first["name"])
 
-    @property
-    def schema(self) -> JsonObject | None:
-        """The top-level ``validation``."""
-        return self.shared.get("schema")
-
-    @property
-    def subresources(self) -> JsonObject | None:
-        return self.shared.get("subresources")
-
-    @property
-    def columns(self) -> list[JsonObject]:
-        return self.shared.get("additionalPrinterColumns") or []
-
-    @property
-    def selectable_fields(self) -> list[JsonObject]:
-        return self.shared.get("selectableFields") or []
-
-    def has_own(self, key: str) -> bool:
-        """Whether a version has that part for itself."""
-        return any(is_set(version.get(key)) for version in self.versions or ())
-
-    def subresources_of(self, version: JsonObject) -> JsonObject | None:
-        """The subresources that a version has, its own or the common ones."""
-        own: JsonObject | None = version.get("subresources") if self.has_own("subresources") else self.subresources
-        return own
-
-
-def is_set(value: Json) -> bool:
-    """Whether a part is there: an object that is empty is, a list is not."""
-    return value is not None and value != []
-
-
-def has_status(subresources: JsonObject | None) -> bool:
-    return subresources is not None and subresources.get("status") is not None
-
-
-def _common(definition: JsonObject, kube: KubeVersion) -> list[str]:
-    """Which parts are the same in all versions; empty lists and maps count as missing ones do."""
-    if len(definition["spec"]["versions"]) == 1:
-        return list(SHARED)
-    first, *others = normalize(definition, kube=kube)["spec"]["versions"]
-    return [key for key in SHARED if all(same(version.get(key), first.get(key)) for version in others)]
-
-
-def _without(version: JsonObject, keys: list[str]) -> JsonObject:
-    return {key: value for key, value in version.items() if key not in keys}
+    def has_status(self, version: JsonObject) -> bool:
+        """Return whether a version has the status subresource, either of its own or shared."""
+        return (version.get("subresources") or self.shared.get("subresources") or {}).get("status") is not None

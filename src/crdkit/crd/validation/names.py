@@ -1,4 +1,4 @@
-"""Rules of a definition's names: its own, its group, and those of its resource and kind."""
+"""Validation of a CRD's name, group, scope and resource names."""
 
 from __future__ import annotations
 
@@ -17,56 +17,59 @@ _REQUIRED: Final = ("plural", "singular", "kind", "listKind")
 
 
 def crd_name_check(spec: JsonObject) -> NameCheck:
-    """The check of a definition's own name, which is made of its plural and its group."""
-    wanted = f"{spec['names']['plural']}.{spec['group']}"
+    """Return the check for ``metadata.name``, which must be ``<plural>.<group>``."""
+    expected = f"{spec['names']['plural']}.{spec['group']}"
 
     def check(name: str) -> list[str]:
-        found = names.dns1123_subdomain(name)
-        return found if name == wanted else [*found, 'must be spec.names.plural+"."+spec.group']
+        messages = names.dns1123_subdomain(name)
+        return messages if name == expected else [*messages, 'must be spec.names.plural+"."+spec.group']
 
     return check
 
 
 def check_group(group: str, at: FieldPath) -> Iterator[FieldError]:
+    """Require the group to be a DNS subdomain with at least one dot."""
     if not group:
         yield errors.required(at)
-    elif found := names.dns1123_subdomain(group):
-        yield errors.invalid(at, group, ",".join(found))
+    elif messages := names.dns1123_subdomain(group):
+        yield errors.invalid(at, group, ",".join(messages))
     elif "." not in group:
         yield errors.invalid(at, group, "should be a domain with at least one dot")
 
 
 def check_scope(scope: str, at: FieldPath) -> Iterator[FieldError]:
+    """Require the scope to be Cluster or Namespaced."""
     if not scope:
         yield errors.required(at)
     elif scope not in _SCOPES:
         yield errors.not_supported(at, scope, _SCOPES)
 
 
-def check_required(wanted: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Names that a spec must have, where a status may lack them."""
-    yield from (errors.required(at / field) for field in _REQUIRED if not wanted.get(field))
+def check_required(crd_names: JsonObject, at: FieldPath) -> Iterator[FieldError]:
+    """Require the names that are mandatory in the spec but optional in the status."""
+    yield from (errors.required(at / field) for field in _REQUIRED if not crd_names.get(field))
 
 
-def check_names(given: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """The form of names, of those that are given; kinds may have capital letters."""
+def check_names(crd_names: JsonObject, at: FieldPath) -> Iterator[FieldError]:
+    """Validate the syntax of the names that are set. Only kinds may contain upper case."""
     for field in ("plural", "singular"):
-        if name := given.get(field):
-            yield from _check_label(name, at / field)
+        if name := crd_names.get(field):
+            yield from check_label(name, at / field)
     for field in ("kind", "listKind"):
-        name = given.get(field)
-        if name and (found := names.dns1035_label(name.lower())):
+        name = crd_names.get(field)
+        if name and (messages := names.dns1035_label(name.lower())):
             yield errors.invalid(
-                at / field, name, "may have mixed case, but should otherwise match: " + ",".join(found)
+                at / field, name, "may have mixed case, but should otherwise match: " + ",".join(messages)
             )
-    for position, name in enumerate(given.get("shortNames") or ()):
-        yield from _check_label(name, (at / "shortNames").index(position))
-    if given.get("kind") and given["kind"] == given.get("listKind"):
-        yield errors.invalid(at / "listKind", given["listKind"], "kind and listKind may not be the same")
-    for position, name in enumerate(given.get("categories") or ()):
-        yield from _check_label(name, (at / "categories").index(position))
+    for index, name in enumerate(crd_names.get("shortNames") or ()):
+        yield from check_label(name, (at / "shortNames").index(index))
+    if crd_names.get("kind") and crd_names["kind"] == crd_names.get("listKind"):
+        yield errors.invalid(at / "listKind", crd_names["listKind"], "kind and listKind may not be the same")
+    for index, name in enumerate(crd_names.get("categories") or ()):
+        yield from check_label(name, (at / "categories").index(index))
 
 
-def _check_label(name: str, at: FieldPath) -> Iterator[FieldError]:
-    if found := names.dns1035_label(name):
-        yield errors.invalid(at, name, ",".join(found))
+def check_label(name: str, at: FieldPath) -> Iterator[FieldError]:
+    """Require a name to be an RFC 1035 label."""
+    if messages := names.dns1035_label(name):
+        yield errors.invalid(at, name, ",".join(messages))

@@ -1,51 +1,58 @@
-"""On which terms a definition is judged: what follows from the Kubernetes version and from what stood there before."""
+"""Options for CRD validation. An update is exempt from some requirements that the stored CRD did not meet."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
-from crdkit.crd.schemas import nodes, schemas_of
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.crd.ca_bundle import has_valid_ca_bundle
+from crdkit.crd.conditions import is_true
+from crdkit.crd.decoding import normalize
+from crdkit.crd.non_structural import is_structural
+from crdkit.crd.schemas import all_nodes, version_schema
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks import NO_EXISTING_RULES, ExistingRules, RuleChecks, check_schema
+from crdkit.schema.checks import NO_EXISTING_RULES, ExistingRules
 
 
 @record
 class ValidationOptions:
-    """Handed to every check. ``check_bundle`` tells whether the webhook's bundle of authorities must be one.
-
-    The rules of ``unchanged_versions``, whose schemas are as they were, may cost what they like, each for itself.
-    """
+    """The requirements that apply to one CRD write. The defaults are those for a create."""
 
     kube: KubeVersion
-    check_bundle: bool = False
-    known: ExistingRules = NO_EXISTING_RULES
+    require_schemas: bool = True
+    require_structural: bool = True
+    require_valid_ca_bundle: bool = False
+    existing_rules: ExistingRules = NO_EXISTING_RULES
     unchanged_versions: frozenset[str] = frozenset()
-
-    def check_schema(self, schema: JsonObject, at: FieldPath, *, version: str, status: bool) -> list[FieldError]:
-        """Judge the schema of a version by the schema room."""
-        rules = self._rules(version) if any("x-kubernetes-validations" in node for node in nodes(schema)) else None
-        return check_schema(schema, at, kube=self.kube, status_subresource=status, rules=rules)
-
-    def _rules(self, version: str) -> RuleChecks:
-        from crdkit.schema.rules.checks import RuleChecker  # noqa: PLC0415 (most servers see few definitions with rules)
-
-        return RuleChecker(self.kube, self.known, enforce_expression_limit=version not in self.unchanged_versions)
+    """Versions with an unchanged schema, which are exempt from the cost limit for a single expression."""
 
 
-def known_rules(definition: JsonObject) -> ExistingRules:
-    """The rules that a definition has anywhere in its schemas."""
-    rules = list(_rules(definition))
-    return ExistingRules(
-        frozenset(rule["rule"] for rule in rules),
-        frozenset(expression for rule in rules if (expression := rule.get("messageExpression"))),
+def update_options(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> ValidationOptions:
+    """Return the options for validating an update from ``old`` to ``new``."""
+    rules = [rule for node in all_nodes(old) for rule in node.get("x-kubernetes-validations") or ()]
+    old_schemas, new_schemas = _schemas_by_version(old, kube), _schemas_by_version(new, kube)
+    return ValidationOptions(
+        kube,
+        require_schemas=None not in old_schemas.values(),
+        require_structural=is_structural(old, kube) or _needs_structural_schema(new),
+        require_valid_ca_bundle=is_true(old, "Established") and has_valid_ca_bundle(old["spec"].get("conversion")),
+        existing_rules=ExistingRules(
+            frozenset(rule["rule"] for rule in rules), frozenset(rule.get("messageExpression", "") for rule in rules)
+        ),
+        unchanged_versions=frozenset(
+            name for name, schema in new_schemas.items() if deep_equal(schema, old_schemas.get(name))
+        ),
     )
 
 
-def _rules(definition: JsonObject) -> Iterator[JsonObject]:
-    for schema in schemas_of(definition):
-        for node in nodes(schema):
-            yield from node.get("x-kubernetes-validations") or ()
+def _schemas_by_version(crd: JsonObject, kube: KubeVersion) -> dict[str, JsonObject | None]:
+    return {version["name"]: version_schema(version) for version in normalize(crd, kube=kube)["spec"]["versions"] or ()}
+
+
+def _needs_structural_schema(crd: JsonObject) -> bool:
+    """Return whether a CRD uses pruning, defaults or a Kubernetes extension."""
+    return not crd["spec"].get("preserveUnknownFields") or any(
+        keyword == "default" or (keyword.startswith("x-kubernetes-") and value)
+        for node in all_nodes(crd)
+        for keyword, value in node.items()
+    )

@@ -1,4 +1,4 @@
-"""Rules of subresources: where the scale finds its parts."""
+"""Validation of the scale subresource."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from crdkit.meta.types import JsonObject
 
 
 def check_subresources(subresources: JsonObject | None, at: FieldPath) -> Iterator[FieldError]:
+    """Validate the JSON paths of the scale subresource. Only their prefixes are checked."""
     scale = (subresources or {}).get("scale")
     if scale is None:
         return
@@ -23,18 +24,17 @@ def check_subresources(subresources: JsonObject | None, at: FieldPath) -> Iterat
         if not selector.startswith("."):
             yield _not_simple(selector, at)
         elif not selector.startswith((".spec.", ".status.")):
-            told = fmt.Typed(selector, fmt.quote(selector))
-            yield errors.invalid(at, told, "should be a json path under either .spec or .status")
+            shown = fmt.Typed(selector, fmt.quote(selector))
+            yield errors.invalid(at, shown, "should be a json path under either .spec or .status")
 
 
-def _check_replicas(path: str, under: str, at: FieldPath) -> Iterator[FieldError]:
-    """Only the beginning of a path is looked at."""
+def _check_replicas(path: str, prefix: str, at: FieldPath) -> Iterator[FieldError]:
     if not path:
         yield errors.required(at)
     elif not path.startswith("."):
         yield _not_simple(path, at)
-    elif not path.startswith(f"{under}."):
-        yield errors.invalid(at, path, f"should be a json path under {under}")
+    elif not path.startswith(f"{prefix}."):
+        yield errors.invalid(at, path, f"should be a json path under {prefix}")
 
 
 def _not_simple(path: str, at: FieldPath) -> FieldError:

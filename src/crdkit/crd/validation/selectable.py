@@ -1,4 +1,4 @@
-"""Rules of selectable fields: paths to plain fields of the schema."""
+"""Validation of ``selectableFields`` (KEP-4358)."""
 
 from __future__ import annotations
 
@@ -12,49 +12,43 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema import field_paths, structural
 
-_LIMIT: Final = 8
-_TYPES: Final = ("string", "boolean", "integer")
-_WRONG_TYPE: Final = (
-    "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed."
-)
+_MAX_FIELDS: Final = 8
 
 
 def check_selectable_fields(
-    fields: list[JsonObject], schema: JsonObject, at: FieldPath, *, schema_at: FieldPath, kube: KubeVersion
+    fields: list[JsonObject], schema: JsonObject, at: FieldPath, kube: KubeVersion
 ) -> Iterator[FieldError]:
-    """``schema_at`` is told where the schema is none that fields could be looked up in."""
+    """Require distinct paths to string, boolean or integer fields. ``at`` is the path of the version or the spec."""
+    root = None
     try:
         root = structural.build(schema)
     except structural.NotStructural as error:
-        yield errors.invalid(schema_at, "", str(error))
-        yield from (
-            errors.required(at.index(position) / "jsonPath")
-            for position, field in enumerate(fields)
-            if not field["jsonPath"]
-        )
+        yield errors.invalid(at / "schema" / "openAPIV3Schema", "", str(error))
+    seen: set[str] = set()
+    for index, field in enumerate(fields):
+        path = (at / "selectableFields").index(index) / "jsonPath"
+        if not field["jsonPath"]:
+            yield errors.required(path)
+        elif root is not None:
+            yield from _check_path(field["jsonPath"], root, path, seen)
+    if len(seen) > _MAX_FIELDS:
+        yield errors.too_many(at / "selectableFields", len(seen), _MAX_FIELDS, kube)
+
+
+def _check_path(json_path: str, root: structural.Structural, at: FieldPath, seen: set[str]) -> Iterator[FieldError]:
+    try:
+        resolved = field_paths.resolve(json_path, root, brackets=False)
+    except field_paths.InvalidFieldPath as error:
+        yield errors.invalid(at, json_path, f"is an invalid path: {error}")
         return
-    unique: set[str] = set()
-    for position, field in enumerate(fields):
-        place = at.index(position) / "jsonPath"
-        path = field["jsonPath"]
-        if not path:
-            yield errors.required(place)
-            continue
-        try:
-            found = field_paths.resolve(path, root, brackets=False)
-        except field_paths.InvalidFieldPath as error:
-            yield errors.invalid(place, path, f"is an invalid path: {error}")
-            continue
-        yield from _check_found(found, path, place)
-        if str(found.path) in unique:
-            yield errors.duplicate(place, path)
-        unique.add(str(found.path))
-    if len(unique) > _LIMIT:
-        yield errors.too_many(at, len(unique), _LIMIT, kube)
-
-
-def _check_found(found: field_paths.ResolvedPath, path: str, at: FieldPath) -> Iterator[FieldError]:
-    if found.names[0] == "metadata":
-        yield errors.invalid(at, path, "must not point to fields in metadata")
-    if found.node is None or found.node.type not in _TYPES:
-        yield errors.invalid(at, path, _WRONG_TYPE)
+    if resolved.names[0] == "metadata":
+        yield errors.invalid(at, json_path, "must not point to fields in metadata")
+    if resolved.node is None or resolved.node.type not in ("string", "boolean", "integer"):
+        detail = (
+            "must point to a field of type string, boolean or integer."
+            " Enum string fields and strings with formats are allowed."
+        )
+        yield errors.invalid(at, json_path, detail)
+    if str(resolved.path) in seen:
+        yield errors.duplicate(at, json_path)
+    seen.add(str(resolved.path))

@@ -1,4 +1,4 @@
-"""Rules of a definition's status."""
+"""Validation of a CRD's status."""
 
 from __future__ import annotations
 
@@ -13,26 +13,27 @@ from crdkit.meta.types import JsonObject
 
 
 def check_status(status: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Only the accepted names are looked at."""
+    """Validate the accepted names. Conditions are not validated."""
     yield from check_names(status["acceptedNames"], at / "acceptedNames")
 
 
 def check_stored_versions(
     stored: list[str] | None, versions: list[JsonObject] | None, at: FieldPath
 ) -> Iterator[FieldError]:
-    """What was ever stored must still be among the versions. Of two versions with one name the second counts as not stored."""
+    """Require storedVersions to include the storage version and to list only versions in the spec."""
     if not stored:
         yield errors.invalid(at, fmt.strings(stored), "must have at least one stored version")
         return
-    position_of = {name: position for position, name in enumerate(stored)}
+    unmatched = {name: index for index, name in enumerate(stored)}
     for version in versions or ():
-        if version["name"] in position_of:
-            del position_of[version["name"]]
+        if version["name"] in unmatched:
+            del unmatched[version["name"]]
         elif version["storage"]:
             yield errors.invalid(at, fmt.strings(stored), f"must have the storage version {version['name']}")
-    for name, position in position_of.items():
+    for name, index in unmatched.items():
         detail = (
-            f"missing from spec.versions; {name} was previously a storage version, and must remain in spec.versions until a storage"
-            f" migration ensures no data remains persisted in {name} and removes {name} from status.storedVersions"
+            f"missing from spec.versions; {name} was previously a storage version, and must remain in spec.versions"
+            f" until a storage migration ensures no data remains persisted in {name} and removes {name} from"
+            " status.storedVersions"
         )
-        yield errors.invalid(at.index(position), name, detail)
+        yield errors.invalid(at.index(index), name, detail)

@@ -1,101 +1,118 @@
-"""Rules of versions: their names, storage, schemas, and what each has for itself."""
+"""Validation of ``spec.versions``."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from crdkit.crd.schemas import nodes, version_schema
 from crdkit.crd.validation.columns import check_columns
-from crdkit.crd.validation.deprecation import check_deprecation_warning
 from crdkit.crd.validation.go_structs import versions_struct
-from crdkit.crd.validation.internal_spec import InternalSpec, has_status
+from crdkit.crd.validation.internal_spec import InternalSpec
+from crdkit.crd.validation.names import check_label
 from crdkit.crd.validation.options import ValidationOptions
 from crdkit.crd.validation.scale import check_subresources
 from crdkit.crd.validation.selectable import check_selectable_fields
+from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
+from crdkit.schema.checks import check_schema
 
 
-def check_schemas_given(spec: InternalSpec, at: FieldPath, terms: ValidationOptions) -> Iterator[FieldError]:
-    """Each version needs a schema, served or not."""
-    if (spec.schema or {}).get("openAPIV3Schema") is not None:
-        return
-    for position, version in enumerate(spec.versions or ()):
-        if (version.get("schema") or {}).get("openAPIV3Schema") is None:
-            place = (at / "versions").index(position) / "schema" / "openAPIV3Schema"
-            yield errors.required(place, "" if terms.kube.has(Feature.SHORT_ERROR_DETAILS) else "schemas are required")
+def check_schemas_present(spec: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
+    """Require a schema for every version. A legacy CRD without schemas needs them only in order to enable pruning."""
+    for index, version in enumerate(spec["versions"] or ()):
+        if version_schema(version) is not None:
+            continue
+        path = (at / "versions").index(index) / "schema" / "openAPIV3Schema"
+        if options.require_schemas:
+            yield errors.required(path, "" if options.kube.has(Feature.SHORT_ERROR_DETAILS) else "schemas are required")
+        elif not spec.get("preserveUnknownFields") and (version["served"] or version["storage"]):
+            yield errors.required(path, "because otherwise all fields are pruned")
 
 
-def check_versions(spec: InternalSpec, at: FieldPath, terms: ValidationOptions) -> Iterator[FieldError]:
-    """All versions, each with what it has for itself, and what they must be together."""
-    versions = spec.versions or []
-    at_versions = at / "versions"
-    for position, version in enumerate(versions):
-        place = at_versions.index(position)
-        if found := names.dns1035_label(version["name"]):
-            yield errors.invalid(place / "name", version["name"], ",".join(found))
-        yield from _check_version(version, place, terms, status=has_status(spec.subresources_of(version)))
+def check_versions(spec: InternalSpec, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
+    """Validate each version's own fields, and require unique names and exactly one storage version."""
+    versions, path = spec.versions or [], at / "versions"
+    for index, version in enumerate(versions):
+        yield from _check_version(version, path.index(index), options, status=spec.has_status(version))
     if len({version["name"] for version in versions}) < len(versions):
-        yield errors.invalid(at_versions, versions_struct(spec.versions), "must contain unique version names")
+        yield errors.invalid(path, versions_struct(spec.versions), "must contain unique version names")
     if sum(version["storage"] for version in versions) != 1:
-        yield errors.invalid(
-            at_versions, versions_struct(spec.versions), "must have exactly one version marked as storage version"
-        )
-    if spec.version and (found := names.dns1035_label(spec.version)):
-        yield errors.invalid(at / "version", spec.version, ",".join(found))
+        detail = "must have exactly one version marked as storage version"
+        yield errors.invalid(path, versions_struct(spec.versions), detail)
+    if spec.first_version:
+        yield from check_label(spec.first_version, at / "version")
 
 
 def _check_version(
-    version: JsonObject, at: FieldPath, terms: ValidationOptions, *, status: bool
+    version: JsonObject, at: FieldPath, options: ValidationOptions, *, status: bool
 ) -> Iterator[FieldError]:
-    yield from check_deprecation_warning(version, at / "deprecationWarning")
-    yield from check_validation(version.get("schema"), at / "schema", terms, version=version["name"], status=status)
-    yield from check_subresources(version.get("subresources"), at / "subresources")
-    yield from check_columns(version.get("additionalPrinterColumns"), at / "additionalPrinterColumns")
-    fields = version.get("selectableFields")
-    if not fields:
-        return
-    root = (version.get("schema") or {}).get("openAPIV3Schema")
-    if root is None:
-        detail = (
-            "may only be set when `version.schema.openAPIV3Schema` is not included"
-            if terms.kube.has(Feature.SHORT_ERROR_DETAILS)
-            else "selectableFields may only be set when version.schema.openAPIV3Schema is not included"
-        )
+    yield from check_label(version["name"], at / "name")
+    if (warning := version.get("deprecationWarning")) is not None:
+        for detail in _deprecation_warning_errors(warning, deprecated=bool(version.get("deprecated"))):
+            yield errors.invalid(at / "deprecationWarning", fmt.Typed(warning, fmt.quote(warning)), detail)
+    yield from _check_schema(version_schema(version), at / "schema", options, version=version["name"], status=status)
+    yield from _check_features(version, at, options)
+    if version.get("selectableFields") and version_schema(version) is None:
+        detail = "selectableFields may only be set when version.schema.openAPIV3Schema is not included"
+        if options.kube.has(Feature.SHORT_ERROR_DETAILS):
+            detail = "may only be set when `version.schema.openAPIV3Schema` is not included"
         yield errors.invalid(at / "selectableFields", "", detail)
-    else:
-        schema_at = at / "schema" / "openAPIV3Schema"
-        yield from check_selectable_fields(fields, root, at / "selectableFields", schema_at=schema_at, kube=terms.kube)
 
 
-def check_common(spec: InternalSpec, at: FieldPath, terms: ValidationOptions) -> Iterator[FieldError]:
-    """What all versions have in common."""
-    status = any(has_status(spec.subresources_of(version)) for version in spec.versions or ())
-    yield from check_validation(spec.schema, at / "validation", terms, version=spec.version, status=status)
-    yield from check_subresources(spec.subresources, at / "subresources")
-    yield from check_columns(spec.columns, at / "additionalPrinterColumns")
-    if not spec.selectable_fields:
-        return
-    if spec.schema is None:
-        prefix = "" if terms.kube.has(Feature.SHORT_ERROR_DETAILS) else "selectableFields "
-        yield errors.invalid(
-            at / "selectableFields", "", prefix + "may only be set when validations.schema is included"
-        )
-    elif (root := spec.schema.get("openAPIV3Schema")) is not None:
-        schema_at = at / "schema" / "openAPIV3Schema"
-        yield from check_selectable_fields(
-            spec.selectable_fields, root, at / "selectableFields", schema_at=schema_at, kube=terms.kube
-        )
+def check_shared_fields(spec: InternalSpec, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
+    """Validate the fields that are equal in all versions."""
+    schema, status = version_schema(spec.shared), any(map(spec.has_status, spec.versions or ()))
+    yield from _check_schema(schema, at / "validation", options, version=spec.first_version, status=status)
+    yield from _check_features(spec.shared, at, options)
+    if spec.shared.get("selectableFields") and spec.shared.get("schema") is None:
+        prefix = "" if options.kube.has(Feature.SHORT_ERROR_DETAILS) else "selectableFields "
+        detail = f"{prefix}may only be set when validations.schema is included"
+        yield errors.invalid(at / "selectableFields", "", detail)
 
 
-def check_validation(
-    validation: JsonObject | None, at: FieldPath, terms: ValidationOptions, *, version: str, status: bool
+def _check_features(fields: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
+    """Validate subresources, printer columns and selectable fields, either of one version or shared."""
+    yield from check_subresources(fields.get("subresources"), at / "subresources")
+    yield from check_columns(fields.get("additionalPrinterColumns"), at / "additionalPrinterColumns")
+    if fields.get("selectableFields") and (schema := version_schema(fields)) is not None:
+        yield from check_selectable_fields(fields["selectableFields"], schema, at, options.kube)
+
+
+def _check_schema(
+    schema: JsonObject | None, at: FieldPath, options: ValidationOptions, *, version: str, status: bool
 ) -> list[FieldError]:
-    """A schema, if there is one, judged by the schema room."""
-    root = (validation or {}).get("openAPIV3Schema")
-    if root is None:
+    if schema is None:
         return []
-    return terms.check_schema(root, at / "openAPIV3Schema", version=version, status=status)
+    rules = None
+    if any("x-kubernetes-validations" in node for node in nodes(schema)):
+        from crdkit.schema.rules.checks import RuleChecker  # noqa: PLC0415 (CEL is slow to import)
+
+        changed = version not in options.unchanged_versions
+        rules = RuleChecker(options.kube, options.existing_rules, enforce_expression_limit=changed)
+    return check_schema(
+        schema,
+        at / "openAPIV3Schema",
+        kube=options.kube,
+        status_subresource=status,
+        rules=rules,
+        require_structural=options.require_structural,
+    )
+
+
+def _deprecation_warning_errors(warning: str, *, deprecated: bool) -> Iterator[str]:
+    if not deprecated:
+        yield "can only be set for deprecated versions"
+        return
+    if len(warning.encode()) > 256:  # The limit is in bytes, despite the message.
+        yield "must be <= 256 characters long"
+    if not warning:
+        yield "must not be an empty string"
+    index = next((index for index, char in enumerate(warning) if not fmt.is_print(char)), None)
+    if index is not None:
+        offset = len(warning[:index].encode())
+        yield f"must only contain printable UTF-8 characters; non-printable character found at index {offset}"

@@ -9,7 +9,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schemapaths
 from crdkit.offline.lint.rules import Concern, VersionRule, root, rule
 from crdkit.offline.lint.schemapaths import Outcome
-from crdkit.schema.formats.recognized import is_known_format
+from crdkit.schema.formats.recognized import is_recognized
 
 _COLUMN_TYPES: Final = {
     "integer": ("integer",),
@@ -130,7 +130,9 @@ def no_description(version: CRDVersion) -> Iterator[Concern]:
 def unknown_format(version: CRDVersion) -> Iterator[Concern]:
     """Formats that are only decoration."""
     for node in root(version).all():
-        if node.schema.get("format") and not is_known_format(node.schema, version.crd.kube):
+        if node.schema.get("format") and not is_recognized(
+            node.schema["format"], node.schema.get("type", ""), version.crd.kube
+        ):
             yield Concern(f"{node.at}.format", f"the format {node.schema['format']!r} of {node.field} is not checked")
 
 

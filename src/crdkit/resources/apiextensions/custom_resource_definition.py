@@ -8,7 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.crd import defaulting, preparing, status, warnings
-from crdkit.crd.schemas import nodes, schemas_of
+from crdkit.crd.schemas import all_nodes
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
@@ -94,7 +94,7 @@ class _StatusStrategy(SubresourceStrategy):
 
 def _is_expensive(crd: JsonObject) -> bool:
     """Return whether a CRD has a large schema or CEL rules to compile."""
-    all_nodes = (node for schema in schemas_of(crd) for node in nodes(schema))
+    all_nodes = (node for node in all_nodes(crd))
     return any(
         "x-kubernetes-validations" in node or count > _MAX_INLINE_SCHEMA_NODES for count, node in enumerate(all_nodes)
     )

@@ -1,4 +1,4 @@
-"""Whether all that the root's junctors validate is specified outside of them. Junctors of other nodes are not looked at."""
+"""The requirement that fields used in the root's junctors are also specified outside them."""
 
 from __future__ import annotations
 
@@ -10,31 +10,29 @@ from crdkit.schema.structural import Structural
 
 
 def check_completeness(root: Structural, at: FieldPath) -> Iterator[FieldError]:
-    """Tell the properties and items that only a junctor names; those below a missing one are not told."""
+    """Report the outermost properties and items that only a junctor specifies. kube-apiserver checks only the root."""
     yield from _check_junctors(root, root, at, at)
 
 
-def _check_junctors(
-    validating: Structural, shape: Structural, at: FieldPath, told_at: FieldPath
-) -> Iterator[FieldError]:
-    if validating.not_ is not None:
-        yield from _check_branch(validating.not_, shape, at, told_at / "not")
-    for name, branches in (("allOf", validating.all_of), ("anyOf", validating.any_of), ("oneOf", validating.one_of)):
+def _check_junctors(node: Structural, outer: Structural, at: FieldPath, branch_at: FieldPath) -> Iterator[FieldError]:
+    if node.not_ is not None:
+        yield from _check_branch(node.not_, outer, at, branch_at / "not")
+    for name, branches in (("allOf", node.all_of), ("anyOf", node.any_of), ("oneOf", node.one_of)):
         for index, branch in enumerate(branches):
-            yield from _check_branch(branch, shape, at, (told_at / name).index(index))
+            yield from _check_branch(branch, outer, at, (branch_at / name).index(index))
 
 
 def _check_branch(
-    branch: Structural, shape: Structural | None, at: FieldPath, told_at: FieldPath
+    branch: Structural, outer: Structural | None, at: FieldPath, branch_at: FieldPath
 ) -> Iterator[FieldError]:
-    """``shape`` is what stands outside for ``branch``, at ``at``."""
-    if shape is None:
-        yield required(at, f"because it is defined in {told_at}")
+    """Compare a branch with ``outer``, the schema for the same value outside the junctor."""
+    if outer is None:
+        yield required(at, f"because it is defined in {branch_at}")
         return
-    yield from _check_junctors(branch, shape, at, told_at)
+    yield from _check_junctors(branch, outer, at, branch_at)
     if branch.items is not None:
-        yield from _check_branch(branch.items, shape.items, at / "items", told_at / "items")
+        yield from _check_branch(branch.items, outer.items, at / "items", branch_at / "items")
     for name, child in branch.properties.items():
         yield from _check_branch(
-            child, shape.properties.get(name), (at / "properties").key(name), (told_at / "properties").key(name)
+            child, outer.properties.get(name), (at / "properties").key(name), (branch_at / "properties").key(name)
         )

@@ -1,4 +1,4 @@
-"""Whether externalDocs and example count where a node must have nothing else set."""
+"""The treatment of externalDocs and example where a schema node must be otherwise empty."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from crdkit.meta.version import KubeVersion
 from crdkit.schema.structural import ABSENT, Structural
 
 
-def without_overlooked(node: Structural, kube: KubeVersion) -> Structural:
-    """The node as comparisons see it."""
+def without_ignored_documentation(node: Structural, kube: KubeVersion) -> Structural:
+    """Clear externalDocs and example if this Kubernetes version leaves them out of structural schemas."""
     if kube.has(Feature.STRUCTURAL_DOCUMENTATION):
         return node
     return dataclasses.replace(node, external_docs=None, example=ABSENT)

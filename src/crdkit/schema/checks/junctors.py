@@ -1,4 +1,4 @@
-"""The branches of allOf, anyOf, oneOf and not: they validate values and shape nothing."""
+"""Restrictions on the branches of allOf, anyOf, oneOf and not, which may contain only value validations."""
 
 from __future__ import annotations
 
@@ -10,16 +10,17 @@ from crdkit.gocompat.regexp import compile_error
 from crdkit.meta.errors import FieldError, forbidden, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks.documentation import without_overlooked
+from crdkit.schema.checks.documentation import without_ignored_documentation
 from crdkit.schema.structural import Structural
 
 _INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
 
 
 def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion) -> Iterator[FieldError]:
-    """Check the junctors and the pattern of a node.
+    """Validate the junctors and the pattern of a node.
 
-    An int-or-string spelled out is let pass, as the anyOf of the node or of its first allOf branch.
+    As an exception, ``anyOf: [{type: integer}, {type: string}]`` is allowed on the node or in its first allOf
+    branch.
     """
     in_first_branch = bool(node.all_of) and _is_int_or_string(node.all_of[0].any_of, kube)
     yield from _check_junctors(node, at, kube, skip=_is_int_or_string(node.any_of, kube), skip_in_first=in_first_branch)
@@ -28,27 +29,27 @@ def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion
 def _check_junctors(
     node: Structural, at: FieldPath, kube: KubeVersion, *, skip: bool, skip_in_first: bool = False
 ) -> Iterator[FieldError]:
-    """``skip`` tells that the node's anyOf spells int-or-string out, ``skip_in_first`` that the one of its first allOf branch does."""
+    """Check each branch. ``skip`` exempts the node's anyOf, and ``skip_in_first`` that of its first allOf branch."""
     if not skip:
         yield from _check_branches(node.any_of, at / "anyOf", kube)
     yield from _check_branches(node.all_of, at / "allOf", kube, skip_in_first=skip_in_first)
     yield from _check_branches(node.one_of, at / "oneOf", kube)
     if node.not_ is not None:
         yield from _check_branch(node.not_, at / "not", kube)
-    if node.pattern and (fault := compile_error(node.pattern)):
-        yield invalid(at / "pattern", node.pattern, f"must be a valid regular expression, but isn't: {fault}")
+    if node.pattern and (error := compile_error(node.pattern)):
+        yield invalid(at / "pattern", node.pattern, f"must be a valid regular expression, but isn't: {error}")
 
 
 def _is_int_or_string(branches: Sequence[Structural], kube: KubeVersion) -> bool:
     return (
         len(branches) == len(_INT_OR_STRING)
-        and tuple(_as_compared(branch, kube) for branch in branches) == _INT_OR_STRING
+        and tuple(_normalize(branch, kube) for branch in branches) == _INT_OR_STRING
     )
 
 
-def _as_compared(branch: Structural, kube: KubeVersion) -> Structural:
-    branch = without_overlooked(branch, kube)
-    # false is the same as undefined here
+def _normalize(branch: Structural, kube: KubeVersion) -> Structural:
+    branch = without_ignored_documentation(branch, kube)
+    # kube-apiserver treats additionalProperties: false as unset here.
     return dataclasses.replace(branch, additional_properties=None) if branch.additional_properties is False else branch
 
 
@@ -65,19 +66,19 @@ def _check_branch(branch: Structural, at: FieldPath, kube: KubeVersion, *, skip:
         yield from _check_branch(branch.items, at / "items", kube)
     for name, child in branch.properties.items():
         yield from _check_branch(child, (at / "properties").key(name), kube)
-    yield from _check_shapes_nothing(branch, at)
+    yield from _check_forbidden_keywords(branch, at)
     if "metadata" in branch.properties:
         yield forbidden((at / "properties").key("metadata"), "must not be specified in a nested context")
 
 
-def _check_shapes_nothing(branch: Structural, at: FieldPath) -> Iterator[FieldError]:
-    for keyword, is_set, wanted in (
+def _check_forbidden_keywords(branch: Structural, at: FieldPath) -> Iterator[FieldError]:
+    for keyword, is_set, expected in (
         ("type", branch.type, "empty"),
         ("title", branch.title, "empty"),
         ("description", branch.description, "empty"),
         ("default", branch.has_default, "undefined"),
         ("nullable", branch.nullable, "false"),
-        # false is the same as undefined here
+        # kube-apiserver treats additionalProperties: false as unset here.
         ("additionalProperties", branch.additional_properties not in (None, False), "undefined"),
         ("x-kubernetes-preserve-unknown-fields", branch.preserve_unknown_fields, "false"),
         ("x-kubernetes-embedded-resource", branch.embedded_resource, "false"),
@@ -88,4 +89,4 @@ def _check_shapes_nothing(branch: Structural, at: FieldPath) -> Iterator[FieldEr
         ("x-kubernetes-validations", branch.validations, "empty"),
     ):
         if is_set:
-            yield forbidden(at / keyword, f"must be {wanted} to be structural")
+            yield forbidden(at / keyword, f"must be {expected} to be structural")

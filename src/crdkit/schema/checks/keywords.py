@@ -1,4 +1,4 @@
-"""The checks of single keywords, on every schema within a schema. They need no structural schema, so they always run."""
+"""Checks of individual keywords in every subschema. They run even if the schema is not structural."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.list_types import check_list_and_map_types
 from crdkit.schema.checks.rule_fields import check_rule_fields
 from crdkit.schema.checks.rule_sites import RuleSite, Step
-from crdkit.schema.structural import Structural
+from crdkit.schema.error_limits import limit_errors
+from crdkit.schema.structural import RESOURCE_FIELDS, Structural
 
-TYPES: Final = ("array", "boolean", "integer", "number", "object", "string")
+_TYPES: Final = ("array", "boolean", "integer", "number", "object", "string")
 _UNSUPPORTED: Final = {
     "id": False,
     "patternProperties": False,
@@ -25,100 +26,110 @@ _UNSUPPORTED: Final = {
     "dependencies": True,
     "$ref": True,
 }
-"""Keywords without support, and whether they are refused even when empty."""
-
-_OF_EVERY_OBJECT: Final = frozenset(("metadata", "kind", "apiVersion"))
+"""The unsupported keywords, and whether each is rejected even if it is empty."""
 
 
 @record
-class _Surroundings:
-    """What a node takes over from the nodes above it."""
+class _Context:
+    """The restrictions that a node inherits from its ancestors."""
 
     forbidden_defaults: str = ""
     inside_metadata: bool = False
     uncorrelatable: FieldPath | None = None
 
-    def within_uncorrelatable(self, at: FieldPath) -> _Surroundings:
+    def within_uncorrelatable(self, at: FieldPath) -> _Context:
         return self if self.uncorrelatable else dataclasses.replace(self, uncorrelatable=at)
 
 
 class KeywordChecks:
-    """One walk over a schema: ``errors`` are what was found, ``places`` the nodes whose rules can be compiled, children first.
+    """The result of checking all keywords of a schema.
 
-    A node's rules can be compiled where there is a structural schema, and no error at the node or below it.
+    ``sites`` lists the nodes that have rules and no ``errors`` at or below them, children first. It is empty without
+    ``structural``.
     """
 
     def __init__(self, schema: JsonObject, at: FieldPath, *, structural: Structural | None, kube: KubeVersion) -> None:
-        self.errors: list[FieldError] = []
-        self.places: list[RuleSite] = []
+        self._error_count = 0
+        self.sites: list[RuleSite] = []
         self._kube = kube
         root = RuleSite(structural, at, Step.ROOT, None, None) if structural else None
-        self._visit(schema, at, _Surroundings(), root, is_root=True)
+        self.errors = limit_errors(self._visit(schema, at, _Context(), root, is_root=True), kube)
+
+    def _count(self, errors: Iterator[FieldError]) -> Iterator[FieldError]:
+        for error in errors:
+            self._error_count += 1
+            yield error
 
     def _visit(
-        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None, *, is_root: bool = False
-    ) -> None:
-        before = len(self.errors)
-        self.errors += _check_plain(schema, at, around)
-        self._visit_values(schema, at, around, place)
-        self._visit_properties(schema, at, around, place, is_root=is_root)
-        self._visit_items(schema, at, around, place)
+        self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None, *, is_root: bool = False
+    ) -> Iterator[FieldError]:
+        errors_before = self._error_count
+        yield from self._count(_check_keywords(schema, at, context))
+        yield from self._visit_values(schema, at, context, site)
+        yield from self._visit_properties(schema, at, context, site, is_root=is_root)
+        yield from self._visit_items(schema, at, context, site)
         for child, child_at in _other_schemas(schema, at):
-            self._visit(child, child_at, around, None)
-        self.errors += check_list_and_map_types(schema, at)
-        self.errors += check_rule_fields(schema, at, kube=self._kube)
-        if place is not None and place.node.validations and len(self.errors) == before:
-            self.places.append(place)
+            yield from self._visit(child, child_at, context, None)
+        yield from self._count(check_list_and_map_types(schema, at))
+        yield from self._count(check_rule_fields(schema, site and site.node, at, kube=self._kube))
+        if site is not None and site.node.validations and self._error_count == errors_before:
+            self.sites.append(site)
 
-    def _visit_values(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None) -> None:
+    def _visit_values(
+        self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None
+    ) -> Iterator[FieldError]:
         values = schema.get("additionalProperties")
         if not isinstance(values, dict):
             return
-        if around.inside_metadata:  # what pruning leaves of such a default would be anyone's guess
-            around = dataclasses.replace(
-                around, forbidden_defaults="inside additionalProperties applying to object metadata"
+        if context.inside_metadata:  # Pruning such a default would be ambiguous.
+            context = dataclasses.replace(
+                context, forbidden_defaults="inside additionalProperties applying to object metadata"
             )
-        below = at / "additionalProperties"
-        node = place.node.values if place else None
-        self._visit(values, below, around, _place(node, below, Step.VALUES, place, around))
+        child_at = at / "additionalProperties"
+        node = site.node.values if site else None
+        yield from self._visit(values, child_at, context, _child_site(node, child_at, Step.VALUES, site, context))
 
     def _visit_properties(
-        self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None, *, is_root: bool
-    ) -> None:
+        self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None, *, is_root: bool
+    ) -> Iterator[FieldError]:
         if schema.get("x-kubernetes-map-type") not in (None, "granular", "atomic"):
-            around = around.within_uncorrelatable(at)
+            context = context.within_uncorrelatable(at)
         for name, child in (schema.get("properties") or {}).items():
-            inner = around
-            if name in _OF_EVERY_OBJECT and (is_root or schema.get("x-kubernetes-embedded-resource")):
-                reason = f"in top-level {name}" if is_root else around.forbidden_defaults
-                inner = dataclasses.replace(around, inside_metadata=True, forbidden_defaults=reason)
-            below = (at / "properties").key(name)
-            node = place.node.properties.get(name) if place else None
-            self._visit(child or {}, below, inner, _place(node, below, Step.PROPERTY, place, inner))
+            inner = context
+            if name in RESOURCE_FIELDS and (is_root or schema.get("x-kubernetes-embedded-resource")):
+                reason = f"in top-level {name}" if is_root else context.forbidden_defaults
+                inner = dataclasses.replace(context, inside_metadata=True, forbidden_defaults=reason)
+            child_at = (at / "properties").key(name)
+            node = site.node.properties.get(name) if site else None
+            yield from self._visit(
+                child or {}, child_at, inner, _child_site(node, child_at, Step.PROPERTY, site, inner)
+            )
 
-    def _visit_items(self, schema: JsonObject, at: FieldPath, around: _Surroundings, place: RuleSite | None) -> None:
+    def _visit_items(
+        self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None
+    ) -> Iterator[FieldError]:
         items = schema.get("items")
         if items is None:
             return
         if schema.get("x-kubernetes-list-type") != "map":
-            around = around.within_uncorrelatable(at)
-        below = at / "items"
+            context = context.within_uncorrelatable(at)
+        child_at = at / "items"
         if isinstance(items, dict):
-            node = place.node.items if place else None
-            self._visit(items, below, around, _place(node, below, Step.ITEMS, place, around))
+            node = site.node.items if site else None
+            yield from self._visit(items, child_at, context, _child_site(node, child_at, Step.ITEMS, site, context))
         elif isinstance(items, list):
             for index, item in enumerate(items):
-                self._visit(item or {}, below.index(index), around, None)
+                yield from self._visit(item or {}, child_at.index(index), context, None)
 
 
-def _place(
-    node: Structural | None, at: FieldPath, step: Step, above: RuleSite | None, around: _Surroundings
+def _child_site(
+    node: Structural | None, at: FieldPath, step: Step, parent: RuleSite | None, context: _Context
 ) -> RuleSite | None:
-    return None if node is None else RuleSite(node, at, step, above, around.uncorrelatable)
+    return None if node is None else RuleSite(node, at, step, parent, context.uncorrelatable)
 
 
 def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:
-    """The schemas within a schema that are no part of its structure."""
+    """Yield the subschemas under junctors and unsupported keywords, with their paths."""
     if isinstance(negated := schema.get("not"), dict):
         yield negated, at / "not"
     for junctor in ("allOf", "oneOf", "anyOf"):
@@ -130,18 +141,18 @@ def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObje
                 yield child, (at / keyword).key(name)
 
 
-def _check_plain(schema: JsonObject, at: FieldPath, around: _Surroundings) -> Iterator[FieldError]:
-    found = schema.get("type", "")
-    if found and found not in TYPES:
-        yield not_supported(at / "type", found, TYPES)
-    if found == "null":
+def _check_keywords(schema: JsonObject, at: FieldPath, context: _Context) -> Iterator[FieldError]:
+    type_ = schema.get("type", "")
+    if type_ and type_ not in _TYPES:
+        yield not_supported(at / "type", type_, _TYPES)
+    if type_ == "null":
         yield forbidden(at / "type", "type cannot be set to null, use nullable as an alternative")
-    if around.forbidden_defaults and schema.get("default") is not None:
-        yield forbidden(at / "default", f"must not be set {around.forbidden_defaults}")
+    if context.forbidden_defaults and schema.get("default") is not None:
+        yield forbidden(at / "default", f"must not be set {context.forbidden_defaults}")
     yield from _check_unsupported(schema, at)
     if isinstance(schema.get("items"), list) and schema["items"]:
         yield forbidden(at / "items", "items must be a schema object and not an array")
-    if around.inside_metadata and schema.get("x-kubernetes-embedded-resource"):
+    if context.inside_metadata and schema.get("x-kubernetes-embedded-resource"):
         yield forbidden(at / "x-kubernetes-embedded-resource", "must not be used inside of resource meta")
     if schema.get("uniqueItems"):
         yield forbidden(

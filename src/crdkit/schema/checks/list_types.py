@@ -1,4 +1,4 @@
-"""x-kubernetes-list-type, -list-map-keys and -map-type: which lists may be sets and maps, and what their items must be."""
+"""Checks of x-kubernetes-list-type, x-kubernetes-list-map-keys and x-kubernetes-map-type."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _MAP_TYPE: Final = "x-kubernetes-map-type"
 
 
 def check_list_and_map_types(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Check the three keywords of one node."""
+    """Validate the list and map type extensions of one schema node."""
     map_type, list_type = schema.get(_MAP_TYPE), schema.get(_LIST_TYPE)
     if map_type is not None:
         yield from _check_type(schema, at, "object", _MAP_TYPE)
@@ -48,16 +48,16 @@ def _single_items(schema: JsonObject) -> JsonObject:
     return items if isinstance(items, dict) else {}
 
 
-def _check_type(schema: JsonObject, at: FieldPath, wanted: str, keyword: str) -> Iterator[FieldError]:
-    found = schema.get("type", "")
-    if found == wanted:
+def _check_type(schema: JsonObject, at: FieldPath, expected: str, keyword: str) -> Iterator[FieldError]:
+    actual = schema.get("type", "")
+    if actual == expected:
         return
-    detail = f"must be {wanted} if {keyword} is specified"
-    yield invalid(at / "type", found, detail) if found else required(at / "type", detail)
+    detail = f"must be {expected} if {keyword} is specified"
+    yield invalid(at / "type", actual, detail) if actual else required(at / "type", detail)
 
 
 def _check_set(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Items that are no scalars must be atomic. Where the list itself has another type, nothing is said of its items."""
+    """Require the items of a set to be scalar or atomic."""
     if schema.get("type") != "array":
         return
     items = _single_items(schema)
@@ -66,7 +66,7 @@ def _check_set(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
     if items.get("type") == "array" and list_type not in (None, "atomic"):
         yield invalid(at / "items" / _LIST_TYPE, list_type, detail)
     if items.get("type") == "object" and items.get(_MAP_TYPE) != "atomic":
-        # the real server tells the items' list type here
+        # kube-apiserver shows the list type here, not the map type.
         yield invalid(at / "items" / _MAP_TYPE, list_type, detail)
 
 
@@ -93,31 +93,33 @@ def _check_map_list(schema: JsonObject, keys: Sequence[str], at: FieldPath) -> I
 
 def _check_keys(items: JsonObject, keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
     properties = items.get("properties") or {}
-    told = fmt.strings(list(keys))
-    for index, key in enumerate(keys):
+    shown_keys = fmt.strings(list(keys))
+    seen = set()
+    for key in keys:
         if key not in properties:
-            yield invalid(at / _LIST_MAP_KEYS, told, "entries must all be names of item properties")
+            yield invalid(at / _LIST_MAP_KEYS, shown_keys, "entries must all be names of item properties")
         elif properties[key].get("type") in ("array", "object"):
-            # the real server tells the items' type here
+            # kube-apiserver shows the type of the items here, not that of the key.
             detail = "must be a scalar type if parent array's x-kubernetes-list-type is map"
             yield invalid((at / "items" / "properties").key(key) / "type", items["type"], detail)
-        if key in keys[:index]:
-            yield invalid(at / _LIST_MAP_KEYS, told, "must not contain duplicate entries")
+        if key in seen:
+            yield invalid(at / _LIST_MAP_KEYS, shown_keys, "must not contain duplicate entries")
+        seen.add(key)
 
 
 def _check_key_values(items: JsonObject, keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
-    """Each item must have a value for each key."""
-    properties, always_there = items.get("properties") or {}, items.get("required") or ()
+    """Require each key field to be non-nullable and either required or defaulted."""
+    properties, required_fields = items.get("properties") or {}, set(items.get("required") or ())
     for key in keys:
         if key not in properties:
             continue
-        place = (at / "properties").key(key)
-        if key not in always_there and properties[key].get("default") is None:
+        path = (at / "properties").key(key)
+        if key not in required_fields and properties[key].get("default") is None:
             detail = (
                 "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property"
             )
-            yield required(place / "default", detail)
+            yield required(path / "default", detail)
         if properties[key].get("nullable"):
             yield forbidden(
-                place / "nullable", "this property is in x-kubernetes-list-map-keys, so it cannot be nullable"
+                path / "nullable", "this property is in x-kubernetes-list-map-keys, so it cannot be nullable"
             )

@@ -1,4 +1,4 @@
-"""What a schema may say of kind, apiVersion and metadata, which every object has anyway."""
+"""Restrictions on the schemas of apiVersion, kind and metadata."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from typing import Final
 from crdkit.meta.errors import FieldError, forbidden, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks.documentation import without_overlooked
+from crdkit.schema.checks.documentation import without_ignored_documentation
 from crdkit.schema.structural import ABSENT, Structural
 
 _RESTRICTABLE: Final = frozenset(("name", "generateName"))
-_NOTHING_SET: Final = Structural()
+_EMPTY_SCHEMA: Final = Structural()
 
 
 def check_metadata(node: Structural, at: FieldPath, *, is_root: bool, kube: KubeVersion) -> Iterator[FieldError]:
-    """Check the three properties, where ``node`` is the root or an embedded resource."""
+    """Validate the apiVersion, kind and metadata properties of the root or an embedded resource."""
     if not (is_root or node.embedded_resource):
         return
     for name, expected in (("kind", "string"), ("apiVersion", "string"), ("metadata", "object")):
@@ -33,8 +33,8 @@ def check_metadata(node: Structural, at: FieldPath, *, is_root: bool, kube: Kube
 def _only_restricts_names(metadata: Structural, kube: KubeVersion) -> bool:
     if not metadata.properties.keys() <= _RESTRICTABLE:
         return False
-    empty = metadata.given_empty - {"properties"}
+    empty = metadata.empty_keywords - {"properties"}
     rest = dataclasses.replace(
-        without_overlooked(metadata, kube), properties={}, type="", default=ABSENT, given_empty=empty
+        without_ignored_documentation(metadata, kube), properties={}, type="", default=ABSENT, empty_keywords=empty
     )
-    return rest == _NOTHING_SET
+    return rest == _EMPTY_SCHEMA

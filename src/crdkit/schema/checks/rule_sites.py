@@ -1,9 +1,9 @@
-"""Where in a schema its rules stand: what whoever compiles them needs to know of each node, and the seam to them."""
+"""The interface between the schema checks and the CEL rule checks, which are imported only if a schema has rules."""
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple, Protocol
 
 from crdkit.meta.errors import FieldError
@@ -14,7 +14,7 @@ from crdkit.schema.structural import Structural
 
 
 class Step(enum.Enum):
-    """How a node is reached from the one above it."""
+    """How a schema node is reached from its parent."""
 
     ROOT = enum.auto()
     PROPERTY = enum.auto()
@@ -24,21 +24,25 @@ class Step(enum.Enum):
 
 @record
 class RuleSite:
-    """A node of the structural part of a schema, linked to the node above.
-
-    ``uncorrelatable`` is the path of the outermost node above whose children have no counterpart in an older object, if there is one:
-    rules of this node may not speak of oldSelf.
-    """
+    """A schema node that may have rules, and its position in the schema."""
 
     node: Structural
     at: FieldPath
     step: Step
     parent: RuleSite | None
     uncorrelatable: FieldPath | None
+    """The outermost ancestor whose children cannot be matched with old values. If set, rules may not use oldSelf."""
+
+    def ancestors(self) -> Iterator[RuleSite]:
+        """Yield the enclosing sites from the parent up to the root."""
+        site = self.parent
+        while site is not None:
+            yield site
+            site = site.parent
 
 
 class ExistingRules(NamedTuple):
-    """The texts of rules and messageExpressions that were accepted before; they may use functions that new ones may not yet."""
+    """The expressions in the stored CRD. They may use functions that are not yet allowed in new expressions."""
 
     rules: frozenset[str] = frozenset()
     message_expressions: frozenset[str] = frozenset()
@@ -48,18 +52,10 @@ NO_EXISTING_RULES: Final = ExistingRules()
 
 
 class RuleChecks(Protocol):
-    """The checks of CEL rules, which need the expression language. One value is used for one schema, so it may count costs."""
+    """The checks of one schema that need CEL."""
 
-    def compile(self, places: Sequence[RuleSite]) -> list[FieldError]:
-        """Compile the rules of each place and estimate their costs; children come before their parents.
-
-        Called once, with the places whose rules are to be compiled, which may be none.
-        """
-        ...
+    def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
+        """Compile the rules at each site and check their costs. Called once, with children before their parents."""
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
-        """Run the rules at and below ``node`` on its default: with itself as the old value, then, if that passes, without one.
-
-        ``is_root`` tells the root of the definition's schema or of an embedded resource.
-        """
-        ...
+        """Run the rules at and below a node on its default. ``is_root`` means that the node describes a resource."""

@@ -1,4 +1,4 @@
-"""What the root may have beside properties where the status subresource is on, which reads ``properties.status`` alone."""
+"""Restrictions on a schema's root if the status subresource is enabled, as that validates only ``status``."""
 
 from __future__ import annotations
 
@@ -10,25 +10,23 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.schema.go_structs import schema_struct, set_fields
 
-ALLOWED: Final = (
-    "Description", "Type", "Format", "Title", "Maximum", "ExclusiveMaximum", "Minimum", "ExclusiveMinimum", "MaxLength", "MinLength",
-    "Pattern", "MaxItems", "MinItems", "UniqueItems", "MultipleOf", "Required", "Items", "Properties", "ExternalDocs", "Example",
-    "XPreserveUnknownFields", "XValidations",
-)  # fmt: skip
-"""The Go names, in the order they are told."""
+_ALLOWED: Final = (
+    "Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern "
+    "MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields "
+    "XValidations"
+)
+"""The Go names of the allowed fields, as the error message lists them."""
 
 
 def check_status_root(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Tell the first field, in Go's order, that the root may not have; a type other than object counts as one."""
+    """Report the first disallowed root keyword in Go's field order, or a type other than object."""
+    context = "at the root of the schema if the status subresource is enabled"
     for name in set_fields(schema):
         if name == "Type" and schema["type"] != "object":
-            detail = (
-                'only "object" is allowed as the type at the root of the schema if the status subresource is enabled'
-            )
+            detail = f'only "object" is allowed as the type {context}'
             yield invalid(at / "type", schema["type"], detail)
             return
-        if name not in ALLOWED:
-            told = " ".join(ALLOWED)
-            detail = f"only [{told}] fields are allowed at the root of the schema if the status subresource is enabled"
+        if name not in _ALLOWED.split():
+            detail = f"only [{_ALLOWED}] fields are allowed {context}"
             yield invalid(at, schema_struct(schema), detail)
             return

@@ -1,9 +1,10 @@
-"""What makes a schema structural: each node has its type, and junctors only validate."""
+"""The rules for structural schemas ("Specifying a structural schema" in the Kubernetes documentation on CRDs)."""
 
 from __future__ import annotations
 
 import enum
 from collections.abc import Iterator
+from itertools import chain
 from typing import Final
 
 from crdkit.meta.errors import FieldError, forbidden, invalid, required
@@ -11,11 +12,12 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks import junctors, metadata
 from crdkit.schema.checks.completeness import check_completeness
+from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.structural import Structural
 
 
 class Level(enum.Enum):
-    """Where a node stands; the value is what a missing type is told with."""
+    """The position of a node in its parent. The value is the error detail for a missing type."""
 
     ROOT = "must not be empty at the root"
     ITEM = "must not be empty for specified array items"
@@ -26,8 +28,8 @@ _WITHOUT_INT_OR_STRING: Final = "must be false if x-kubernetes-int-or-string is 
 
 
 def check_structure(root: Structural, at: FieldPath, *, kube: KubeVersion) -> list[FieldError]:
-    """All that keeps a schema from being structural, in the order of the texts."""
-    errors = [*_check_node(root, Level.ROOT, at, kube), *check_completeness(root, at)]
+    """Return every reason why a schema is not structural, sorted by message."""
+    errors = limit_errors(chain(_check_node(root, Level.ROOT, at, kube), check_completeness(root, at)), kube)
     return sorted(errors, key=lambda error: error.text(kube))
 
 

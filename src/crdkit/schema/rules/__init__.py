@@ -1,4 +1,4 @@
-"""CEL rules of schemas (``x-kubernetes-validations``): checked where a definition brings them, run on its objects.
+"""CEL validation rules (``x-kubernetes-validations``, KEP-2876).
 
-`checks` is the way in for definitions, `ruleset` for objects.
+`checks` compiles them and limits their cost when a CRD is written. `rule_set` runs them on custom resources.
 """

@@ -1,4 +1,4 @@
-"""What rules see of a schema: its nodes as plain JSON, the form that the expression language reads, and which are hidden from them."""
+"""The view that CEL rules have of a structural schema."""
 
 from __future__ import annotations
 
@@ -8,83 +8,60 @@ from typing import Final
 from crdkit.meta.types import JsonObject
 from crdkit.schema.structural import Structural
 
-_TEXT: Final = Structural(type="string")
-_METADATA: Final = Structural(type="object", properties={"name": _TEXT, "generateName": _TEXT})
-_SCALARS: Final = frozenset(("string", "boolean", "number", "integer"))
+NO_CEL_TYPE: Final = "failed to convert to declType for CEL validation rules"
+
+_STRING: Final = Structural(type="string")
+_METADATA: Final = Structural(type="object", properties={"name": _STRING, "generateName": _STRING})
 
 
 def to_cel_schema(node: Structural) -> JsonObject:
-    """A node, with all below it, as far as rules care. Keywords that are not for its type are there too: the type decides."""
-    schema: JsonObject = {}
-    if node.type:
-        schema["type"] = node.type
-    if node.properties:
-        schema["properties"] = {name: to_cel_schema(child) for name, child in node.properties.items()}
-    if node.items is not None:
-        schema["items"] = to_cel_schema(node.items)
-        _describe_list(node, schema)
-    if node.values is not None:
-        schema["additionalProperties"] = to_cel_schema(node.values)
-    if node.required:
-        schema["required"] = node.required
-    if node.has_default:
-        schema["default"] = node.default
-    _describe_bounds(node, schema)
-    _describe_kind(node, schema)
-    return schema
-
-
-def _describe_list(node: Structural, schema: JsonObject) -> None:
-    if node.list_type is not None:
-        schema["x-kubernetes-list-type"] = node.list_type
-        schema["x-kubernetes-list-map-keys"] = node.list_map_keys
-
-
-def _describe_bounds(node: Structural, schema: JsonObject) -> None:
-    if node.max_length is not None:
-        schema["maxLength"] = node.max_length
-    if node.max_items is not None:
-        schema["maxItems"] = node.max_items
-    if node.max_properties is not None:
-        schema["maxProperties"] = node.max_properties
-    if node.enum:
-        schema["enum"] = node.enum
-
-
-def _describe_kind(node: Structural, schema: JsonObject) -> None:
-    if node.format:
-        schema["format"] = node.format
-    if node.nullable:
-        schema["nullable"] = True
-    if node.int_or_string:
-        schema["x-kubernetes-int-or-string"] = True
-    if node.preserve_unknown_fields:
-        schema["x-kubernetes-preserve-unknown-fields"] = True
-    if node.embedded_resource:
-        schema["x-kubernetes-embedded-resource"] = True
+    """Return an OpenAPI schema with only the keywords that affect CEL types, values and costs."""
+    keywords = {
+        "type": node.type or None,
+        "format": node.format or None,
+        "nullable": node.nullable or None,
+        "default": node.default if node.has_default else None,
+        "enum": node.enum or None,
+        "required": node.required or None,
+        "maxLength": node.max_length,
+        "maxItems": node.max_items,
+        "maxProperties": node.max_properties,
+        "properties": {name: to_cel_schema(child) for name, child in node.properties.items()} or None,
+        "additionalProperties": node.values and to_cel_schema(node.values),
+        "items": node.items and to_cel_schema(node.items),
+        "x-kubernetes-list-type": node.list_type,
+        "x-kubernetes-list-map-keys": node.list_type and node.list_map_keys,
+        "x-kubernetes-int-or-string": node.int_or_string or None,
+        "x-kubernetes-preserve-unknown-fields": node.preserve_unknown_fields or None,
+        "x-kubernetes-embedded-resource": node.embedded_resource or None,
+    }
+    return {keyword: value for keyword, value in keywords.items() if value is not None}
 
 
 def as_resource(node: Structural, *, is_root: bool = False) -> Structural:
-    """A node with the fields that rules see in every resource, if it is one."""
+    """Add apiVersion, kind, metadata.name and metadata.generateName if the node is the root or an embedded resource."""
     if not is_root and not node.embedded_resource:
         return node
     properties = node.properties
     metadata = properties.get("metadata")
-    within = metadata.properties if metadata is not None and metadata.type == "object" else {}
-    wanted = (properties.get("kind"), properties.get("apiVersion"), within.get("name"), within.get("generateName"))
-    if all(field is not None and field.type == "string" for field in wanted):
+    names = metadata.properties if metadata is not None and metadata.type == "object" else {}
+    implicit = (properties.get("kind"), properties.get("apiVersion"), names.get("name"), names.get("generateName"))
+    if all(field is not None and field.type == "string" for field in implicit):
         return node
     return dataclasses.replace(
-        node, properties={**properties, "kind": _TEXT, "apiVersion": _TEXT, "metadata": _METADATA}
+        node, properties={**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": _METADATA}
     )
 
 
-def is_visible(node: Structural) -> bool:
-    """Whether values of a node have a type that rules know; other values are hidden from them."""
+def element_schema(node: Structural) -> Structural | None:
+    """Return the schema of a CEL list's items or a CEL map's values, or None if the node has another type."""
     if node.int_or_string:
-        return True
-    if node.type == "array":
-        return node.items is not None and is_visible(node.items)
-    if node.type == "object":
-        return node.values is None or is_visible(node.values)
-    return node.type in _SCALARS
+        return None
+    return {"array": node.items, "object": node.values}.get(node.type)
+
+
+def is_visible(node: Structural) -> bool:
+    """Return whether a node has a CEL type. Values without one are hidden from rules."""
+    if (element := element_schema(node)) is not None:
+        return is_visible(element)
+    return node.int_or_string or node.type in ("object", "string", "boolean", "number", "integer")

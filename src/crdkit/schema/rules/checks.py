@@ -1,176 +1,126 @@
-"""The rules of a definition's schema: whether they compile, and what they may cost. Implements the seam of `schema.checks`."""
+"""Validation of the rules in a CRD: they must compile, stay within the cost limits and accept the defaults."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import field
-from typing import Final
+from collections.abc import Iterator, Sequence
 
 from crdkit.cel.costs import MAX_COST
 from crdkit.cel.openapi.escaping import escape
-from crdkit.meta.errors import FieldError, forbidden, internal, invalid
+from crdkit.meta.errors import FieldError, internal, invalid
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, RuleSite, Step
+from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.go_structs import rule_struct
-from crdkit.schema.rules.cel_schema import as_resource, is_visible, to_cel_schema
-from crdkit.schema.rules.compiler import CompiledRule, NewEnvironments, RuleTypes, compile_rule, types_of
-from crdkit.schema.rules.costs import EXPRESSION_LIMIT, TotalCost, cardinality, exceeding, max_occurrences
+from crdkit.schema.rules import costs
+from crdkit.schema.rules.cel_schema import NO_CEL_TYPE, as_resource, is_visible, to_cel_schema
+from crdkit.schema.rules.compiler import RuleTypes, compile_rule, types_of
 from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
 from crdkit.schema.structural import Structural
 
-_NO_TYPES: Final = (
-    "internal error: failed to construct type information for x-kubernetes-validations rules: "
-    "unable to convert structural schema to CEL declarations"
-)
-_NO_ITEMS: Final = "failed to convert to declType for CEL validation rules"
-_NO_COMPILER: Final = f"rule compiler initialization error: {_NO_ITEMS}"
-_RULES: Final = "x-kubernetes-validations"
-
 
 class RuleChecker:
-    """Checks the rules of one schema. ``enforce_expression_limit`` tells whether single expressions may be too dear."""
+    """The implementation of `RuleChecks`. It accumulates costs, so use one instance per schema."""
 
     def __init__(
-        self, kube: KubeVersion, known: ExistingRules = NO_EXISTING_RULES, *, enforce_expression_limit: bool = True
+        self, kube: KubeVersion, existing: ExistingRules = NO_EXISTING_RULES, *, enforce_expression_limit: bool = True
     ) -> None:
         self._kube = kube
-        self._environments = NewEnvironments(kube, known)
-        self._judge_costs = enforce_expression_limit
-        self._views = Views()
-        self._budget = BUDGET
-        self.total = TotalCost()
+        self._existing = existing
+        self._enforce_expression_limit = enforce_expression_limit
+        self._defaults_budget = BUDGET
+        self._costs: list[tuple[FieldPath, int]] = []
 
-    def compile(self, places: Sequence[RuleSite]) -> list[FieldError]:
-        """All that is wrong with the rules at these places."""
-        errors: list[FieldError] = []
-        for place in places:
-            errors += self._compile_place(place)
-        return errors + (self.total.errors(_root(places[0]).at) if places else [])
-
-    def _compile_place(self, place: RuleSite) -> list[FieldError]:
-        view = self._views.of(place)
-        if view is None:
-            return [internal(place.at / _RULES, _NO_TYPES)]
-        if _is_item_of_no_list(place):
-            return [internal(place.at / _RULES, _NO_ITEMS)]
-        types = types_of(to_cel_schema(view))
-        often = cardinality(place)
-        if often is None:
-            often = max_occurrences(types.declared.min_size)
-        errors: list[FieldError] = []
-        for index, rule in enumerate(place.node.validations):
-            judged = _Judged(
-                rule, compile_rule(rule, place.node, types, self._environments), (place.at / _RULES).index(index)
-            )
-            errors += self._check_rule(judged, place, types, often)
+    def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
+        """Compile the rules at each site and check their estimated costs."""
+        errors = limit_errors((error for site in sites for error in self._check_site(site)), self._kube)
+        if sites:
+            *_, root = sites[0], *sites[0].ancestors()
+            errors += costs.check_total(self._costs, root.at)
         return errors
 
-    def _check_rule(self, judged: _Judged, place: RuleSite, types: RuleTypes, often: int) -> list[FieldError]:
-        compiled, rule, errors = judged.compiled, judged.rule, judged.errors
-        cost = 0
-        if compiled.program is not None and compiled.expression is not None:
-            cost = min(compiled.expression.estimate(types.provider).high * often, MAX_COST)
-        self._count(judged, "rule", "estimated rule cost", cost)
+    def _check_site(self, site: RuleSite) -> Iterator[FieldError]:
+        at, view = site.at / "x-kubernetes-validations", view_of(site)
+        if view is None:
+            yield internal(
+                at,
+                "internal error: failed to construct type information for x-kubernetes-validations rules: "
+                "unable to convert structural schema to CEL declarations",
+            )
+        elif _is_item_of_non_list(site) and any(ancestor.node.validations for ancestor in site.ancestors()):
+            yield internal(at, NO_CEL_TYPE)
+        else:
+            types = types_of(to_cel_schema(view))
+            for index, rule in enumerate(site.node.validations):
+                yield from self._check_rule(rule, at.index(index), site, types)
+
+    def _check_rule(self, rule: JsonObject, at: FieldPath, site: RuleSite, types: RuleTypes) -> Iterator[FieldError]:
+        compiled = compile_rule(rule, site.node, types, self._kube, self._existing)
         if compiled.error:
-            errors.append(invalid(judged.at / "rule", rule_struct(rule), compiled.error))
+            yield invalid(at / "rule", rule_struct(rule), compiled.error)
+        elif compiled.expression is not None:
+            limits = (bound.current for bound in costs.enclosing_bounds(site))
+            cardinality = costs.cardinality(limits, types.declared.min_size)
+            cost = min(compiled.expression.estimate(types.provider).high * cardinality, MAX_COST)
+            yield from self._add_cost(at, "rule", cost)
         if compiled.message_error:
-            errors.append(invalid(judged.at / "messageExpression", rule_struct(rule), compiled.message_error))
+            yield invalid(at / "messageExpression", rule_struct(rule), compiled.message_error)
         elif compiled.message_expression is not None:
             cost = compiled.message_expression.estimate(types.provider).high
-            self._count(judged, "messageExpression", "estimated messageExpression cost", cost)
-        self._check_old_self(judged, place)
-        return errors
+            yield from self._add_cost(at, "messageExpression", cost)
+        if compiled.uses_old_self and site.uncorrelatable is not None:
+            detail = f"oldSelf cannot be used on the uncorrelatable portion of the schema within {site.uncorrelatable}"
+            yield invalid(at / "rule", rule["rule"], detail)
+        if not compiled.uses_old_self and (optional := rule.get("optionalOldSelf")) is not None:
+            yield invalid(at / "optionalOldSelf", optional, "may not be set if oldSelf is not used in rule")
 
-    def _count(self, judged: _Judged, name: str, what: str, cost: int) -> None:
-        if self._judge_costs and cost > EXPRESSION_LIMIT:
-            judged.errors.append(forbidden(judged.at / name, exceeding(what, cost, EXPRESSION_LIMIT)))
-        self.total.add(judged.at / name, cost)
-
-    def _check_old_self(self, judged: _Judged, place: RuleSite) -> None:
-        rule, errors = judged.rule, judged.errors
-        if judged.compiled.uses_old_self:
-            if place.uncorrelatable is not None:
-                detail = (
-                    f"oldSelf cannot be used on the uncorrelatable portion of the schema within {place.uncorrelatable}"
-                )
-                errors.append(invalid(judged.at / "rule", rule["rule"], detail))
-        elif (optional := rule.get("optionalOldSelf")) is not None:
-            errors.append(
-                invalid(judged.at / "optionalOldSelf", optional, "may not be set if oldSelf is not used in rule")
-            )
+    def _add_cost(self, at: FieldPath, field: str, cost: int) -> Iterator[FieldError]:
+        self._costs.append((at / field, cost))
+        if self._enforce_expression_limit and cost > costs.EXPRESSION_LIMIT:
+            yield costs.over_limit(at / field, f"estimated {field} cost", cost, costs.EXPRESSION_LIMIT)
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
-        """What the rules at and below a node say of its default."""
-        if node.validations and not is_visible(node):
-            return [invalid(at, node.type, _NO_COMPILER)]
-        rules = SchemaRules.of(node, self._kube, is_root=is_root)
-        if rules is None or self._budget < 0:
+        """Run the rules at and below a node on its default, first as an unchanged value and then as a new one."""
+        rules, budget = SchemaRules.of(node, self._kube, is_root=is_root), self._defaults_budget
+        if rules is None or budget < 0:
             return []
-        outcome = rules.validate_value(default, default, at, budget=self._budget)
-        budget = outcome.budget
-        if not outcome.errors:
-            outcome = rules.validate_value(default, None, at, budget=self._budget)
-        self._budget = min(budget, outcome.budget)
-        return outcome.errors
+        for old in (default, None):
+            results = rules.validate_value(default, old, at, budget=budget)
+            self._defaults_budget = min(self._defaults_budget, results.budget)
+            if results.errors:
+                return results.errors
+        return []
 
 
-@record(frozen=False)
-class _Judged:
-    """A rule, what became of it, its place, and what is wrong with it."""
+def view_of(site: RuleSite) -> Structural | None:
+    """Return the schema that gives ``self`` its CEL type at a site, or None if it has no type.
 
-    rule: JsonObject
-    compiled: CompiledRule
-    at: FieldPath
-    errors: list[FieldError] = field(default_factory=list)
-
-
-class Views:
-    """What rules see at each place: its node, with what every resource has."""
-
-    def __init__(self) -> None:
-        self._views: dict[int, Structural | None] = {}
-
-    def of(self, place: RuleSite) -> Structural | None:
-        """The node that the types of a place are declared from; None where they are unknown."""
-        if id(place) not in self._views:
-            self._views[id(place)] = self._find(place)
-        return self._views[id(place)]
-
-    def _find(self, place: RuleSite) -> Structural | None:
-        above = place.parent
-        if above is not None and _has_rules_around(above):
-            view = self.of(above)
-            if view is None:
-                return None
-            if (seen := _step(view, place)) is not None and is_visible(seen):
-                return as_resource(seen)
-        return as_resource(place.node, is_root=above is None) if is_visible(place.node) else None
+    The type is derived from the outermost node with rules, so an untyped ancestor can hide a typed node.
+    """
+    chain = [site, *site.ancestors()]
+    while len(chain) > 1 and not chain[-1].node.validations:
+        chain.pop()
+    view = None
+    for current in reversed(chain):
+        inherited = view and _child_view(view, current)
+        node = inherited if inherited and is_visible(inherited) else current.node
+        if not is_visible(node):
+            return None
+        view = as_resource(node, is_root=current.parent is None)
+    return view
 
 
-def _has_rules_around(place: RuleSite) -> bool:
-    return bool(place.node.validations) or (place.parent is not None and _has_rules_around(place.parent))
+def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
+    """Return a site's schema within its parent's view, or None for a property that CEL cannot name."""
+    if site.step is Step.ITEMS:
+        return parent.items
+    if site.step is Step.VALUES:
+        return parent.values
+    name = site.at.part[1:-1]
+    return None if escape(name) is None else parent.properties.get(name)
 
 
-def _is_item_of_no_list(place: RuleSite) -> bool:
-    """Whether a node is declared as the items of what is no list, and rules above have nothing to see there."""
-    above = place.parent
-    if place.step is not Step.ITEMS or above is None or not _has_rules_around(above):
-        return False
-    return above.node.type != "array" and above.node.values is None
-
-
-def _step(view: Structural, place: RuleSite) -> Structural | None:
-    """What rules above see at a place; None for a property whose name cannot be written in a rule."""
-    if place.step is Step.ITEMS:
-        return view.items
-    if place.step is Step.VALUES:
-        return view.values
-    name = place.at.part[1:-1]
-    return None if escape(name) is None else view.properties.get(name)
-
-
-def _root(place: RuleSite) -> RuleSite:
-    return place if place.parent is None else _root(place.parent)
+def _is_item_of_non_list(site: RuleSite) -> bool:
+    parent = site.parent
+    return site.step is Step.ITEMS and parent is not None and parent.node.type != "array" and not parent.node.values

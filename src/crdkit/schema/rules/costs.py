@@ -1,8 +1,9 @@
-"""What rules may cost at most, told before there is any object: limits, how often a rule can be met, and the words for too much."""
+"""The limits on the estimated cost of rules, enforced when a CRD is written."""
 
 from __future__ import annotations
 
-from dataclasses import field
+import heapq
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from crdkit.cel.costs import MAX_COST
@@ -11,70 +12,67 @@ from crdkit.meta.errors import FieldError, forbidden
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.schema.checks.rule_sites import RuleSite
-from crdkit.schema.structural import Structural
 
 EXPRESSION_LIMIT: Final = 10_000_000
-"""What one expression may cost, all its uses in an object together."""
+"""The limit for one expression, over all its evaluations on an object."""
 SCHEMA_LIMIT: Final = 100_000_000
-"""What all expressions of a schema may cost together."""
-_WORTH_TELLING: Final = SCHEMA_LIMIT // 100
-_TOLD: Final = 4
-_ADVICE: Final = "(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)"
-_CONTRIBUTED: Final = "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema"
-_TOTAL: Final = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema"
+"""The limit for all expressions of a schema together."""
 
 
-def exceeding(what: str, cost: int, limit: int) -> str:
-    """The words for a cost that is above its limit."""
-    factor = cost / limit
-    if factor > 100:
-        told = "more than 100x"
-    elif factor < 1.5:
-        told = f"{factor:f}x"
-    else:
-        told = f"{factor:.1f}x"
-    return f"{what} exceeds budget by factor of {told} {_ADVICE}"
+@record
+class Bound:
+    """A maxItems, maxProperties or maxLength keyword of the node at ``at``. ``current`` is None if it is not set."""
+
+    at: FieldPath
+    keyword: str
+    current: int | None
 
 
-def cardinality(place: RuleSite) -> int | None:
-    """How many values of a node an object can have; None where a list or map above has no bound."""
-    if place.parent is None:
-        return 1
-    above, factor = cardinality(place.parent), _fan_out(place.parent.node)
-    return None if above is None or factor is None else min(above * factor, MAX_COST)
+def enclosing_bounds(site: RuleSite) -> Iterator[Bound]:
+    """Yield the size limit of each list and map that contains a node, innermost first."""
+    for ancestor in site.ancestors():
+        node = ancestor.node
+        if node.type == "array":
+            yield Bound(ancestor.at, "maxItems", node.max_items)
+        elif node.type == "object" and node.additional_properties is not None:
+            yield Bound(ancestor.at, "maxProperties", node.max_properties)
 
 
-def _fan_out(node: Structural) -> int | None:
-    """How many children of a kind a value can have."""
-    if node.type == "array":
-        return None if node.max_items is None else max(int(node.max_items), 0)
-    if node.type == "object" and node.additional_properties is not None:
-        return None if node.max_properties is None else max(int(node.max_properties), 0)
-    return 1
+def cardinality(limits: Iterable[int | None], min_size: int) -> int:
+    """Return how often a value can occur, given the limits of its containers and its minimum size in bytes."""
+    product = 1
+    for limit in limits:
+        if limit is None:
+            return max_occurrences(min_size)
+        product = min(product * max(int(limit), 0), MAX_COST)
+    return product
 
 
 def max_occurrences(min_size: int) -> int:
-    """How many values of that least size in bytes the largest request has room for, with a comma after each."""
+    """Return how many comma-separated values of ``min_size`` bytes fit into the largest request."""
     return MAX_REQUEST_BYTES // (min_size + 1)
 
 
-@record(frozen=False)
-class TotalCost:
-    """The sum over a schema, and the dearest expressions in it."""
+def over_limit(at: FieldPath, subject: str, cost: int, limit: int) -> FieldError:
+    """Return the error for an estimated cost that exceeds its limit."""
+    ratio = cost / limit
+    factor = "more than 100" if ratio > 100 else f"{ratio:f}" if ratio < 1.5 else f"{ratio:.1f}"
+    return forbidden(
+        at,
+        f"{subject} exceeds budget by factor of {factor}x (try simplifying the rule, or adding maxItems,"
+        " maxProperties, and maxLength where arrays, maps, and strings are declared)",
+    )
 
-    total: int = 0
-    dearest: list[tuple[int, FieldPath]] = field(default_factory=list)
 
-    def add(self, at: FieldPath, cost: int) -> None:
-        """Count an expression."""
-        self.total = min(self.total + cost, MAX_COST)
-        if cost >= _WORTH_TELLING:
-            self.dearest.append((cost, at))
-            self.dearest = sorted(self.dearest, key=lambda entry: -entry[0])[:_TOLD]
-
-    def errors(self, root: FieldPath) -> list[FieldError]:
-        """What is told if the sum is above its limit."""
-        if self.total <= SCHEMA_LIMIT:
-            return []
-        told = [forbidden(at, _CONTRIBUTED) for _, at in self.dearest]
-        return [*told, forbidden(root, exceeding(_TOTAL, self.total, SCHEMA_LIMIT))]
+def check_total(costs: Sequence[tuple[FieldPath, int]], root: FieldPath) -> Iterator[FieldError]:
+    """Report a total above `SCHEMA_LIMIT`, and up to four expressions that each use 1% of that limit or more."""
+    total = min(sum(cost for _, cost in costs), MAX_COST)
+    if total <= SCHEMA_LIMIT:
+        return
+    for at, cost in heapq.nlargest(4, costs, key=lambda entry: entry[1]):
+        if cost >= SCHEMA_LIMIT // 100:
+            yield forbidden(
+                at, "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema"
+            )
+    subject = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema"
+    yield over_limit(root, subject, total, SCHEMA_LIMIT)

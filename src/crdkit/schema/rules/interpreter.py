@@ -1,10 +1,9 @@
-"""Running rules one by one: what is told of those that fail, in the real server's words, and what all of it costs."""
+"""Running rules on an object: cost accounting, ratcheting and kube-apiserver's error messages."""
 
 from __future__ import annotations
 
 import logging
 from dataclasses import field
-from functools import cached_property
 from typing import Final
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
@@ -17,31 +16,33 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import Json
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.correlation import Correlated
+from crdkit.schema.error_limits import ErrorBudget
+from crdkit.schema.rules.cel_schema import NO_CEL_TYPE
 from crdkit.schema.rules.compiler import OLD_SELF, SELF
-from crdkit.schema.rules.plans import Plan, Rule
+from crdkit.schema.rules.tree import Rule, RuleNode
+from crdkit.schema.structural import TYPE_FIELDS
 
 logger = logging.getLogger(__name__)
 
-_LONGEST_MESSAGE: Final = 5 * 1024
-"""In bytes."""
-_TYPE_FIELDS: Final = frozenset(("apiVersion", "kind"))
-_CONTAINERS: Final = frozenset(("object", "array"))
-_NO_BUDGET: Final = "validation failed due to running out of cost budget, no further validation rules will be run"
-_NO_BUDGET_FOR_MESSAGE: Final = (
-    "messageExpression evaluation failed due to running out of cost budget, no further validation rules will be run"
-)
+_MAX_MESSAGE_BYTES: Final = 5 * 1024
+_OUT_OF_BUDGET: Final = "failed due to running out of cost budget, no further validation rules will be run"
+_OVER_CALL_LIMIT: Final = "no further validation rules will be run due to call cost exceeds limit"
 
 
-class Stopped(Exception):
-    """The budget is used up: no further rules are run."""
+class _Stop(Exception):
+    """No further rules may run."""
+
+
+class _OutOfBudget(Exception):
+    """An expression cost more than was left of the object's budget."""
 
 
 @record(frozen=False)
 class RuleResults:
-    """What running rules came to. ``warnings`` are failures that an update may keep; a ``budget`` below 0 ended it early."""
+    """The errors, the ratcheted failures (``warnings``) and the cost budget left, which is -1 after an early stop."""
 
     budget: int
     errors: list[FieldError] = field(default_factory=list)
@@ -49,235 +50,220 @@ class RuleResults:
 
 
 @record
-class Lineage:
-    """What stands for a value in the older object, and whether failures are kept back where nothing has changed.
+class Correlation:
+    """A value's link to the old object: its own old value if it has one, and the nearest ancestor that has one."""
 
-    ``nearest`` is the nearest value above that has an older one, where such failures are.
-    """
-
-    here: Correlated | None = None
-    ratchets: bool = False
-    nearest: Correlated | None = None
+    current: Correlated | None
+    ratchets: bool
+    ancestor: Correlated | None = None
 
     @property
     def old(self) -> Json:
-        return None if self.here is None else self.here.old
+        """The value of oldSelf, or None."""
+        return None if self.current is None else self.current.old
 
-    def child(self, step: str | int) -> Lineage:
-        below = None if self.here is None else self.here.child(step)
-        if not self.ratchets or self.here is None:
-            return Lineage(below, self.ratchets, self.nearest)
-        if self.nearest is None and step in _TYPE_FIELDS:
-            return Lineage(below)
-        return Lineage(below, self.ratchets, self.here)
+    def child(self, step: str | int) -> Correlation:
+        """Return the correlation of a field or item. The root's apiVersion and kind are never ratcheted."""
+        if self.current is None:
+            return self
+        ratchets = self.ratchets and not (self.ancestor is None and step in TYPE_FIELDS)
+        return Correlation(self.current.child(step), ratchets, self.current)
 
-    def is_unchanged(self) -> bool:
-        """Whether a failure of a rule that does not look at the older value is to be kept back."""
-        if not self.ratchets:
-            return False
-        judged = self.nearest if self.here is None else self.here
-        return judged is not None and judged.is_unchanged()
+    def should_ratchet(self) -> bool:
+        """Return whether failures are tolerated because the value is unchanged."""
+        nearest = self.current or self.ancestor
+        return self.ratchets and nearest is not None and nearest.is_unchanged()
 
 
-class Run:
-    """One walk over an object. With ``patience``, costs above it raise `BudgetExceeded`."""
+class _Subject:
+    """A value whose rules are being run, and the variables that they see."""
 
-    def __init__(self, kube: KubeVersion, budget: int, patience: int | None = None) -> None:
-        self.outcome = RuleResults(budget)
+    def __init__(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
+        self.type = node.schema.type
+        self.value = value
+        self.at = at
+        self.correlation = correlation
+        self.variables = {SELF: _convert(node, value)}
+        if node.uses_old_self and correlation.old is not None:
+            self.variables[OLD_SELF] = _convert(node, correlation.old)
+
+    def optional_variables(self) -> dict[str, Value]:
+        """Return the variables for a rule with optionalOldSelf."""
+        if OLD_SELF not in self.variables:
+            return {**self.variables, OLD_SELF: NONE}
+        old = self.variables[OLD_SELF]
+        if isinstance(old, EvaluationError):
+            old = EvaluationError(f"unsupported conversion to ref.Val: (*errors.errorString){old}")
+        return {**self.variables, OLD_SELF: Optional(old)}
+
+
+def _convert(node: RuleNode, value: Json) -> Value:
+    """Convert JSON to CEL. A value of the wrong type becomes an error that surfaces only if a rule reads it."""
+    try:
+        return node.to_cel(value)
+    except EvaluationError as error:
+        return error
+
+
+class RuleRunner:
+    """One run of all rules on an object. See `SchemaRules.validate` for ``inline_budget``."""
+
+    def __init__(self, kube: KubeVersion, budget: int, inline_budget: int | None = None) -> None:
         self._kube = kube
-        self._least = None if patience is None else budget - patience
+        self._results = RuleResults(budget)
+        self._inline = inline_budget is not None
+        self._reserve = 0 if inline_budget is None else budget - inline_budget
+        """The part of the budget that may not be spent on the event loop."""
+        self._error_budget = ErrorBudget(inline=self._inline)
+        self._warning_budget = ErrorBudget(inline=self._inline)
+        self._wants_warnings = True
 
-    def visit(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> RuleResults:
-        """Run the rules at a node and below it."""
+    def run(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> RuleResults:
+        """Run the rules at and below a node, parents first."""
         try:
-            self._visit(plan, value, at, lineage)
-        except Stopped:
-            self.outcome.budget = -1
-        return self.outcome
+            self._visit(node, value, at, correlation)
+        except _Stop:
+            self._results.budget = -1
+        return self._results
 
-    def _visit(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> None:
+    def _visit(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
         if value is None:
             return
-        if plan.node.validations:
-            self._run_rules(plan, value, at, lineage)
-        if isinstance(value, list):
-            if plan.items is not None:
-                for index, item in enumerate(value):
-                    self._visit(plan.items, item, at.index(index), lineage.child(index))
-        elif isinstance(value, dict):
-            self._visit_fields(plan, value, at, lineage)
-
-    def _visit_fields(self, plan: Plan, value: JsonObject, at: FieldPath, lineage: Lineage) -> None:
-        if plan.values is not None:
+        if node.schema.validations:
+            self._run_node(node, value, at, correlation)
+        if type(value) is list and node.items is not None:
+            for index, item in enumerate(value):
+                self._visit(node.items, item, at.index(index), correlation.child(index))
+        elif type(value) is dict and (node.properties or node.values):
             for name, item in value.items():
-                self._visit(plan.values, item, at.key(name), lineage.child(name))
-        elif plan.properties:
-            for name, item in value.items():
-                if (below := plan.properties.get(name)) is not None:
-                    self._visit(below, item, at / name, lineage.child(name))
+                if name in node.properties:
+                    self._visit(node.properties[name], item, at / name, correlation.child(name))
+                elif node.values is not None:
+                    self._visit(node.values, item, at.key(name), correlation.child(name))
 
-    def _run_rules(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> None:
-        if self.outcome.budget <= 0:
-            self._tell(at, plan.node.type, _NO_BUDGET)
-            raise Stopped
-        subject = Subject(plan, value, at, lineage)
-        for rule in plan.rules:
-            if rule.compiled.error:
-                self._tell(at, plan.node.type, f"rule compile error: {rule.compiled.error}")
-            elif rule.compiled.program is not None:
-                self._run_rule(rule, rule.compiled.program, subject)
+    def _run_node(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
+        if node.view is None:
+            self._add(errors.invalid(at, node.schema.type, f"rule compiler initialization error: {NO_CEL_TYPE}"))
+            return
+        if self._results.budget <= 0:
+            self._add(errors.invalid(at, node.schema.type, f"validation {_OUT_OF_BUDGET}"))
+            raise _Stop
+        if self._inline and node.needs_compiling:
+            raise BudgetExceeded
+        cost = node.run_generated(value, correlation.old)
+        if cost is not None and cost <= self._results.budget - self._reserve:
+            self._results.budget -= cost
+            return
+        subject = _Subject(node, value, at, correlation)
+        for rule in node.rules:
+            self._run_rule(rule, subject)
 
-    def _run_rule(self, rule: Rule, program: Program, subject: Subject) -> None:
-        is_optional = bool(rule.text.get("optionalOldSelf"))
-        if rule.compiled.uses_old_self and subject.lineage.old is None and not is_optional:
+    def _run_rule(self, rule: Rule, subject: _Subject) -> None:
+        compiled = rule.compiled
+        if compiled.error:
+            self._add(errors.invalid(subject.at, subject.type, f"rule compile error: {compiled.error}"))
+        variables = subject.optional_variables() if compiled.optional_old_self else subject.variables
+        if compiled.program is None or (compiled.uses_old_self and OLD_SELF not in variables):
             return
         try:
-            result = self._evaluate(program, subject.bindings(optional=is_optional), subject, _NO_BUDGET)
-        except CelError as error:
-            self._tell_failure(error, rule, subject)
-            return
-        if result is not True:
-            self.tell_violation(rule, subject)
+            result = self._evaluate(compiled.program, variables)
+        except (CelError, _OutOfBudget) as error:
+            self._add(errors.invalid(subject.at, subject.type, _describe_evaluation_error(error, rule)))
+            if isinstance(error, CostLimitExceeded | _OutOfBudget):
+                raise _Stop from error
+        else:
+            if result is not True:
+                self._report_violation(rule, subject)
 
-    def _evaluate(self, program: Program, bindings: dict[str, Value], subject: Subject, no_budget: str) -> Value:
-        """The value of an expression, charged. Raises `CelError`, and stops where the budget does not suffice."""
+    def _evaluate(self, program: Program, variables: dict[str, Value]) -> Value:
+        """Evaluate an expression and charge its cost. Raises `CelError`, `_OutOfBudget` or `BudgetExceeded`."""
         limit = PER_CALL_LIMIT
-        if self._least is not None:
-            limit = min(limit, max(self.outcome.budget - self._least, 0))
-        failure: CelError | None = None
-        result: Value = None
+        if self._inline:
+            limit = min(limit, max(self._results.budget - self._reserve, 0))
         try:
-            result, cost = program.evaluate(bindings, limit)
+            result, cost = program.evaluate(variables, limit)
         except CelError as error:
             if isinstance(error, CostLimitExceeded) and limit < PER_CALL_LIMIT:
                 raise BudgetExceeded from error
-            failure, cost = error, error.cost
-        if cost > self.outcome.budget:
-            raise _OutOfBudget(no_budget)
-        self.outcome.budget -= cost
-        if failure is not None:
-            raise failure
+            self._charge(error.cost)
+            raise
+        self._charge(cost)
         return result
 
-    def _tell(self, at: FieldPath, value: Json, detail: str) -> None:
-        self.outcome.errors.append(errors.invalid(at, value, detail))
+    def _charge(self, cost: int) -> None:
+        if cost > self._results.budget:
+            raise _OutOfBudget
+        self._results.budget -= cost
 
-    def _tell_failure(self, error: CelError, rule: Rule, subject: Subject) -> None:
-        text, named = str(error), _named(rule.text)
-        if text.startswith("no such overload"):
-            told = f"'{text}': call arguments did not match a supported operator, function or macro signature for rule: {named}"
-        elif isinstance(error, CostLimitExceeded):
-            told = f"'{text}': no further validation rules will be run due to call cost exceeds limit for rule: {named}"
-        elif isinstance(error, _OutOfBudget):
-            told = text
-        else:
-            told = f"{text} evaluating rule: {named}"
-        self._tell(subject.at, subject.plan.node.type, told)
-        if isinstance(error, CostLimitExceeded | _OutOfBudget):
-            raise Stopped
-
-    def tell_violation(self, rule: Rule, subject: Subject) -> None:
-        """A rule does not hold of a value."""
-        path = rule.compiled.field_path
-        at = subject.at / path if path else subject.at
-        type_ = subject.plan.node.type
-        detail = None
-        if rule.compiled.message is not None:
-            try:
-                detail = self._message(rule.compiled.message, rule, subject)
-            except (CostLimitExceeded, _OutOfBudget) as error:
-                source = fmt.quote(rule.text["messageExpression"])
-                told = f"no further validation rules will be run due to call cost exceeds limit for messageExpression: {source}"
-                self._add(
-                    errors.invalid(at, type_, str(error) if isinstance(error, _OutOfBudget) else told), rule, subject
-                )
-                raise Stopped from error
-        if detail is None:
-            detail = _trimmed(rule.text["message"]) if rule.text.get("message") else f"failed rule: {_named(rule.text)}"
-        value = (
-            type_
-            if not self._kube.has(Feature.RULE_ERRORS_SHOW_VALUE)
-            else OMITTED
-            if type_ in _CONTAINERS
-            else subject.value
-        )
-        self._add(_error(rule.text.get("reason"), at, value, detail), rule, subject)
-
-    def _message(self, program: Program, rule: Rule, subject: Subject) -> str | None:
-        """The text of a messageExpression; None, which is logged, if it comes to none that may be told."""
+    def _report_violation(self, rule: Rule, subject: _Subject) -> None:
+        ratcheted = not rule.compiled.uses_old_self and subject.correlation.should_ratchet()
+        at = subject.at / rule.compiled.field_path if rule.compiled.field_path else subject.at
         try:
-            found = self._evaluate(program, subject.bindings(optional=False), subject, _NO_BUDGET_FOR_MESSAGE)
-        except (CostLimitExceeded, _OutOfBudget):
+            detail = self._evaluate_message(rule, subject) or _static_message(rule)
+        except (CostLimitExceeded, _OutOfBudget) as error:
+            detail = f"messageExpression evaluation {_OUT_OF_BUDGET}"
+            if isinstance(error, CostLimitExceeded):
+                detail = f"{_OVER_CALL_LIMIT} for messageExpression: {fmt.quote(rule.spec['messageExpression'])}"
+            self._add(errors.invalid(at, subject.type, detail), ratcheted=ratcheted)
+            raise _Stop from error
+        if ratcheted and not self._wants_warnings:
+            return
+        value: Json = subject.type
+        if self._kube.has(Feature.RULE_ERRORS_SHOW_VALUE):
+            value = OMITTED if subject.type in ("object", "array") else subject.value
+        self._add(_violation(rule.spec.get("reason"), at, value, detail), ratcheted=ratcheted)
+
+    def _evaluate_message(self, rule: Rule, subject: _Subject) -> str | None:
+        """Return the result of a rule's messageExpression, or None if it has none or the result is unusable."""
+        if rule.compiled.message is None:
+            return None
+        try:
+            message: str = self._evaluate(rule.compiled.message, subject.variables).strip(fmt.SPACE)
+        except CostLimitExceeded:
             raise
         except CelError as error:
-            logger.warning("%s: messageExpression %r failed: %s", subject.at, rule.text["messageExpression"], error)
-            return None
-        text = _trimmed(found)
-        if not text or "\n" in text or len(text.encode(errors="surrogatepass")) > _LONGEST_MESSAGE:
-            why = "is too long" if text and "\n" not in text else "has line breaks" if text else "is empty"
-            logger.warning("%s: the text of messageExpression %r %s", subject.at, rule.text["messageExpression"], why)
-            return None
-        return text
-
-    def _add(self, error: FieldError, rule: Rule, subject: Subject) -> None:
-        if not rule.compiled.uses_old_self and subject.lineage.is_unchanged():
-            self.outcome.warnings.append(error)
+            problem = str(error)
         else:
-            self.outcome.errors.append(error)
+            if message and "\n" not in message and len(message.encode(errors="surrogatepass")) <= _MAX_MESSAGE_BYTES:
+                return message
+            problem = f"the message must be one non-empty line of at most {_MAX_MESSAGE_BYTES} bytes"
+        if self._wants_warnings:
+            logger.warning("%s: messageExpression %r failed: %s", subject.at, rule.spec["messageExpression"], problem)
+        return None
+
+    def _add(self, error: FieldError, *, ratcheted: bool = False) -> None:
+        """Record a failure. Too many errors end the run; too many warnings must not, as an error may still follow."""
+        if ratcheted:
+            self._results.warnings.append(error)
+            self._wants_warnings = self._warning_budget.spend(error.text(self._kube))
+            return
+        self._results.errors.append(error)
+        if not self._error_budget.spend(error.text(self._kube)):
+            raise _Stop
 
 
-class _OutOfBudget(CelError):
-    """What is left for the object does not pay for an expression that was evaluated."""
+def _label(rule: Rule) -> str:
+    """Return how error messages refer to a rule: by its message, or else by its expression."""
+    label: str = rule.spec.get("message") or rule.spec["rule"]
+    return label.strip(fmt.SPACE)
 
 
-_NOT_CONVERTED: Final = "unsupported conversion to ref.Val: (*errors.errorString)"
-"""What the real server tells before the fault of an old value when it is taken out of the optional oldSelf."""
+def _static_message(rule: Rule) -> str:
+    return _label(rule) if rule.spec.get("message") else f"failed rule: {_label(rule)}"
 
 
-class Subject:
-    """A value whose rules are run, and what their expressions see of it."""
-
-    def __init__(self, plan: Plan, value: Json, at: FieldPath, lineage: Lineage) -> None:
-        self.plan = plan
-        self.value = value
-        self.at = at
-        self.lineage = lineage
-
-    @cached_property
-    def _bindings(self) -> tuple[dict[str, Value], dict[str, Value]]:
-        """The variables, and the same with an optional oldSelf."""
-        plain: dict[str, Value] = {SELF: self._read(self.value)}
-        if not self.plan.knows_old_self:
-            return plain, plain
-        old = self.lineage.old
-        if old is None:
-            return plain, {**plain, OLD_SELF: NONE}
-        value = self._read(old)
-        held = EvaluationError(f"{_NOT_CONVERTED}{value}") if isinstance(value, EvaluationError) else value
-        return {**plain, OLD_SELF: value}, {**plain, OLD_SELF: Optional(held)}
-
-    def _read(self, raw: Json) -> Value:
-        """JSON as a value; an error, which expressions meet when they look at it, where it is none."""
-        try:
-            return self.plan.read(raw)
-        except EvaluationError as error:
-            return error
-
-    def bindings(self, *, optional: bool) -> dict[str, Value]:
-        """The variables of an expression."""
-        return self._bindings[optional]
+def _describe_evaluation_error(error: Exception, rule: Rule) -> str:
+    if isinstance(error, _OutOfBudget):
+        return f"validation {_OUT_OF_BUDGET}"
+    if isinstance(error, CostLimitExceeded):
+        return f"'{error}': {_OVER_CALL_LIMIT} for rule: {_label(rule)}"
+    if str(error).startswith("no such overload"):
+        mismatch = "call arguments did not match a supported operator, function or macro signature"
+        return f"'{error}': {mismatch} for rule: {_label(rule)}"
+    return f"{error} evaluating rule: {_label(rule)}"
 
 
-def _named(rule: JsonObject) -> str:
-    """How errors name a rule."""
-    return _trimmed(rule.get("message") or rule["rule"])
-
-
-def _trimmed(text: str) -> str:
-    return text.strip(fmt.SPACE)
-
-
-def _error(reason: str | None, at: FieldPath, value: Json, detail: str) -> FieldError:
+def _violation(reason: str | None, at: FieldPath, value: Json, detail: str) -> FieldError:
     match reason:
         case "FieldValueForbidden":
             return errors.forbidden(at, detail)

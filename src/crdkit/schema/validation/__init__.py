@@ -1,1 +1,1 @@
-"""Value validation: is a value as its schema says, and if not, where and in which words."""
+"""Validation of values against the OpenAPI keywords of a schema. `validator.Validator` is the entry point."""

@@ -1,42 +1,51 @@
-"""The values that a schema's enum admits."""
+"""The ``enum`` keyword."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Sequence
+from functools import cached_property
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.types import Json
-from crdkit.schema.equality import same
 from crdkit.schema.validation.go_numbers import to_int64
-from crdkit.schema.validation.report import Fault
+from crdkit.schema.validation.report import Location, Report
 
 
-def check_enum(values: Sequence[Json], value: Json, name: str) -> Iterator[Fault]:
-    if not is_admitted(values, value):
-        told = [item if isinstance(item, str) else fmt.to_json(item) for item in values]
-        yield Fault(name, f"{name} in body should be one of [{' '.join(told)}]", errors.not_supported("", value, told))
+class EnumConstraint:
+    """The values that an enum allows. Null is never among them, even if it is listed."""
+
+    def __init__(self, values: Sequence[Json]) -> None:
+        self._values = values
+        self._keys = frozenset(_key(value) for value in values if value is not None)
+
+    def allows(self, value: Json) -> bool:
+        """Return whether a value equals an entry, after Go's conversion of numbers to the type of that entry."""
+        if _key(value) in self._keys:
+            return True
+        if type(value) is int:
+            return _key(float(value)) in self._keys or _rune(value) in self._keys
+        return type(value) is float and _key(to_int64(value)) in self._keys
+
+    def validate(self, value: Json, location: Location, report: Report) -> None:
+        """Record a violation if the value is not allowed."""
+        if not self.allows(value):
+            report.add(location, lambda at, _: errors.not_supported(at, value, self._supported))
+
+    @cached_property
+    def _supported(self) -> list[str]:
+        return [value if isinstance(value, str) else fmt.to_json(value) for value in self._values]
 
 
-def is_admitted(values: Sequence[Json], value: Json) -> bool:
-    """Whether the value, made into an item's type where Go has a conversion, equals the item. Null equals nothing, not even null."""
-    return value is not None and any(item is not None and same(_converted(value, item), item) for item in values)
-
-
-def _converted(value: Json, item: Json) -> Json:
-    kind, wanted = type(value), type(item)
-    if kind is wanted:
+def _key(value: Json) -> Hashable:
+    """Return a hashable form of a value in which 1, 1.0 and true differ."""
+    if type(value) is str:
         return value
-    if wanted is float and kind is int:
-        return float(value)
-    if wanted is int and kind is float:
-        return to_int64(value)
-    if wanted is str and kind is int:
-        return _character(value)
-    return value
+    if type(value) is dict:
+        return frozenset((name, _key(item)) for name, item in value.items())
+    return type(value), tuple(map(_key, value)) if type(value) is list else value
 
 
-def _character(code: int) -> str:
-    """Go makes the character of this number of an integer."""
-    valid = 0 <= code < 0xD800 or 0xE000 <= code <= 0x10FFFF
-    return chr(code) if valid else "\ufffd"
+def _rune(code: int) -> str:
+    """Convert an integer to a string as Go does, by treating it as a code point."""
+    return chr(code) if 0 <= code < 0xD800 or 0xE000 <= code <= 0x10FFFF else "\ufffd"

@@ -1,139 +1,118 @@
-"""The quick validation of a value: a yes or no, by Python source made from the schema. Most objects are valid and cost no more.
+"""Generation of Python predicates that decide whether a value is valid, without saying why.
 
-The answer is exact but for one thing: where 1, 1.0 and true meet as items or keys of a list, a no may be wrong.
+Each object or list node becomes one function, compiled when a value first reaches it. Only the common keywords are
+translated; for the rest the generated code calls the interpreter. No part of the schema appears in the source: names,
+patterns and limits are all passed in as constants.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Final, TypeAlias
+from collections.abc import Callable, Iterator
+from typing import Any, Final, TypeAlias
 
 from crdkit.meta.types import Json
-from crdkit.schema.structural import Structural
-from crdkit.schema.validation.conditions import NAMES, Conditions
-from crdkit.schema.validation.dialect import Reading
-from crdkit.schema.validation.interpreter import examine
-from crdkit.schema.validation.source import size
+from crdkit.schema.validation.interpreter import NodeValidator
 
-IsValid: TypeAlias = Callable[[Json], bool]
+Predicate: TypeAlias = Callable[[Json], bool]
 
-_LARGE_BRANCH: Final = 50
+_MAX_PROPERTIES: Final = 200
+"""Generated code looks up every property of the schema, so wider objects are faster to interpret."""
 
 
-def compile_validation(schema: Structural, reading: Reading) -> IsValid:
-    """Build the function that tells whether a value is valid, sets and map lists without duplicates included."""
-    source = _Validation(reading)
-    return source.load(source.validator(schema))
+def generate_predicate(node: NodeValidator) -> Predicate:
+    """Return a function that is true for exactly the values in which the interpreter finds no violation."""
+    return _Function().compile(node) if _is_translatable_container(node) else _interpret(node)
 
 
-class _Validation(Conditions):
-    """Functions that return False at the first fault."""
+def _interpret(node: NodeValidator) -> Predicate:
+    return lambda value: not node.run(value).violations
 
-    def validator(self, schema: Structural) -> str:
-        """Write a function that validates by a schema; returns its name."""
-        with self.function() as name:
-            self.node(schema, "v")
-            self.line("return True")
+
+def _is_translatable_container(node: NodeValidator) -> bool:
+    schema = node.schema
+    return (
+        node.types.classes in ((dict,), (list,))
+        and not (node.has_junctors or node.enum or schema.unique_items or schema.additional_properties is False)
+        and len(schema.properties) <= (0 if schema.values else _MAX_PROPERTIES)
+    )
+
+
+class _Function:
+    """Builds the function for one container, which is ``value`` in the source; each of its children is ``child``."""
+
+    def __init__(self) -> None:
+        self._globals: dict[str, Any] = {}
+
+    def compile(self, node: NodeValidator) -> Predicate:
+        (kind,) = node.types.classes
+        lines = [
+            "def is_valid(value):",
+            f"if type(value) is not {kind.__name__}: return {self._constant(_interpret(node))}(value)",
+            *(self._object_statements(node) if kind is dict else self._list_statements(node)),
+            "return True",
+        ]
+        exec(compile("\n ".join(lines), "<schema>", "exec"), self._globals)  # noqa: S102 (the source has no user input)
+        predicate: Predicate = self._globals["is_valid"]
+        return predicate
+
+    def _constant(self, value: object) -> str:
+        name = f"c{len(self._globals)}"
+        self._globals[name] = value
         return name
 
-    def refuse_if(self, condition: str) -> None:
-        self.line(f"if {condition}: return False")
+    def _lazy_predicate(self, node: NodeValidator) -> str:
+        """Return the name of a stub that replaces itself with the node's predicate when it is first called."""
 
-    def node(self, schema: Structural, var: str) -> None:
-        """Write the checks of one value, here or, where that would grow too large or deep, as a call."""
-        if not self.takes(schema):
-            self.refuse_if(f"not {self.later(schema)}({var})")
-            return
-        types = self.reading.types(schema)
-        if not schema.enum and (schema.nullable or not types):
-            with self.block(f"if {var} is not None"):
-                self.value(schema, var)
-        else:
-            if not types:
-                self.refuse_if(f"{var} is None")
-            self.value(schema, var)
+        def stub(value: Json) -> bool:
+            predicate = self._globals[name] = generate_predicate(node)
+            return predicate(value)
 
-    def branch(self, schema: Structural) -> str:
-        return (self.later if size(schema, _LARGE_BRANCH) == _LARGE_BRANCH else self.validator)(schema)
+        name = self._constant(stub)
+        return name
 
-    def later(self, schema: Structural) -> str:
-        return self.part(lambda: compile_validation(schema, self.reading))
-
-    def value(self, schema: Structural, var: str) -> None:
-        """Write the checks of a value that is not null."""
-        kinds = self.kinds(schema)
-        # Which floats are integers is left to the slow validation: they are rare.
-        doubtful = "float" not in kinds and "integer" in self.reading.types(schema)
-        if len(kinds) < len(NAMES):
-            self.types(schema, var, kinds, doubtful=doubtful)
-        self.content(schema, var, kinds)
-        self.junctors(schema, var)
-        self.enum(schema, var, kinds)
-
-    def types(self, schema: Structural, var: str, kinds: list[str], *, doubtful: bool) -> None:
-        tests = [f"{var}.__class__ is not {kind}" for kind in kinds]
-        if doubtful:
-            reading = self.reading
-            exact = self.bind(lambda value: not examine(schema, value, "", reading).faults)
-            tests.append(f"({var}.__class__ is not float or not {exact}({var}))")
-        self.refuse_if(" and ".join(tests) or "True")
-
-    def content(self, schema: Structural, var: str, kinds: list[str]) -> None:
-        writers = {"str": self.text, "int": self.integer, "float": self.number, "list": self.items, "dict": self.fields}
-        for kind, write in writers.items():
-            if kind not in kinds:
-                continue
-            if kinds == [kind] and kind != "int":
-                write(schema, var)
-            else:
-                with self.block(f"if {var}.__class__ is {kind}"):
-                    write(schema, var)
-
-    def items(self, schema: Structural, var: str) -> None:
-        if schema.min_items:
-            self.refuse_if(f"len({var}) < {schema.min_items:d}")
-        if schema.max_items is not None:
-            self.refuse_if(f"len({var}) > {schema.max_items:d}")
-        if schema.items is not None:
-            item = self.variable()
-            with self.block(f"for {item} in {var}"):
-                self.node(schema.items, item)
-        self.duplicates(schema, var)
-
-    def fields(self, schema: Structural, var: str) -> None:
-        if schema.min_properties:
-            self.refuse_if(f"len({var}) < {schema.min_properties:d}")
-        if schema.max_properties is not None:
-            self.refuse_if(f"len({var}) > {schema.max_properties:d}")
-        if schema.additional_properties is False:
-            self.refuse_if(f"not {var}.keys() <= {self.bind(frozenset(schema.properties))}")
-        for name in schema.required:
-            if name not in schema.properties:
-                self.refuse_if(f"{self.bind(name)} not in {var}")
+    def _object_statements(self, node: NodeValidator) -> Iterator[str]:
+        schema = node.schema
+        yield from map(_require, self._length_tests("value", schema.min_properties, schema.max_properties))
+        if node.required:
+            yield _require(f"value.keys() >= {self._constant(frozenset(node.required))}")
         for name, child in schema.properties.items():
-            self.field(schema, var, name, child)
+            key = self._constant(name)
+            yield f"if {key} in value:"
+            yield f" child = value[{key}]"
+            yield " " + _require(self._child_test(node.child(child)))
         if schema.values is not None:
-            self.map_values(schema, schema.values, var)
+            yield "for child in value.values():"
+            yield " " + _require(self._child_test(node.child(schema.values)))
 
-    def field(self, schema: Structural, var: str, name: str, child: Structural) -> None:
-        key, item = self.bind(name), self.variable()
-        if name in schema.required:
-            self.refuse_if(f"{key} not in {var}")
-            self.line(f"{item} = {var}[{key}]")
-            self.node(child, item)
-            return
-        with self.block(f"if {key} in {var}"):
-            self.line(f"{item} = {var}[{key}]")
-            self.node(child, item)
+    def _list_statements(self, node: NodeValidator) -> Iterator[str]:
+        schema = node.schema
+        yield from map(_require, self._length_tests("value", schema.min_items, schema.max_items))
+        if schema.items is not None:
+            yield "for child in value:"
+            yield " " + _require(self._child_test(node.child(schema.items)))
 
-    def map_values(self, schema: Structural, values: Structural, var: str) -> None:
-        key, item = self.variable(), self.variable()
-        if not schema.properties:
-            with self.block(f"for {item} in {var}.values()"):
-                self.node(values, item)
-            return
-        with (
-            self.block(f"for {key}, {item} in {var}.items()"),
-            self.block(f"if {key} not in {self.bind(frozenset(schema.properties))}"),
-        ):
-            self.node(values, item)
+    def _child_test(self, node: NodeValidator) -> str:
+        """Return an expression that accepts ordinary scalars inline and otherwise calls the child's predicate."""
+        kinds = () if node.has_junctors else node.types.classes
+        inline = [" and ".join(self._scalar_tests(node, kind)) for kind in kinds if kind in (str, int, bool)]
+        return " or ".join([*inline, f"{self._lazy_predicate(node)}(child)"])
+
+    def _scalar_tests(self, node: NodeValidator, kind: type) -> Iterator[str]:
+        yield f"type(child) is {kind.__name__}"
+        if kind is str:
+            yield from self._length_tests("child", node.schema.min_length, node.schema.max_length)
+            yield from (f"{self._constant(check.matches)}(child)" for check in (node.pattern, node.format) if check)
+        elif kind is int:
+            yield f"child in {self._constant(node.numbers.valid_integers)}"
+        if node.enum is not None:
+            yield f"{self._constant(node.enum.allows)}(child)"
+
+    def _length_tests(self, variable: str, minimum: int | None, maximum: int | None) -> Iterator[str]:
+        if minimum is not None:
+            yield f"len({variable}) >= {self._constant(minimum)}"
+        if maximum is not None:
+            yield f"len({variable}) <= {self._constant(maximum)}"
+
+
+def _require(test: str) -> str:
+    return f"if not ({test}): return False"

@@ -1,61 +1,155 @@
-"""The slow and complete validation of a value: every fault with its place. Only what is in doubt comes here."""
+"""The schema interpreter, which walks a value and finds the same errors as kube-openapi's validators."""
 
 from __future__ import annotations
 
-from crdkit.meta.types import Json
-from crdkit.schema.structural import Structural
-from crdkit.schema.validation.containers import Descend, check_list, check_object
-from crdkit.schema.validation.dialect import Reading
-from crdkit.schema.validation.enums import check_enum
-from crdkit.schema.validation.junctors import check_junctors
-from crdkit.schema.validation.kinds import check_type, is_typed
-from crdkit.schema.validation.numbers import check_number
-from crdkit.schema.validation.report import Report
-from crdkit.schema.validation.texts import check_format, check_text
+from functools import cached_property, partial
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.schema.correlation import Correlated
+from crdkit.schema.formats.recognized import string_format
+from crdkit.schema.list_types import duplicate_indexes
+from crdkit.schema.patterns import CachedMatcher, compile_pattern
+from crdkit.schema.structural import TYPE_FIELDS, Structural
+from crdkit.schema.validation.enums import EnumConstraint
+from crdkit.schema.validation.junctors import validate_junctors
+from crdkit.schema.validation.numbers import NumberConstraint
+from crdkit.schema.validation.report import Location, Report, ReportFull
+from crdkit.schema.validation.types import TypeConstraint
 
 
-def examine(schema: Structural, value: Json, name: str, reading: Reading, descend: Descend | None = None) -> Report:
-    """Validate a value that goes by ``name`` in messages. ``descend`` validates fields and items, if not this function is to.
+class NodeValidator:
+    """The validator for one schema node. Validators for its children are created when a value first needs them."""
 
-    The counts of passed checks are those of a real server's validators, which choose the branch of anyOf and oneOf that is told.
-    """
+    def __init__(self, schema: Structural, kube: KubeVersion, *, for_default: bool = False) -> None:
+        self.schema = schema
+        self.kube = kube
+        self.types = TypeConstraint(schema, kube, for_default=for_default)
+        self.enum = EnumConstraint(schema.enum) if schema.enum else None
+        self.pattern = compile_pattern(schema.pattern) if schema.pattern else None
+        has_format = string_format(self.types.format, kube)
+        self.format = CachedMatcher(has_format) if has_format else None
+        self.required = tuple(dict.fromkeys(schema.required))
+        self.has_junctors = bool(schema.any_of or schema.one_of or schema.all_of or schema.not_)
+        self._base_score = 6 if self.types.names or self.types.format else 4
+        self._for_default = for_default
+        self._children: dict[int, NodeValidator] = {}
 
-    def plain(_: str | int, child: Structural, item: Json, child_name: str) -> Report:
-        return examine(child, item, child_name, reading)
+    @cached_property
+    def numbers(self) -> NumberConstraint:
+        """The node's numeric keywords."""
+        return NumberConstraint(self.schema, self.types.names, self.kube)
 
-    report = Report()
-    if is_typed(schema, reading):
-        faults = list(check_type(schema, value, name, reading))
-        report.add(faults)
-        report.passed += 1 if faults else 2
-    if value is None:
-        report.passed = 0 if report.faults else 1
-        if schema.enum:
-            report.add(check_enum(schema.enum, value, name))
+    def child(self, schema: Structural) -> NodeValidator:
+        """Return the validator for a property, item, map value or junctor branch of this node."""
+        child = self._children.get(id(schema))
+        if child is None:
+            child = self._children[id(schema)] = NodeValidator(schema, self.kube, for_default=self._for_default)
+        return child
+
+    def run(
+        self, value: Json, location: Location = None, correlated: Correlated | None = None, *, inline: bool = False
+    ) -> Report:
+        """Validate a value and return a new report."""
+        report = Report(inline=inline)
+        try:
+            self.validate(value, location, correlated, report)
+        except ReportFull:
+            return report
         return report
-    report.merge(check_junctors(schema, name, lambda branch: examine(branch, value, name, reading)))
-    report.passed += 1
-    _examine_text_or_number(report, schema, value, name, reading)
-    kind = type(value)
-    if kind is list or kind is dict:
-        check = check_list if kind is list else check_object
-        report.merge(check(schema, value, name, reading, descend or plain))
-        report.passed += 1
-    if schema.enum:
-        report.add(check_enum(schema.enum, value, name))
-    report.passed += 2
-    return report
+
+    def validate(self, value: Json, location: Location, correlated: Correlated | None, report: Report) -> None:
+        """Record the violations by a value and everything inside it."""
+        if correlated is not None and correlated.is_unchanged():
+            return  # Ratcheting would discard any errors.
+        kind = type(value)
+        report.score += 1 if value is None else self._base_score
+        if kind not in self.types.classes and (mismatch := self.types.mismatch(value)):
+            report.score -= 1
+            report.add_wrong_type(location, *mismatch)
+        if self.has_junctors and value is not None:
+            self._validate_junctors(value, location, report)
+        if kind is str:
+            self._validate_string(value, location, report)
+        elif kind is dict:
+            self._validate_object(value, location, correlated, report)
+        elif kind is list:
+            self._validate_list(value, location, correlated, report)
+        elif kind is int or kind is float:
+            report.score += 2
+            self.numbers.validate(value, location, report)
+        if self.enum is not None:
+            self.enum.validate(value, location, report)
+
+    def _validate_junctors(self, value: Json, location: Location, report: Report) -> None:
+        def run_branch(branch: Structural) -> Report:
+            return self.child(branch).run(value, location, inline=report.inline)
+
+        validate_junctors(self.schema, run_branch, location, report)
+
+    def _validate_string(self, value: str, location: Location, report: Report) -> None:
+        schema = self.schema
+        report.score += 1
+        # Only the first of these three violations is reported.
+        if (limit := schema.max_length) is not None and len(value) > limit:
+            report.add(location, lambda at, _: errors.too_long(at, limit, self.kube))
+        elif schema.min_length is not None and len(value) < schema.min_length:
+            report.add_invalid(location, value, f"should be at least {schema.min_length} chars long")
+        elif self.pattern is not None and not self.pattern.matches(value):
+            report.add_invalid(location, value, self._pattern_requirement)
+        if self.format is not None:
+            report.score += 1
+            if not self.format.matches(value):
+                report.add_wrong_type(location, self.types.format, value)
+
+    @cached_property
+    def _pattern_requirement(self) -> str:
+        """The message shared by all violations of the pattern, which may be long."""
+        return f"should match '{self.schema.pattern}'"
+
+    def _validate_list(
+        self, items: list[Json], location: Location, correlated: Correlated | None, report: Report
+    ) -> None:
+        schema = self.schema
+        report.score += 2
+        if schema.items is not None:
+            validate = self.child(schema.items).validate
+            for index, item in enumerate(items):
+                validate(item, (location, index), correlated and correlated.child(index), report)
+        self._validate_size(len(items), schema.min_items, schema.max_items, "items", location, report)
+        if schema.unique_items and duplicate_indexes(items):
+            report.add_invalid(location, "", "shouldn't contain duplicates")
+
+    def _validate_object(
+        self, obj: JsonObject, location: Location, correlated: Correlated | None, report: Report
+    ) -> None:
+        schema = self.schema
+        report.score += 1
+        self._validate_size(len(obj), schema.min_properties, schema.max_properties, "properties", location, report)
+        for name, value in obj.items():
+            old = None if correlated is None or (location is None and name in TYPE_FIELDS) else correlated.child(name)
+            if (child := schema.properties.get(name)) is not None:
+                self.child(child).validate(value, (location, name), old, report)
+            elif (child := schema.values) is not None:
+                # kube-openapi writes a dot before a map key even at the root.
+                self.child(child).validate(value, (location, name if location else f".{name}"), old, report)
+            elif schema.additional_properties is False:
+                report.add(location, partial(_forbidden_property, name))
+        for name in self.required:
+            if name not in obj:
+                report.add((location, name), lambda at, _: errors.required(at))
+
+    def _validate_size(
+        self, size: int, minimum: int | None, maximum: int | None, unit: str, location: Location, report: Report
+    ) -> None:
+        if minimum is not None and size < minimum:
+            report.add_invalid(location, size, f"should have at least {minimum} {unit}")
+        if maximum is not None and size > maximum:
+            report.add(location, lambda at, _: errors.too_many(at, size, maximum, self.kube))
 
 
-def _examine_text_or_number(report: Report, schema: Structural, value: Json, name: str, reading: Reading) -> None:
-    kind = type(value)
-    if kind is str:
-        report.add(check_text(schema, value, name, reading))
-        report.passed += 1
-        declared = reading.format(schema)
-        if declared and reading.is_text_format(declared):
-            report.add(check_format(declared, value, name))
-            report.passed += 1
-    elif kind is int or kind is float:
-        report.add(check_number(schema, value, name, reading))
-        report.passed += 2
+def _forbidden_property(key: str, at: FieldPath, name: str) -> FieldError:
+    return errors.invalid(at, key, f"{name}.{key} in body is a forbidden property")

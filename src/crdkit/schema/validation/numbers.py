@@ -1,105 +1,96 @@
-"""What a schema asks of a number: that it fits its type and format, bounds, and being a multiple."""
+"""The numeric keywords: the range implied by type and format, ``multipleOf``, ``minimum`` and ``maximum``."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Final
+from collections.abc import Sequence
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
-from crdkit.schema.differences import Differences
+from crdkit.meta.features import Feature
+from crdkit.meta.version import KubeVersion
+from crdkit.schema.formats.recognized import NUMBER_FORMATS
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.dialect import Reading
-from crdkit.schema.validation.go_numbers import MAX_FLOAT32, is_int64, to_int64
-from crdkit.schema.validation.report import Fault
-
-_INT32: Final = range(-(2**31), 2**31)
-
-Number = int | float
+from crdkit.schema.validation.go_numbers import FLOAT32_OVERFLOW, INT32, INT64, counts_as_integer, is_int64, to_int64
+from crdkit.schema.validation.report import Location, Report
 
 
-def check_number(schema: Structural, value: Number, name: str, reading: Reading) -> Iterator[Fault]:
-    """Every fault of a number, in the order of a real server: its own range, the multiple, the least, the most."""
-    judge = _Judge(*reading.number_type(schema), name, reading.differences)
-    yield from judge.range(value, "Checked")
-    if schema.multiple_of is not None:
-        yield from judge.multiple(value, float(schema.multiple_of))
-    if schema.minimum is not None:
-        yield from judge.least(value, float(schema.minimum), exclusive=schema.exclusive_minimum)
-    if schema.maximum is not None:
-        yield from judge.most(value, float(schema.maximum), exclusive=schema.exclusive_maximum)
+class NumberConstraint:
+    """The numeric keywords of a schema node. Integers in ``valid_integers`` are known to satisfy them all."""
 
+    def __init__(self, schema: Structural, types: Sequence[str], kube: KubeVersion) -> None:
+        self._schema = schema
+        self._kube = kube
+        self._type = types[0] if len(types) == 1 and kube.has(Feature.TYPED_FORMATS) else ""
+        self._format = schema.format if schema.format in NUMBER_FORMATS.get(self._type, ()) else ""
+        self.valid_integers = self._integer_range()
 
-def has_faulty_bounds(schema: Structural, reading: Reading) -> bool:
-    """Whether a bound does not fit the declared type, which is a fault of every value."""
-    judge = _Judge(*reading.number_type(schema), "", reading.differences)
-    bounds = (schema.multiple_of, schema.minimum, schema.maximum)
-    return any(bound is not None and any(judge.range(float(bound), "")) for bound in bounds)
+    def _integer_range(self) -> range:
+        schema = self._schema
+        bounds = (float(bound) for bound in (schema.minimum, schema.maximum) if bound is not None)
+        if schema.multiple_of is not None or not all(map(self._fits, bounds)):
+            return range(0)
+        limits = INT32 if self._format == "int32" else INT64
+        low, high = limits[0], limits[-1]
+        if schema.minimum is not None:
+            low = to_int64(float(schema.minimum)) + schema.exclusive_minimum
+        if schema.maximum is not None:
+            high = to_int64(float(schema.maximum)) - schema.exclusive_maximum
+        return range(low, high + 1)
 
+    def validate(self, value: float, location: Location, report: Report) -> None:
+        """Record every violation by a number, in kube-apiserver's order."""
+        if type(value) is int and value in self.valid_integers:
+            return
+        schema = self._schema
+        self._check_fits(value, "Checked", location, report)
+        if schema.multiple_of is not None:
+            number, factor = self._operands(value, schema.multiple_of, "MultipleOf", location, report)
+            self._check_multiple(number, factor, location, report)
+        if schema.minimum is not None:
+            number, bound = self._operands(value, schema.minimum, "Minimum boundary", location, report)
+            if number < bound or (schema.exclusive_minimum and number == bound):
+                relation = "greater than" if schema.exclusive_minimum else "greater than or equal to"
+                report.add_invalid(location, number, f"should be {relation} {_format(bound)}")
+        if schema.maximum is not None:
+            number, bound = self._operands(value, schema.maximum, "Maximum boundary", location, report)
+            if number > bound or (schema.exclusive_maximum and number == bound):
+                relation = "less than" if schema.exclusive_maximum else "less than or equal to"
+                report.add_invalid(location, number, f"should be {relation} {_format(bound)}")
 
-class _Judge:
-    """Compares numbers as Go does: two integers as int64, whatever else as float64.
+    def _fits(self, value: float) -> bool:
+        if self._type == "integer":
+            return is_int64(value) and (self._format != "int32" or int(value) in INT32)
+        return self._format != "float" or abs(value) < FLOAT32_OVERFLOW
 
-    A bound that does not fit the declared type is a fault of every value, and is then compared as a float.
-    """
+    def _check_fits(self, value: float, subject: str, location: Location, report: Report) -> bool:
+        if self._fits(value):
+            return True
+        format_ = f"with format {self._format}" if self._format else "(default format)"
+        report.add_at_root(location, lambda name: f"{subject} value must be of type {self._type} {format_} in {name}")
+        return False
 
-    def __init__(self, declared_type: str, declared_format: str, name: str, table: Differences) -> None:
-        self.type = declared_type
-        self.format = declared_format
-        self.name = name
-        self.differences = table
-
-    def range(self, value: Number, prefix: str) -> Iterator[Fault]:
-        if not self._fits(value):
-            declared = f"with format {self.format}" if self.format else "(default format)"
-            detail = f"{prefix} value must be of type {self.type} {declared} in {self.name}"
-            yield Fault(None, detail, errors.invalid("", "", detail))
-
-    def _fits(self, value: Number) -> bool:
-        if self.type == "integer":
-            return is_int64(value) and (self.format != "int32" or int(value) in _INT32)
-        return self.format != "float" or abs(value) < MAX_FLOAT32
-
-    def _pair(self, value: Number, bound: float, faulty: bool) -> tuple[Number, Number]:
-        if type(value) is int and not faulty:
-            return value, to_int64(bound)
+    def _operands(
+        self, value: float, bound: float, subject: str, location: Location, report: Report
+    ) -> tuple[float, float]:
+        """Convert a value and a bound to the type in which Go compares them, and report a bound that does not fit."""
+        if self._check_fits(float(bound), subject, location, report) and type(value) is int:
+            return value, to_int64(float(bound))
         return float(value), float(bound)
 
-    def least(self, value: Number, bound: float, *, exclusive: bool) -> Iterator[Fault]:
-        faults = list(self.range(bound, "Minimum boundary"))
-        yield from faults
-        shown, least = self._pair(value, bound, bool(faults))
-        if shown < least or (exclusive and shown == least):
-            words = "greater than" if exclusive else "greater than or equal to"
-            yield self._invalid(shown, f"should be {words} {_text(least)}")
-
-    def most(self, value: Number, bound: float, *, exclusive: bool) -> Iterator[Fault]:
-        faults = list(self.range(bound, "Maximum boundary"))
-        yield from faults
-        shown, most = self._pair(value, bound, bool(faults))
-        if shown > most or (exclusive and shown == most):
-            words = "less than" if exclusive else "less than or equal to"
-            yield self._invalid(shown, f"should be {words} {_text(most)}")
-
-    def multiple(self, value: Number, declared: float) -> Iterator[Fault]:
-        faults = list(self.range(declared, "MultipleOf"))
-        yield from faults
-        shown, factor = self._pair(value, declared, bool(faults))
+    def _check_multiple(self, value: float, factor: float, location: Location, report: Report) -> None:
         if factor <= 0:
-            detail = f"factor MultipleOf declared for {self.name} must be positive: {_text(factor)}"
-            yield Fault(self.name, detail, errors.invalid("", factor, detail))
-        elif not self._is_multiple(shown, factor):
-            yield self._invalid(shown, f"should be a multiple of {_text(factor)}")
+            detail = f"must be positive: {_format(factor)}"
+            report.add(
+                location, lambda at, name: errors.invalid(at, factor, f"factor MultipleOf declared for {name} {detail}")
+            )
+        elif not self._is_multiple(value, factor):
+            report.add_invalid(location, value, f"should be a multiple of {_format(factor)}")
 
-    def _is_multiple(self, value: Number, factor: Number) -> bool:
+    def _is_multiple(self, value: float, factor: float) -> bool:
         if type(value) is int:
             return value % factor == 0
-        return self.differences.is_whole(1 / factor * value if factor < 1 else value / factor)
-
-    def _invalid(self, value: Number, words: str) -> Fault:
-        detail = f"{self.name} in body {words}"
-        return Fault(self.name, detail, errors.invalid("", value, detail))
+        return counts_as_integer(1 / factor * value if factor < 1 else value / factor, self._kube)
 
 
-def _text(value: Number) -> str:
-    return str(value) if type(value) is int else fmt.format_float(value)
+def _format(number: float) -> str:
+    return str(number) if type(number) is int else fmt.format_float(number)

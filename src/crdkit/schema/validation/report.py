@@ -1,50 +1,92 @@
-"""What validation finds, before it is known where in an object the validated value stands."""
+"""The result of validating a value. Paths and messages are built only for the violations that reach the client."""
 
 from __future__ import annotations
 
-import dataclasses
-from collections.abc import Iterable
-from dataclasses import field
+from collections.abc import Callable, Iterator
+from typing import NamedTuple, TypeAlias
 
+from crdkit.gocompat.fmt import quote
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.records import record
+from crdkit.meta.types import Json
+from crdkit.schema.error_limits import ErrorBudget
+
+Location: TypeAlias = "tuple[Location, str | int] | None"
+"""A position in the validated value: None for the value itself, otherwise the parent and a field name or index."""
+BuildError: TypeAlias = Callable[[FieldPath, str], FieldError]
+"""Builds an error from its field path and the name of the value in messages, such as ``spec.ports[0]``."""
 
 
-@record
-class Fault:
-    """One fault: ``name`` is the dotted place below the validated value (None: told at that value), ``text`` what tells it from others.
+class ReportFull(Exception):
+    """Validation should stop because no more errors would be reported."""
 
-    The path of ``error`` is not yet set.
+
+class _Violation(NamedTuple):
+    location: Location
+    build: BuildError
+    at_root: bool
+
+
+class Report:
+    """The violations found so far.
+
+    ``score`` counts passed checks as kube-openapi does. If no branch of an anyOf or oneOf matches, the errors of the
+    branch with the highest score are reported.
     """
 
-    name: str | None
-    text: str
-    error: FieldError
+    __slots__ = ("_budget", "inline", "score", "violations")
 
-    def at(self, place: FieldPath) -> FieldError:
-        """The error with its path, where the validated value stands at ``place``."""
-        path = place
-        if self.name and self.name != ".":
-            path = place / self.name.removeprefix(".")
-        return dataclasses.replace(self.error, path=str(path) or "<nil>")
+    def __init__(self, *, inline: bool = False) -> None:
+        self.violations: list[_Violation] = []
+        self.score = 0
+        self.inline = inline
+        self._budget = ErrorBudget(inline=inline)
 
+    def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
+        """Record a violation. Raises `ReportFull`, or `BudgetExceeded` if the report is inline."""
+        self.violations.append(_Violation(location, build, at_root))
+        if not self._budget.spend():
+            raise ReportFull
 
-@record(frozen=False)
-class Report:
-    """The faults of one value, each once, and how many checks passed: by this a branch of anyOf or oneOf is the best one."""
+    def add_invalid(self, location: Location, value: Json, requirement: str) -> None:
+        """Record an error of the form ``<name> in body <requirement>``."""
+        self.add(location, lambda at, name: errors.invalid(at, value, f"{name} in body {requirement}"))
 
-    faults: dict[str, Fault] = field(default_factory=dict)
-    passed: int = 0
+    def add_wrong_type(self, location: Location, expected: str, actual: str) -> None:
+        """Record a type or format mismatch."""
+        self.add(
+            location,
+            lambda at, name: errors.type_invalid(
+                at, actual, f"{name} in body must be of type {expected}: {quote(actual)}"
+            ),
+        )
 
-    def add(self, faults: Iterable[Fault]) -> None:
-        for fault in faults:
-            self.faults.setdefault(fault.text, fault)
+    def add_at_root(self, location: Location, detail: Callable[[str], str]) -> None:
+        """Record an error that names the value only in its detail, and has the validated root as its field path."""
+        self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
 
     def merge(self, other: Report) -> None:
-        self.add(other.faults.values())
-        self.passed += other.passed
+        """Add the violations and the score of a junctor's branch."""
+        self.score += other.score
+        for location, build, at_root in other.violations:
+            self.add(location, build, at_root=at_root)
 
-    def errors(self, place: FieldPath) -> list[FieldError]:
-        """The faults as errors, where the validated value stands at ``place``."""
-        return [fault.at(place) for fault in self.faults.values()]
+    def errors(self, root: FieldPath) -> Iterator[FieldError]:
+        """Yield each distinct error, given the path of the validated value."""
+        seen = set()
+        for location, build, at_root in self.violations:
+            name = _name(location)
+            relative = "" if at_root else name.removeprefix(".")
+            error = build(root / relative if relative else root, name)
+            if (key := (error.kind, error.path, error.detail)) not in seen:
+                seen.add(key)
+                yield error
+
+
+def _name(location: Location) -> str:
+    parts = []
+    while location is not None:
+        location, step = location
+        parts.append(f".{step}" if isinstance(step, str) else f"[{step}]")
+    return "".join(reversed(parts)).removeprefix(".")

@@ -1,7 +1,8 @@
 from __future__ import annotations
 
+from crdkit.crd.warnings import create_warnings
 from crdkit.meta.version import V1_33, V1_36
-from crdkit.schema.formats.recognized import unrecognized_formats
+from tests.crd.widgets import version, widget
 
 SCHEMA = {
     "type": "object",
@@ -23,9 +24,14 @@ SCHEMA = {
 }
 
 
-def test_each_unknown_format_is_told_once() -> None:
-    assert unrecognized_formats(SCHEMA, kube=V1_36) == ["IPv4", "int64", "byte", "odd", "even"]
+CRD = widget(version(schema={"openAPIV3Schema": SCHEMA}))
 
 
-def test_old_servers_do_not_warn() -> None:
-    assert unrecognized_formats(SCHEMA, kube=V1_33) == []
+def test_each_unrecognized_format_is_reported_once() -> None:
+    assert create_warnings(CRD, kube=V1_36) == [
+        f'unrecognized format "{name}"' for name in ("IPv4", "int64", "byte", "odd", "even")
+    ]
+
+
+def test_1_33_does_not_warn() -> None:
+    assert create_warnings(CRD, kube=V1_33) == []

@@ -1,0 +1,100 @@
+"""The tree of schema nodes that have rules or lead to some. A node's rules are compiled when a value first needs them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+from typing import Final, NamedTuple
+
+from crdkit.cel.openapi.adapters import value_adapter
+from crdkit.cel.openapi.escaping import escape
+from crdkit.cel.values import Value
+from crdkit.meta import codegen
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.schema.rules.cel_schema import as_resource, element_schema, is_visible, to_cel_schema
+from crdkit.schema.rules.compiler import CompiledRule, compile_rule, types_of
+from crdkit.schema.rules.generator import GeneratedRules, generate_rules
+from crdkit.schema.structural import Structural
+
+_GENERATE_AFTER: Final = 500
+"""Lower than the threshold for a single CEL program, so that code for a rule is not generated twice."""
+
+
+class Rule(NamedTuple):
+    """An entry of ``x-kubernetes-validations`` and its compiled form."""
+
+    spec: JsonObject
+    compiled: CompiledRule
+
+
+class RuleNode:
+    """A schema node and those of its children that have rules at or below them.
+
+    ``view`` is the schema from which the CEL type of ``self`` is derived, or None if there is no such type. It differs
+    from ``schema`` inside a resource's metadata, for example.
+    """
+
+    def __init__(
+        self, schema: Structural, view: Structural | None, kube: KubeVersion, *, is_root: bool = False
+    ) -> None:
+        self.schema = schema
+        self.view = view and as_resource(view, is_root=is_root)
+        self._kube = kube
+        self._is_root = is_root
+        self._interpreted_runs_left = codegen.threshold(_GENERATE_AFTER) if schema.validations else 0
+        element = self.view and element_schema(self.view)
+        self.items: RuleNode | None = self._child(schema.items, element)
+        self.values: RuleNode | None = self._child(schema.values, element)
+        self.properties: dict[str, RuleNode] = {}
+        fields = self.view.properties if self.view and self.view.type == "object" else {}
+        for name, child in schema.properties.items():
+            # Rules on a field that is hidden from its parent's type are not run.
+            child_view = child if escape(name) is None else fields.get(name)
+            if child_view and is_visible(child_view) and (node := self._child(child, child_view)):
+                self.properties[name] = node
+
+    def _child(self, schema: Structural | None, view: Structural | None) -> RuleNode | None:
+        node = schema and RuleNode(schema, view, self._kube)
+        return node if node and node.has_rules else None
+
+    @property
+    def has_rules(self) -> bool:
+        """Whether there are rules at or below this node."""
+        return bool(self.schema.validations or self.properties or self.items or self.values)
+
+    @property
+    def needs_compiling(self) -> bool:
+        """Whether running this node's rules would first compile them or generate code."""
+        return ("rules" if self._interpreted_runs_left > 0 else "_generated") not in self.__dict__
+
+    @cached_property
+    def to_cel(self) -> Callable[[Json], Value]:
+        """The function that converts this node's JSON values to CEL values."""
+        return value_adapter(to_cel_schema(as_resource(self.schema, is_root=self._is_root)), self._kube)
+
+    @cached_property
+    def rules(self) -> list[Rule]:
+        """This node's own rules."""
+        assert self.view is not None
+        types = types_of(to_cel_schema(self.view))
+        return [
+            Rule(rule, compile_rule(rule, self.schema, types, self._kube, existing=None))
+            for rule in self.schema.validations
+        ]
+
+    @cached_property
+    def uses_old_self(self) -> bool:
+        """Whether one of this node's rules uses oldSelf. Only then is it bound, even for message expressions."""
+        return any(rule.compiled.uses_old_self for rule in self.rules)
+
+    @cached_property
+    def _generated(self) -> GeneratedRules | None:
+        return generate_rules([rule.compiled for rule in self.rules], self.to_cel)
+
+    def run_generated(self, value: Json, old: Json) -> int | None:
+        """Return the cost of this node's rules if generated code shows that all pass, or None to interpret them."""
+        self._interpreted_runs_left -= 1
+        if self._interpreted_runs_left >= 0 or self._generated is None:
+            return None
+        return self._generated(value, old)

@@ -1,0 +1,50 @@
+"""The validator for one schema, which adds generated code to the interpreter once it has been used often enough."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import Final
+
+from crdkit.meta import codegen
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import Json
+from crdkit.meta.version import KubeVersion
+from crdkit.schema.correlation import Correlated
+from crdkit.schema.error_limits import limit_errors
+from crdkit.schema.structural import Structural
+from crdkit.schema.validation.generator import Predicate, generate_predicate
+from crdkit.schema.validation.interpreter import NodeValidator
+
+_GENERATE_AFTER: Final = 1000
+"""Generating code takes as long as interpreting a few hundred values, and few test suites write that many."""
+
+
+class Validator:
+    """Validates values against a schema. Generated code only recognizes valid values; the interpreter reports errors.
+
+    Set ``for_default`` to validate the schema's own default. kube-apiserver then ignores
+    ``x-kubernetes-int-or-string`` and does not discard unrecognized formats.
+    """
+
+    def __init__(self, schema: Structural, kube: KubeVersion, *, for_default: bool = False) -> None:
+        self.schema: Final = schema
+        self._root = NodeValidator(schema, kube, for_default=for_default)
+        self._interpreted_runs_left = codegen.threshold(_GENERATE_AFTER)
+
+    @cached_property
+    def _is_valid(self) -> Predicate:
+        return generate_predicate(self._root)
+
+    def validate(
+        self, value: Json, at: FieldPath, correlated: Correlated | None = None, *, inline: bool = False
+    ) -> list[FieldError]:
+        """Return the errors of the value at ``at``, skipping the parts that ``correlated`` shows to be unchanged.
+
+        With ``inline``, raises `BudgetExceeded` if there are too many errors to report on the event loop.
+        """
+        self._interpreted_runs_left -= 1
+        if self._interpreted_runs_left < 0 and self._is_valid(value):
+            return []
+        report = self._root.run(value, None, correlated, inline=inline)
+        return limit_errors(report.errors(at), self._root.kube, inline=inline)
