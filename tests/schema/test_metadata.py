@@ -46,7 +46,7 @@ OWNERS = st.lists(
 @given(METADATA | st.fixed_dictionaries({"ownerReferences": OWNERS}))
 def test_skipping_canonical_fields_does_not_change_the_result(metadata: dict[str, Any]) -> None:
     try:
-        expected = decoding.decode("meta.v1.ObjectMeta", metadata, kube=V1_36)
+        expected = decoding.decode(OBJECT_META, metadata, kube=V1_36)
     except DecodeError:
         with pytest.raises(DecodeError):
             decode_metadata(metadata, V1_36)

@@ -10,7 +10,7 @@ from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import Decoded
 
-__all__ = ["DecodeError", "Decoded", "decode", "written"]
+__all__ = ["DecodeError", "Decoded", "decode", "normalize"]
 
 _TYPE = "apiextensions.v1.CustomResourceDefinition"
 

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.schema.structural import Structural
 
-_TOKEN: Final = re.compile(r"(?s:'(?:.*?)(?<!\\)'|'.*|[.\[\]]|[^.\[\]'][^.\[\]]*)")
+_PART: Final = re.compile(r"(?s:'(?:.*?)(?<!\\)'|'.*|[.\[\]]|[^.\[\]'][^.\[\]]*)")
 _ESCAPE: Final = re.compile(r"\\.")
 _ESCAPES: Final = {
     r"\a": "\a", r"\b": "\b", r"\f": "\f", r"\n": "\n", r"\r": "\r", r"\t": "\t", r"\v": "\v", r"\'": "'", r"\\": "\\",
@@ -38,34 +38,34 @@ def resolve(path: str, schema: Structural, *, brackets: bool = True) -> Resolved
     """
     at, names = ROOT, list[str]()
     node: Structural | None = schema
-    tokens = (match.group() for match in _TOKEN.finditer(path))
-    for token in tokens:
-        if token == "[" and not brackets:
+    parts = (match.group() for match in _PART.finditer(path))
+    for part in parts:
+        if part == "[" and not brackets:
             raise InvalidFieldPath("array notation is not allowed")
-        if token not in (".", "["):
-            raise InvalidFieldPath(f"expected [ or . but got: {token}")
-        name = _bracketed(tokens) if token == "[" else _next(tokens)
+        if part not in (".", "["):
+            raise InvalidFieldPath(f"expected [ or . but got: {part}")
+        name = _bracketed(parts) if part == "[" else _next(parts)
         if node is None:
             raise InvalidFieldPath(_NO_FIELD)
         at, node = _step(at, node, name)
         names.append(name)
-        if token == "[" and (closing := _next(tokens)) != "]":
+        if part == "[" and (closing := _next(parts)) != "]":
             raise InvalidFieldPath(f"expected ] but got {closing}")
     return ResolvedPath(at, tuple(names), node)
 
 
-def _next(tokens: Iterator[str]) -> str:
-    token = next(tokens, None)
-    if token is None:
+def _next(parts: Iterator[str]) -> str:
+    part = next(parts, None)
+    if part is None:
         raise InvalidFieldPath(_UNEXPECTED_END)
-    return token
+    return part
 
 
-def _bracketed(tokens: Iterator[str]) -> str:
-    token = _next(tokens)
-    if len(token) < 2 or not (token.startswith("'") and token.endswith("'")):
-        raise InvalidFieldPath(f"expected single quoted string but got {token}")
-    return _ESCAPE.sub(_unescape, token[1:-1])
+def _bracketed(parts: Iterator[str]) -> str:
+    part = _next(parts)
+    if len(part) < 2 or not (part.startswith("'") and part.endswith("'")):
+        raise InvalidFieldPath(f"expected single quoted string but got {part}")
+    return _ESCAPE.sub(_unescape, part[1:-1])
 
 
 def _unescape(match: re.Match[str]) -> str:

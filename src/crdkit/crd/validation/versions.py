@@ -112,7 +112,7 @@ def _deprecation_warning_errors(warning: str, *, deprecated: bool) -> Iterator[s
         yield "must be <= 256 characters long"
     if not warning:
         yield "must not be an empty string"
-    index = next((index for index, char in enumerate(warning) if not fmt.is_print(char)), None)
+    index = next((index for index, char in enumerate(warning) if not char.isprintable()), None)
     if index is not None:
         offset = len(warning[:index].encode())
         yield f"must only contain printable UTF-8 characters; non-printable character found at index {offset}"

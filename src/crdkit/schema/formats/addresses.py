@@ -45,10 +45,10 @@ def is_mac(string: str) -> bool:
     return _MAC.fullmatch(string) is not None
 
 
-def is_request_uri(string: str) -> bool:
+def is_request_uri(string: str, *, strict_port: bool = True) -> bool:
     """Accept an absolute URI or an absolute path, as Go's url.ParseRequestURI does."""
     try:
-        net_url.parse_request_uri(string, strict_port=False)
+        net_url.parse_request_uri(string, strict_port=strict_port)
     except net_url.UrlError:
         return False
     return True

@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.meta.features import Feature
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.formats import strings
+from crdkit.schema.formats import addresses, strings
 
 NUMBER_FORMATS: Final = {"integer": ("int32", "int64"), "number": ("float", "double")}
 
@@ -16,6 +16,8 @@ def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
     name = name.replace("-", "")
     if name in ("k8sshortname", "k8slongname") and not kube.has(Feature.NAME_FORMATS):
         return None
+    if name == "uri" and not kube.has(Feature.STRICT_URL_PORTS):
+        return lambda string: addresses.is_request_uri(string, strict_port=False)
     return strings.FORMATS.get(name)
 
 

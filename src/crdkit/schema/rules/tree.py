@@ -1,4 +1,4 @@
-"""The tree of schema nodes that have rules or lead to some. A node's rules are compiled when a value first needs them."""
+"""The tree of schema nodes that have rules or lead to some. Each node's rules are compiled on first use."""
 
 from __future__ import annotations
 
