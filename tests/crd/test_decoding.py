@@ -111,12 +111,14 @@ def test_a_schema_of_the_wrong_type(field, text):
 
 
 @pytest.mark.parametrize(
-    ("kube", "place"), [(V1_36, "items.additionalProperties.maxLength"), (V1_33, "items")], ids=["1.36", "1.33"]
+    ("kube", "field_path"), [(V1_36, "items.additionalProperties.maxLength"), (V1_33, "items")], ids=["1.36", "1.33"]
 )
-def test_1_33_omits_paths_inside_custom_decoders(kube, place):
+def test_1_33_omits_paths_inside_custom_decoders(kube, field_path):
     with pytest.raises(DecodeError) as raised:
         decoding.decode(with_schema(v={"items": {"additionalProperties": {"maxLength": "3"}}}), kube=kube)
-    assert str(raised.value) == f"json: cannot unmarshal string into Go struct field {SCHEMA}.{place} of type int64"
+    assert (
+        str(raised.value) == f"json: cannot unmarshal string into Go struct field {SCHEMA}.{field_path} of type int64"
+    )
 
 
 def test_custom_decoder_errors_take_precedence():

@@ -80,8 +80,8 @@ def test_a_wrong_non_structural_condition_is_removed():
 
 
 def test_short_names_are_granted_all_or_none():
-    wanted = widget(names={"plural": "gadgets", "kind": "Gadget", "shortNames": ["wg", "wd", "x"]})
-    (write,) = status_updates(stored(wanted), established(shortNames=["wg", "wd"]))
+    gadget = widget(names={"plural": "gadgets", "kind": "Gadget", "shortNames": ["wg", "wd", "x"]})
+    (write,) = status_updates(stored(gadget), established(shortNames=["wg", "wd"]))
     assert write["status"]["conditions"][0]["reason"] == "ShortNamesConflict"
     assert write["status"]["conditions"][0]["message"] == '["wg" is already in use, "wd" is already in use]'
     assert "shortNames" not in write["status"]["acceptedNames"]

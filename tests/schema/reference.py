@@ -36,11 +36,11 @@ def prune(schema: dict[str, Any] | None, value: Any, path: str = "", *, keep: bo
     keep = keep or bool(schema and schema.get("x-kubernetes-preserve-unknown-fields"))
     if isinstance(value, dict):
         for name in list(value):
-            place = f"{path}.{name}" if path else name
+            field_path = f"{path}.{name}" if path else name
             if is_named(schema, name):
-                yield from prune(child(schema, name), value[name], place)
+                yield from prune(child(schema, name), value[name], field_path)
             elif not keep:
-                yield place
+                yield field_path
                 del value[name]
     elif isinstance(value, list):
         items = (schema or {}).get("items")

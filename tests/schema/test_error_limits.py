@@ -42,6 +42,12 @@ def test_many_errors_leave_the_event_loop_and_are_bounded_in_size(items, keyword
     assert 0 < len(schema.validate({"spec": {LONG_KEY: values}})) < 20
 
 
+def test_many_junctor_branches_leave_the_event_loop():
+    schema = map_of_lists({**STRING, "allOf": [{"minLength": 1}] * 200})
+    with pytest.raises(BudgetExceeded):
+        schema.validate({"spec": {"k": ["a"] * 200}}, inline=True)
+
+
 def test_all_unknown_fields_are_pruned_even_if_not_all_are_reported():
     obj = {"spec": {LONG_KEY: [{"x": 1} for _ in range(5000)]}}
     assert 0 < len(map_of_lists({"type": "object"}).prune(obj)) < 20

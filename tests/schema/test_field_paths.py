@@ -47,7 +47,7 @@ def test_a_value_of_a_map_without_schema_has_no_node() -> None:
 
 
 @pytest.mark.parametrize(
-    ("path", "fault"),
+    ("path", "message"),
     [
         ("a", "expected [ or . but got: a"),
         (".", "unexpected end of JSON path"),
@@ -61,10 +61,10 @@ def test_a_value_of_a_map_without_schema_has_no_node() -> None:
         (r".a['\x']", r"invalid string literal: invalid escape char \x"),
     ],
 )
-def test_invalid_paths(path: str, fault: str) -> None:
+def test_invalid_paths(path: str, message: str) -> None:
     with pytest.raises(InvalidFieldPath) as raised:
         resolve(path, SCHEMA)
-    assert str(raised.value) == fault
+    assert str(raised.value) == message
 
 
 def test_brackets_can_be_disallowed() -> None:

@@ -119,7 +119,7 @@ class CompiledSchema:
     def validate(self, obj: JsonObject, old: JsonObject | None = None, *, inline: bool = False) -> list[FieldError]:
         """Validate an object against everything but the CEL rules. Values unchanged from ``old`` are skipped.
 
-        Set ``inline`` on the event loop: `BudgetExceeded` is then raised if there are too many errors to report there.
+        Set ``inline`` on the event loop: `BudgetExceeded` is then raised if there are too many values or errors for it.
         """
         correlated = None if old is None else Correlated(self.structural, obj, old)
         errors = self._validator.validate(obj, ROOT, correlated, inline=inline)

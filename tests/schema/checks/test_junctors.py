@@ -11,7 +11,7 @@ PATTERN: list[JsonObject] = [{"type": "integer"}, {"type": "string"}]
 
 
 @pytest.mark.parametrize(
-    ("keyword", "value", "wanted"),
+    ("keyword", "value", "expected"),
     [
         ("type", "string", "empty"),
         ("title", "t", "empty"),
@@ -26,11 +26,11 @@ PATTERN: list[JsonObject] = [{"type": "integer"}, {"type": "string"}]
     ],
 )
 @pytest.mark.parametrize("junctor", ["allOf", "anyOf", "oneOf", "not"])
-def test_branches_reject_structural_keywords(junctor: str, keyword: str, value: Json, wanted: str) -> None:
+def test_branches_reject_structural_keywords(junctor: str, keyword: str, value: Json, expected: str) -> None:
     branch: JsonObject = {keyword: value}
     at = f"{V}.not" if junctor == "not" else f"{V}.{junctor}[0]"
     schema = field({"type": "object", junctor: branch if junctor == "not" else [branch]})
-    assert schema_errors(schema) == [f"{at}.{keyword}: Forbidden: must be {wanted} to be structural"]
+    assert schema_errors(schema) == [f"{at}.{keyword}: Forbidden: must be {expected} to be structural"]
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ class Recorder:
 
     def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
         self.sites = list(sites)
-        return [invalid(place.at, None, "compiled") for place in sites]
+        return [invalid(site.at, None, "compiled") for site in sites]
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
         del node, default, is_root

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta.version import V1_36
+from crdkit.meta.version import V1_33, V1_36
 from crdkit.schema.formats.recognized import string_format
 from crdkit.schema.formats.strings import FORMATS
 
@@ -109,3 +109,7 @@ def test_dashes_do_not_matter() -> None:
 )
 def test_long_values_neither_backtrack_nor_overflow(name: str, value: str, valid: bool) -> None:
     assert FORMATS[name](value) is valid
+
+
+def test_a_uri_host_with_two_colons_depends_on_the_go_version() -> None:
+    assert [string_format("uri", kube)("http://a:1:2/") for kube in (V1_33, V1_36)] == [True, False]

@@ -28,9 +28,9 @@ def test_items_of_a_map_list_are_found_by_key() -> None:
 
 
 def test_other_lists_are_compared_as_a_whole() -> None:
-    plain = {"type": "array", "items": ITEM}
-    assert update_errors(plain, [{"size": 9}], [{"size": 9}]) == []
-    assert update_errors(plain, [{"size": 9}], [{"size": 9}, {}]) == [
+    atomic = {"type": "array", "items": ITEM}
+    assert update_errors(atomic, [{"size": 9}], [{"size": 9}]) == []
+    assert update_errors(atomic, [{"size": 9}], [{"size": 9}, {}]) == [
         "spec.v[0].size: " + TOO_BIG.format("spec.v[0].size")
     ]
 

@@ -94,7 +94,7 @@ class _StatusStrategy(SubresourceStrategy):
 
 def _is_expensive(crd: JsonObject) -> bool:
     """Return whether a CRD has a large schema or CEL rules to compile."""
-    all_nodes = (node for node in all_nodes(crd))
     return any(
-        "x-kubernetes-validations" in node or count > _MAX_INLINE_SCHEMA_NODES for count, node in enumerate(all_nodes)
+        "x-kubernetes-validations" in node or count > _MAX_INLINE_SCHEMA_NODES
+        for count, node in enumerate(all_nodes(crd))
     )

@@ -106,7 +106,7 @@ class CustomStrategy(Strategy):
         )
 
     def _validate_content(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        yield from self._version.compiled.validate(new, old)
+        yield from self._version.compiled.validate(new, old, inline=ctx.on_event_loop)
         if (scale := self._version.scale) is not None:
             yield from scale_fields.validate_replicas(new, scale.spec_path)
             yield from scale_fields.validate_status(new, scale)
@@ -145,7 +145,7 @@ class CustomStatusStrategy(CustomStrategy):
 
     @override
     def _validate_content(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        yield from self._version.compiled.validate_status(new, old)
+        yield from self._version.compiled.validate_status(new, old, inline=ctx.on_event_loop)
         if (scale := self._version.scale) is not None:
             yield from scale_fields.validate_status(new, scale)
 

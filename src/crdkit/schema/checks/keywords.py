@@ -71,7 +71,7 @@ class KeywordChecks:
         for child, child_at in _other_schemas(schema, at):
             yield from self._visit(child, child_at, context, None)
         yield from self._count(check_list_and_map_types(schema, at))
-        yield from self._count(check_rule_fields(schema, site and site.node, at, kube=self._kube))
+        yield from self._count(check_rule_fields(schema, site.node if site else None, at, kube=self._kube))
         if site is not None and site.node.validations and self._error_count == errors_before:
             self.sites.append(site)
 

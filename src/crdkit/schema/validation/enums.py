@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Sequence
 from functools import cached_property
 
 from crdkit.gocompat import fmt
@@ -37,7 +37,7 @@ class EnumConstraint:
         return [value if isinstance(value, str) else fmt.to_json(value) for value in self._values]
 
 
-def _key(value: Json) -> Hashable:
+def _key(value: Json) -> object:
     """Return a hashable form of a value in which 1, 1.0 and true differ."""
     if type(value) is str:
         return value

@@ -86,7 +86,9 @@ class NodeValidator:
 
     def _validate_junctors(self, value: Json, location: Location, report: Report) -> None:
         def run_branch(branch: Structural) -> Report:
-            return self.child(branch).run(value, location, inline=report.inline)
+            result = self.child(branch).run(value, location, inline=report.inline)
+            report.count_visits(1 + result.visits)
+            return result
 
         validate_junctors(self.schema, run_branch, location, report)
 
@@ -116,6 +118,7 @@ class NodeValidator:
         schema = self.schema
         report.score += 2
         if schema.items is not None:
+            report.count_visits(len(items))
             validate = self.child(schema.items).validate
             for index, item in enumerate(items):
                 validate(item, (location, index), correlated and correlated.child(index), report)
@@ -128,6 +131,7 @@ class NodeValidator:
     ) -> None:
         schema = self.schema
         report.score += 1
+        report.count_visits(len(obj))
         self._validate_size(len(obj), schema.min_properties, schema.max_properties, "properties", location, report)
         for name, value in obj.items():
             old = None if correlated is None or (location is None and name in TYPE_FIELDS) else correlated.child(name)

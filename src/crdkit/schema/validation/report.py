@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat.fmt import quote
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json
 from crdkit.schema.error_limits import ErrorBudget
@@ -16,6 +17,9 @@ Location: TypeAlias = "tuple[Location, str | int] | None"
 """A position in the validated value: None for the value itself, otherwise the parent and a field name or index."""
 BuildError: TypeAlias = Callable[[FieldPath, str], FieldError]
 """Builds an error from its field path and the name of the value in messages, such as ``spec.ports[0]``."""
+
+_MAX_INLINE_VISITS: Final = 10_000
+"""The number of values that may be visited on the event loop, which takes some tens of milliseconds."""
 
 
 class ReportFull(Exception):
@@ -35,13 +39,20 @@ class Report:
     branch with the highest score are reported.
     """
 
-    __slots__ = ("_budget", "inline", "score", "violations")
+    __slots__ = ("_budget", "inline", "score", "violations", "visits")
 
     def __init__(self, *, inline: bool = False) -> None:
         self.violations: list[_Violation] = []
         self.score = 0
+        self.visits = 0
         self.inline = inline
         self._budget = ErrorBudget(inline=inline)
+
+    def count_visits(self, count: int) -> None:
+        """Account for visiting ``count`` values. Raises `BudgetExceeded` if an inline report has too many."""
+        self.visits += count
+        if self.inline and self.visits > _MAX_INLINE_VISITS:
+            raise BudgetExceeded
 
     def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
         """Record a violation. Raises `ReportFull`, or `BudgetExceeded` if the report is inline."""

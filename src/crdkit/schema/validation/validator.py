@@ -41,7 +41,7 @@ class Validator:
     ) -> list[FieldError]:
         """Return the errors of the value at ``at``, skipping the parts that ``correlated`` shows to be unchanged.
 
-        With ``inline``, raises `BudgetExceeded` if there are too many errors to report on the event loop.
+        With ``inline``, raises `BudgetExceeded` if there are too many values or errors for the event loop.
         """
         self._interpreted_runs_left -= 1
         if self._interpreted_runs_left < 0 and self._is_valid(value):
