@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 from crdkit.gocompat import duration
 from crdkit.gocompat.numeric import parse_decimal
 from crdkit.gocompat.strfmt import is_base64, is_date, is_date_time, is_uuid
-from crdkit.meta import names
+from crdkit.meta.validation import names
 from crdkit.schema.formats import addresses, mail
 from crdkit.schema.patterns import CachedMatcher, compile_pattern
 
