@@ -7,7 +7,7 @@ import json
 import pytest
 
 from crdkit.crd.model import CRD
-from crdkit.meta.version import V1_36
+from crdkit.meta.version import DEFAULT, V1_36
 from crdkit.resources.apiextensions.crd_resource import decode_crd
 from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.scheme.protobuf import envelope
@@ -183,3 +183,9 @@ def test_unreadable_value_is_an_error(key: str, value: bytes, message: str) -> N
 )
 def test_handled_keys(key: str, handled: bool) -> None:
     assert DECODER.handles(key) is handled
+
+
+def test_crd_without_a_spec_is_unreadable() -> None:
+    value = b'{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"a.b"}}'
+    with pytest.raises(ValueError, match="missing or malformed field: 'spec'"):
+        StoredValueDecoder(DEFAULT).decode("/registry/apiextensions.k8s.io/customresourcedefinitions/a.b", value)

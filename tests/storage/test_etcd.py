@@ -110,7 +110,11 @@ async def test_unhandled_and_unreadable_keys_are_skipped(settings: EtcdSettings)
     driver = await EtcdDriver.open(settings, decoder=OnlyA())
     after = await driver.revision()
     await asyncio.gather(
-        *(raw_put(driver, f"{settings.root}/{top}/{number:04}", b"x") for top in ("0", "b") for number in range(1_100))
+        *(
+            raw_put(driver, f"{settings.root}/{top}/{number:04}", b"x")
+            for top in ("0/namespace", "b")
+            for number in range(1_100)
+        )
     )
     for name, value in (("1", b"x"), ("2", b"?"), ("3", b"y")):
         await raw_put(driver, f"{settings.root}/a/{name}", value)

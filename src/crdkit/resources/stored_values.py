@@ -41,6 +41,8 @@ class StoredValueDecoder:
                 value = json.encode(obj)
             if not all(isinstance(field, str) for field in (obj["apiVersion"], obj["kind"], obj["metadata"]["name"])):
                 raise ValueError("apiVersion, kind and metadata.name must be strings")
+            if key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
+                _check_crd(obj)
         except (KeyError, TypeError) as error:
             raise ValueError(f"missing or malformed field: {error}") from error
         return value.removesuffix(b"\n")
@@ -64,3 +66,12 @@ class StoredValueDecoder:
         crd = decoding.decode(obj, kube=self._kube).value
         defaulting.set_defaults(crd)
         return decoding.normalize(crd, kube=self._kube)
+
+
+def _check_crd(crd: JsonObject) -> None:
+    """Raise `ValueError`, `KeyError` or `TypeError` if a stored CRD lacks the fields needed to index it."""
+    spec = crd["spec"]
+    if crd["metadata"]["name"] != f"{spec['names']['plural']}.{spec['group']}":
+        raise ValueError("the CRD's name does not match its plural and group")
+    if not spec["scope"] or not [version for version in spec["versions"] if version["name"] and version["storage"]]:
+        raise ValueError("the CRD has no scope or no storage version")

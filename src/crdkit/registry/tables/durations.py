@@ -11,10 +11,8 @@ _YEAR = 365 * _DAY
 def human_duration(seconds: float) -> str:
     """Format a duration in one or two units, such as ``2m5s`` or ``3h``. Under two seconds of clock skew is ``0s``."""
     whole = int(seconds)
-    if whole < -1:
-        return "<invalid>"
     if whole < 0:
-        return "0s"
+        return "<invalid>" if whole < -1 else "0s"
     if whole < 2 * _MINUTE:
         return f"{whole}s"
     if whole < 10 * _MINUTE:

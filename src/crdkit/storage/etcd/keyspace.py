@@ -15,7 +15,7 @@ class ValueDecoder(Protocol):
     """Selects and decodes the values in an etcd that other API servers may write to."""
 
     def handles(self, key: str) -> bool:
-        """Return whether a key can belong to a served resource. This depends only on its first directory."""
+        """Return whether a key can belong to a served resource. Keys in one directory must agree."""
 
     def decode(self, key: str, value: bytes) -> bytes:
         """Convert a stored value to JSON. Raises `ValueError` if that is not possible."""
@@ -40,8 +40,9 @@ class Keyspace:
         """Return the etcd key to continue a scan after, skipping the rest of an ignored directory."""
         if self._key(last) is not None:
             return last
-        directory = last[: last.find(b"/", len(self.prefix)) + 1]
-        return directory + b"\xff" if directory else last
+        directory = last[: last.rfind(b"/") + 1]
+        # A top-level directory can contain several resources, such as services/specs and services/endpoints.
+        return directory + b"\xff" if directory.count(b"/", len(self.prefix)) > 1 else last
 
     def entry(self, pair: KeyValue, *, is_current: bool = False) -> Entry | None:
         """Decode a pair, or return None if it is ignored or unreadable. A current pair updates `unreadable`."""
