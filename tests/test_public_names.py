@@ -1,4 +1,4 @@
-"""What crdkit promises by name, and that asking for nothing costs nothing."""
+"""The public API of the top-level package."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ NAMES = [
 ]
 
 
-def test_the_public_names_are_these() -> None:
+def test_public_names() -> None:
     assert crdkit.__all__ == NAMES
     assert set(NAMES) <= set(dir(crdkit))
     assert all(getattr(crdkit, name) is not None for name in NAMES)
 
 
-def test_another_name_is_none() -> None:
+def test_unknown_name_raises_attribute_error() -> None:
     with pytest.raises(AttributeError, match="module 'crdkit' has no attribute 'Server'"):
         _ = crdkit.Server
 
 
-def test_importing_loads_no_rooms() -> None:
+def test_import_loads_no_subpackages() -> None:
     code = "import sys, crdkit; print([name for name in sys.modules if name.startswith('crdkit.')])"
     assert (
         subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.strip() == "[]"

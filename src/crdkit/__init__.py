@@ -1,6 +1,6 @@
-"""The Kubernetes API server for CustomResourceDefinitions, as a server, a library and a tool.
+"""A Kubernetes API server for CRDs, usable as a server, a library and a command-line tool.
 
-The names below are all there is to the library; each is loaded when it is first asked for.
+The names in ``__all__`` are the public API. Each is imported on first use.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ __all__ = [
     "load",
 ]
 
-_HOMES: Final = {
+_MODULES: Final = {
     "ConversionFailed": "crdkit.conversion.converter",
     "Definition": "crdkit.offline.definition",
     "DefinitionRefused": "crdkit.offline.definition",
@@ -38,11 +38,11 @@ _HOMES: Final = {
 
 
 def __getattr__(name: str) -> Any:
-    home = _HOMES.get(name)
-    if home is None:
+    module = _MODULES.get(name)
+    if module is None:
         msg = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(msg)
-    value = globals()[name] = getattr(importlib.import_module(home), name)
+    value = globals()[name] = getattr(importlib.import_module(module), name)
     return value
 
 

@@ -1,4 +1,4 @@
-"""``crdkit validate``, ``lint`` and ``upgrade`` as commands."""
+"""The validate, lint and upgrade commands."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def crdkit(*arguments: str | Path, stdin: str | None = None) -> Result:
 
 
 def write(file: Path, objects: Sequence[object]) -> Path:
-    file.write_text("---\n".join(json.dumps(one, indent=1) + "\n" for one in objects))
+    file.write_text("---\n".join(json.dumps(obj, indent=1) + "\n" for obj in objects))
     return file
 
 
@@ -41,21 +41,21 @@ def bad(tmp_path: Path) -> Path:
     return write(tmp_path / "bad.yaml", [crontab("b", replicas=0)])
 
 
-def test_clean_files_end_with_0(crds: Path, good: Path) -> None:
+def test_valid_files_exit_with_0(crds: Path, good: Path) -> None:
     result = crdkit("validate", crds, "-f", good)
     assert (result.exit_code, result.stdout, result.stderr) == (0, "", "2 objects checked, 0 errors, 0 warnings\n")
 
 
-def test_findings_end_with_1(crds: Path, bad: Path) -> None:
+def test_errors_exit_with_1(crds: Path, bad: Path) -> None:
     result = crdkit("validate", "-f", crds, "-f", bad)
     assert result.exit_code == 1
     assert result.stdout == f"{bad}:9: error: CronTab default/b: {TOO_LOW}\n"
 
 
-def test_what_cannot_be_run_ends_with_2(tmp_path: Path) -> None:
+def test_usage_errors_exit_with_2(tmp_path: Path) -> None:
     assert crdkit("validate").stderr == "crdkit: no files given\n"
-    gone = crdkit("validate", tmp_path / "gone")
-    assert (gone.exit_code, gone.stderr) == (2, f"crdkit: the path {tmp_path}/gone does not exist\n")
+    missing = crdkit("validate", tmp_path / "gone")
+    assert (missing.exit_code, missing.stderr) == (2, f"crdkit: the path {tmp_path}/gone does not exist\n")
     assert crdkit("validate", "--output", "poem").exit_code == 2
 
 
@@ -64,7 +64,7 @@ def test_standard_input_is_read(crds: Path) -> None:
     assert result.stdout == f"<stdin>:1: error: CronTab default/a: {TOO_LOW}\n"
 
 
-def test_a_folder_and_older_objects(tmp_path: Path, crds: Path, bad: Path) -> None:
+def test_directory_input_and_against(tmp_path: Path, crds: Path, bad: Path) -> None:
     older = write(tmp_path / "older.json", [crontab("b", replicas=0, schedule="*")])
     assert crdkit("validate", crds, bad, "--against", older).exit_code == 0
     assert crdkit("validate", tmp_path).exit_code == 1
@@ -79,7 +79,7 @@ def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     assert "supported versions are 1.36, 1.33" in crdkit("validate", crds, "--kube-version", "1.2").stderr
 
 
-def test_other_forms_of_the_report(crds: Path, bad: Path) -> None:
+def test_output_formats(crds: Path, bad: Path) -> None:
     assert json.loads(crdkit("validate", crds, bad, "-o", "json").stdout)["findings"][0]["line"] == 9
     assert crdkit("validate", crds, bad, "-o", "junit").stdout.startswith("<?xml")
     assert crdkit("validate", crds, bad, "-o", "github").stdout.startswith(
@@ -87,7 +87,7 @@ def test_other_forms_of_the_report(crds: Path, bad: Path) -> None:
     )
 
 
-def test_lint_tells_why_and_what_to_do(crds: Path) -> None:
+def test_lint_prints_rationale_and_fix(crds: Path) -> None:
     result = crdkit("lint", crds, "--without", "no-description")
     assert (result.exit_code, result.stdout) == (0, "")
     result = crdkit("lint", crds)
@@ -96,13 +96,13 @@ def test_lint_tells_why_and_what_to_do(crds: Path) -> None:
     assert crdkit("lint", crds, "--errors-only").exit_code == 0
 
 
-def test_lint_knows_its_rules(crds: Path) -> None:
+def test_lint_lists_rules_and_rejects_unknown_ones(crds: Path) -> None:
     assert "pattern-unanchored\n    why: " in crdkit("lint", "--list-rules").stdout
     wrong = crdkit("lint", crds, "--without", "no-such")
     assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: no rule is called no-such; --list-rules shows them\n")
 
 
-def test_lint_ends_with_1_for_what_a_server_refuses(tmp_path: Path) -> None:
+def test_lint_exits_with_1_for_an_invalid_crd(tmp_path: Path) -> None:
     refused = write(tmp_path / "refused.yaml", [definition(version(), version())])
     result = crdkit("lint", refused, "--errors-only")
     assert result.exit_code == 1
@@ -116,7 +116,7 @@ def old(tmp_path: Path) -> Path:
     return file
 
 
-def test_upgrade_prints_what_becomes_of_the_files(old: Path) -> None:
+def test_upgrade_prints_the_result(old: Path) -> None:
     result = crdkit("upgrade", old)
     assert (result.exit_code, result.stdout, result.stderr) == (0, NEW, "")
     assert old.read_text() == OLD
@@ -130,7 +130,7 @@ def test_upgrade_writes_files_in_place(old: Path) -> None:
     assert crdkit("upgrade", "--check", old).exit_code == 0
 
 
-def test_upgrade_can_only_look(old: Path) -> None:
+def test_upgrade_check_changes_nothing(old: Path) -> None:
     result = crdkit("upgrade", "--check", old)
     assert (result.exit_code, result.stdout) == (
         1,
@@ -139,18 +139,18 @@ def test_upgrade_can_only_look(old: Path) -> None:
     assert old.read_text() == OLD
 
 
-def test_upgrade_tells_what_is_open(old: Path) -> None:
+def test_upgrade_reports_required_actions(old: Path) -> None:
     old.write_text(OLD.replace("              type: string\n              pattern", "              pattern"))
     result = crdkit("upgrade", old)
     assert result.exit_code == 1
-    place = "spec.validation.openAPIV3Schema.properties[spec].properties[schedule].type"
+    path = "spec.validation.openAPIV3Schema.properties[spec].properties[schedule].type"
     assert (
         result.stderr
-        == f"{old}: crontabs.example.com: undecided: {place}: Required value: must not be empty for specified object fields\n"
+        == f"{old}: crontabs.example.com: undecided: {path}: Required value: must not be empty for specified object fields\n"
     )
 
 
-def test_upgrade_of_what_cannot_be_rewritten_ends_with_2(old: Path) -> None:
+def test_upgrade_exits_with_2_if_it_cannot_rewrite(old: Path) -> None:
     old.write_text("apiVersion: apiextensions.k8s.io/v1beta1\nkind: A\nkind: B\n")
     result = crdkit("upgrade", old)
     assert result.exit_code == 2
@@ -158,7 +158,7 @@ def test_upgrade_of_what_cannot_be_rewritten_ends_with_2(old: Path) -> None:
 
 
 @pytest.mark.parametrize("options", [(), ("--check",), ("--in-place",)])
-def test_upgrade_tells_what_is_no_yaml_and_does_the_rest(old: Path, options: Sequence[str]) -> None:
+def test_upgrade_reports_malformed_yaml_and_continues(old: Path, options: Sequence[str]) -> None:
     broken = "---\na: 1\nb: [1\n"
     old.write_text(OLD + broken)
     line = OLD.count("\n") + 2
@@ -166,12 +166,12 @@ def test_upgrade_tells_what_is_no_yaml_and_does_the_rest(old: Path, options: Seq
     assert (result.exit_code, result.stderr) == (1, f"{old}:{line}: error: yaml: did not find expected ',' or ']'\n")
     written = {(): result.stdout, ("--in-place",): old.read_text()}
     assert written.get(options, NEW + broken) == NEW + broken
-    told = crdkit("upgrade", "-", stdin=broken)
-    assert (told.exit_code, told.stderr) == (1, "-:2: error: yaml: did not find expected ',' or ']'\n")
+    piped = crdkit("upgrade", "-", stdin=broken)
+    assert (piped.exit_code, piped.stderr) == (1, "-:2: error: yaml: did not find expected ',' or ']'\n")
 
 
 class Terminal:
-    """Standard error that is one."""
+    """A stream that claims to be a terminal."""
 
     def __init__(self) -> None:
         self.text = ""
@@ -187,14 +187,14 @@ class Terminal:
         pass
 
 
-def test_a_bar_is_shown_on_a_terminal_once_it_takes_a_while(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_bar_appears_on_a_terminal_after_a_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = Terminal()
     monkeypatch.setattr("sys.stderr", terminal)
     monkeypatch.setenv("TERM", "xterm")
-    for patience, shows in ((60.0, False), (-1.0, True)):
-        monkeypatch.setattr(reporting, "PATIENCE", patience)
-        with reporting.progress() as shown:
-            shown.begin("Checking", 3)
+    for delay, shows in ((60.0, False), (-1.0, True)):
+        monkeypatch.setattr(reporting, "PATIENCE", delay)
+        with reporting.progress() as progress:
+            progress.begin("Checking", 3)
             for _ in range(3):
-                shown.advance()
+                progress.advance()
         assert ("Checking" in terminal.text) is shows

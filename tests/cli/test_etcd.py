@@ -1,4 +1,4 @@
-"""``crdkit serve``, ``backup`` and ``restore`` with an etcd, as processes."""
+"""The serve, backup and restore commands with etcd, run as processes."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from tests.storage.etcd import Etcd, needs_etcd
 
 
 def crdkit(*arguments: str) -> tuple[int, str]:
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "crdkit", *arguments], capture_output=True, text=True, check=False, timeout=30
     )
-    return done.returncode, done.stdout + done.stderr
+    return process.returncode, process.stdout + process.stderr
 
 
 def namespaces(address: dict[str, str]) -> list[str]:
@@ -31,47 +31,47 @@ def namespaces(address: dict[str, str]) -> list[str]:
 def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
     (tmp_path / "one").mkdir()
     (tmp_path / "two").mkdir()
-    where = ("--etcd-endpoints", etcd.endpoint)
+    etcd_flags = ("--etcd-endpoints", etcd.endpoint)
     with (
-        serving(tmp_path / "one", "--http", *where) as (_, one),
-        serving(tmp_path / "two", "--http", "--etcd-shared", *where) as (_, two),
+        serving(tmp_path / "one", "--http", *etcd_flags) as (_, one),
+        serving(tmp_path / "two", "--http", "--etcd-shared", *etcd_flags) as (_, two),
     ):
         assert namespaces(one) == namespaces(two) != []
-        code, told = crdkit("backup", str(tmp_path / "backup"), *where)
+        code, message = crdkit("backup", str(tmp_path / "backup"), *etcd_flags)
         assert code == 0
-        assert told.endswith(f" objects are in {tmp_path / 'backup'}.\n")
-        code, told = crdkit("restore", str(tmp_path / "backup"), *where)
+        assert message.endswith(f" objects are in {tmp_path / 'backup'}.\n")
+        code, message = crdkit("restore", str(tmp_path / "backup"), *etcd_flags)
         assert code == 1
-        assert told.startswith("Error: the store already contains ")
-        assert told.endswith(" objects: --replace lets them go\n")
-        assert crdkit("restore", str(tmp_path / "backup"), "--replace", *where)[0] == 0
+        assert message.startswith("Error: the store already contains ")
+        assert message.endswith(" objects: --replace lets them go\n")
+        assert crdkit("restore", str(tmp_path / "backup"), "--replace", *etcd_flags)[0] == 0
         assert namespaces(one) == namespaces(two)
-    # From etcd into a directory of its own.
+    # Restore the etcd backup to a data directory.
     assert crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"))[0] == 0
     with serving(tmp_path / "three", "--http") as (_, three):
         assert "kube-system" in namespaces(three)
-        code, told = crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace")
+        code, message = crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace")
         assert code == 1
-        assert told.startswith(
+        assert message.startswith(
             f"Error: the data directory {tmp_path / 'three' / 'store'} is in use by another process (pid "
         )
         assert crdkit("backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
 
 
-def test_options_that_do_not_go_together() -> None:
-    where = ("--etcd-endpoints", "http://127.0.0.1:1")
-    for arguments, told in (
-        (("--memory", *where), "--memory and --etcd-endpoints are mutually exclusive"),
+def test_conflicting_options() -> None:
+    etcd_flags = ("--etcd-endpoints", "http://127.0.0.1:1")
+    for arguments, message in (
+        (("--memory", *etcd_flags), "--memory and --etcd-endpoints are mutually exclusive"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
-        (("--etcd-certfile", __file__, *where), "--etcd-certfile and --etcd-keyfile belong together"),
+        (("--etcd-certfile", __file__, *etcd_flags), "--etcd-certfile and --etcd-keyfile belong together"),
     ):
         code, output = crdkit("serve", *arguments)
         assert code == 2
-        assert told in " ".join(output.split())
+        assert message in " ".join(output.split())
 
 
-def test_the_library_that_is_missing_is_told_for_a_clone_and_for_an_index(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
     monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
     with pytest.raises(StorageError, match=r"pip install 'crdkit\[etcd\]'"):

@@ -1,4 +1,4 @@
-"""``crdkit cost`` and ``crdkit cel`` as commands."""
+"""The cost and cel commands."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def jobs(tmp_path: Path) -> Path:
 
 
 class TestCost:
-    def test_rules_that_are_too_dear_end_with_1_and_advice(self, jobs: Path) -> None:
+    def test_expensive_rules_exit_with_1_and_a_suggestion(self, jobs: Path) -> None:
         result = crdkit("cost", jobs)
         assert result.exit_code == 1
         assert result.stdout == (
@@ -65,7 +65,7 @@ class TestCost:
             "    would fit with 243,902 as maxItems of spec.steps (none yet)\n"
         )
 
-    def test_cheap_rules_end_with_0(self, tmp_path: Path) -> None:
+    def test_cheap_rules_exit_with_0(self, tmp_path: Path) -> None:
         file = write(tmp_path / "jobs.json", definition(steps={**STEPS, "maxItems": 10}))
         result = crdkit("cost", file)
         assert (result.exit_code, result.stdout) == (
@@ -77,7 +77,7 @@ class TestCost:
         )
         assert "spec.steps[*].name rule 1: self.contains('xyz')" in crdkit("cost", file, "--all").stdout
 
-    def test_programs_get_json(self, jobs: Path) -> None:
+    def test_json_output(self, jobs: Path) -> None:
         ((version),) = json.loads(crdkit("cost", jobs, "-o", "json").stdout)
         (expression,) = version["expressions"]
         assert (version["refused"], expression["cost"], expression["remedies"][0]["enough"]) == (
@@ -86,7 +86,7 @@ class TestCost:
             243_902,
         )
 
-    def test_rules_that_do_not_compile_are_told(self, tmp_path: Path) -> None:
+    def test_reports_compile_errors(self, tmp_path: Path) -> None:
         file = write(
             tmp_path / "jobs.json", definition(name={"type": "string", "x-kubernetes-validations": [{"rule": "self"}]})
         )
@@ -94,12 +94,12 @@ class TestCost:
         assert result.exit_code == 1
         assert "cel expression must evaluate to a bool" in result.stdout
 
-    def test_no_definition_ends_with_2(self, tmp_path: Path) -> None:
+    def test_no_crd_exits_with_2(self, tmp_path: Path) -> None:
         assert crdkit("cost", write(tmp_path / "a.json", {"kind": "Job", "apiVersion": "v1"})).exit_code == 2
 
 
 class TestCel:
-    def test_a_value_with_its_type_and_cost(self) -> None:
+    def test_prints_value_type_and_cost(self) -> None:
         assert crdkit("cel", "[1, 2].map(x, x * 2)").stdout == "value: [2, 4]\ntype:  list(int)\ncost:  29\n"
 
     def test_self_comes_from_a_file(self, tmp_path: Path) -> None:
@@ -107,15 +107,15 @@ class TestCel:
         assert crdkit("cel", "self.a[0] == 'x'", "--self", file).stdout.startswith("value: true\n")
         assert crdkit("cel", "self.a", "--self", "-", stdin="a: {b: 1.5}").stdout.startswith('value: {"b": 1.5}\n')
 
-    def test_types_come_from_a_definition(self, jobs: Path, tmp_path: Path) -> None:
-        whole = {"apiVersion": "example.com/v1", "kind": "Job", "spec": {"steps": [{"name": "a"}]}}
-        file = write(tmp_path / "job.json", whole)
+    def test_types_come_from_the_crd(self, jobs: Path, tmp_path: Path) -> None:
+        job = {"apiVersion": "example.com/v1", "kind": "Job", "spec": {"steps": [{"name": "a"}]}}
+        file = write(tmp_path / "job.json", job)
         result = crdkit(
             "cel", "self.steps.all(s, s.name == 'a')", "--self", file, "--schema", jobs, "spec", "-o", "json"
         )
         assert json.loads(result.stdout) == {"value": "true", "type": "bool", "cost": 9, "estimate": 6_291_453}
 
-    def test_what_does_not_compile_ends_with_1_and_a_caret(self, jobs: Path) -> None:
+    def test_compile_error_exits_with_1(self, jobs: Path) -> None:
         result = crdkit("cel", "self.steps == 1", "--schema", jobs, "spec")
         assert (result.exit_code, result.stderr) == (
             1,
@@ -125,13 +125,13 @@ class TestCel:
             ),
         )
 
-    def test_what_fails_ends_with_1(self) -> None:
+    def test_evaluation_error_exits_with_1(self) -> None:
         result = crdkit("cel", "1 / 0 == 1")
         assert (result.exit_code, result.stderr) == (1, "division by zero\n")
 
     @pytest.mark.parametrize("path", ["spec.nope", "spec.steps..x", "spec.steps.name"])
-    def test_a_path_that_leads_nowhere_ends_with_2(self, jobs: Path, path: str) -> None:
+    def test_invalid_field_path_exits_with_2(self, jobs: Path, path: str) -> None:
         assert crdkit("cel", "true", "--schema", jobs, path).exit_code == 2
 
-    def test_a_file_that_is_not_there_ends_with_2(self, tmp_path: Path) -> None:
+    def test_missing_file_exits_with_2(self, tmp_path: Path) -> None:
         assert crdkit("cel", "self", "--self", tmp_path / "none").exit_code == 2

@@ -1,4 +1,4 @@
-"""A small definition, of which a test says what differs."""
+"""Builders for a small CronTab CRD and its custom resources."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ SPEC = {
 }
 
 
-def schema(spec: dict[str, Any] = SPEC, **more: Any) -> dict[str, Any]:
+def schema(spec: dict[str, Any] = SPEC, **overrides: Any) -> dict[str, Any]:
     status = {"type": "object", "properties": {"ready": {"type": "integer"}}}
-    return {"type": "object", "properties": {"spec": spec, "status": status}, **more}
+    return {"type": "object", "properties": {"spec": spec, "status": status}, **overrides}
 
 
-def version(name: str = "v1", openapi: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
-    made = {"name": name, "served": True, "storage": True, "schema": {"openAPIV3Schema": openapi or schema()}}
-    return {**made, "subresources": {"status": {}}, **more}
+def version(name: str = "v1", openapi: dict[str, Any] | None = None, **overrides: Any) -> dict[str, Any]:
+    base = {"name": name, "served": True, "storage": True, "schema": {"openAPIV3Schema": openapi or schema()}}
+    return {**base, "subresources": {"status": {}}, **overrides}
 
 
 def definition(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
@@ -41,5 +41,5 @@ def definition(*versions: dict[str, Any], names: dict[str, Any] | None = None, *
 
 
 def crontab(name: str = "a", *, api: str = "example.com/v1", status: Any = None, **spec: Any) -> dict[str, Any]:
-    made = {"apiVersion": api, "kind": "CronTab", "metadata": {"name": name}, "spec": {"schedule": "* *", **spec}}
-    return made if status is None else {**made, "status": status}
+    base = {"apiVersion": api, "kind": "CronTab", "metadata": {"name": name}, "spec": {"schedule": "* *", **spec}}
+    return base if status is None else {**base, "status": status}

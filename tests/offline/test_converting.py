@@ -1,4 +1,4 @@
-"""Objects from version to version without a server: by the library and by the command."""
+"""Offline conversion through the library and the convert command."""
 
 from __future__ import annotations
 
@@ -45,43 +45,43 @@ def definition(**spec: Json) -> Json:
 
 
 @pytest.fixture
-def by_webhook() -> crdkit.Definition:
+def webhook_crd() -> crdkit.Definition:
     return crdkit.load(definition(conversion=conversion()))
 
 
-def test_a_function_does_what_the_webhook_does(by_webhook):
+def test_function_replaces_the_webhook(webhook_crd):
     obj = ferry(hostPort="a:1", unknown=1)
     before = copy.deepcopy(obj)
-    there = by_webhook.convert(obj, "v1", using=hostport)
-    assert there == ferry(version=V1, host="a", port="1", **{"class": "of v1beta1"})
-    assert by_webhook.convert(there, V1BETA1, using=hostport)["spec"] == {"hostPort": "a:1", "class": "of v1beta1"}
+    converted = webhook_crd.convert(obj, "v1", using=hostport)
+    assert converted == ferry(version=V1, host="a", port="1", **{"class": "of v1beta1"})
+    assert webhook_crd.convert(converted, V1BETA1, using=hostport)["spec"] == {"hostPort": "a:1", "class": "of v1beta1"}
     assert obj == before
 
 
-def test_without_a_webhook_other_fields_are_dropped():
-    plain = crdkit.load(definition())
-    assert plain.convert(ferry(hostPort="a:1"), "v1")["spec"] == {"class": "of v1beta1"}
-    assert plain.convert(ferry(hostPort="a:1"), "v1alpha1")["apiVersion"] == "example.com/v1alpha1"
+def test_none_strategy_prunes_fields():
+    loaded = crdkit.load(definition())
+    assert loaded.convert(ferry(hostPort="a:1"), "v1")["spec"] == {"class": "of v1beta1"}
+    assert loaded.convert(ferry(hostPort="a:1"), "v1alpha1")["apiVersion"] == "example.com/v1alpha1"
 
 
-def test_what_the_function_may_not_do_is_told_as_of_a_webhook(by_webhook):
-    def renames(obj: Json, wanted: str) -> Json:
-        return {**hostport(obj, wanted), "metadata": {**obj["metadata"], "name": "z"}}
+def test_function_result_is_validated_like_a_webhook_response(webhook_crd):
+    def renames(obj: Json, api_version: str) -> Json:
+        return {**hostport(obj, api_version), "metadata": {**obj["metadata"], "name": "z"}}
 
     with pytest.raises(crdkit.ConversionFailed) as failed:
-        by_webhook.convert(ferry(hostPort="a:1"), "v1", using=renames)
-    told = "conversion webhook for example.com/v1beta1, Kind=Ferry returned invalid object: must have the same name: a != z"
-    assert str(failed.value) == told
+        webhook_crd.convert(ferry(hostPort="a:1"), "v1", using=renames)
+    message = "conversion webhook for example.com/v1beta1, Kind=Ferry returned invalid object: must have the same name: a != z"
+    assert str(failed.value) == message
 
 
-def test_a_webhook_is_not_called(by_webhook):
+def test_a_webhook_is_not_called(webhook_crd):
     with pytest.raises(crdkit.NeedsWebhook, match=r"ferries\.example\.com converts by a webhook"):
-        by_webhook.convert(ferry(), "v1")
-    assert by_webhook.convert(ferry(hostPort="a:1"), "v1beta1")["spec"]["hostPort"] == "a:1"
+        webhook_crd.convert(ferry(), "v1")
+    assert webhook_crd.convert(ferry(hostPort="a:1"), "v1beta1")["spec"]["hostPort"] == "a:1"
 
 
 @pytest.mark.parametrize(
-    ("obj", "to", "told"),
+    ("obj", "to", "message"),
     [
         (ferry(), "v7", "ferries.example.com has the versions v1beta1, v1, v1alpha1, not 'v7'"),
         (ferry(), "other.com/v1", "ferries.example.com has the versions v1beta1, v1, v1alpha1, not 'other.com/v1'"),
@@ -89,10 +89,10 @@ def test_a_webhook_is_not_called(by_webhook):
         ({"kind": "Ferry"}, "v1", "ferries.example.com has the versions v1beta1, v1, v1alpha1, not ''"),
     ],
 )
-def test_what_is_none_of_the_definition(obj, to, told):
-    with pytest.raises(ValueError) as refused:  # noqa: PT011 (the whole text is compared)
+def test_rejects_an_unknown_version_or_kind(obj, to, message):
+    with pytest.raises(ValueError) as raised:  # noqa: PT011 (the whole text is compared)
         crdkit.load(definition()).convert(obj, to)
-    assert str(refused.value) == told
+    assert str(raised.value) == message
 
 
 def run(*arguments: str) -> tuple[int, str, str]:
@@ -100,18 +100,18 @@ def run(*arguments: str) -> tuple[int, str, str]:
     return result.exit_code, result.stdout, result.stderr
 
 
-def written(directory: Path, name: str, *values: Json) -> str:
+def write(directory: Path, name: str, *values: Json) -> str:
     path = directory / name
     path.write_text("\n---\n".join(json.dumps(value) for value in values))
     return str(path)
 
 
-def test_the_command_prints_what_a_server_would_show(tmp_path, monkeypatch):
+def test_command_prints_converted_objects(tmp_path, monkeypatch):
     (tmp_path / "hostports.py").write_text("from tests.conversion.doubles import hostport\n")
     monkeypatch.syspath_prepend(tmp_path)
     files = [
-        written(tmp_path, "crd.yaml", definition(conversion=conversion())),
-        written(tmp_path, "a.yaml", ferry(hostPort="a:1")),
+        write(tmp_path, "crd.yaml", definition(conversion=conversion())),
+        write(tmp_path, "a.yaml", ferry(hostPort="a:1")),
     ]
     code, out, err = run(*files, "--to", "v1", "--using", "hostports:hostport")
     assert (code, err) == (0, "")
@@ -121,17 +121,17 @@ def test_the_command_prints_what_a_server_would_show(tmp_path, monkeypatch):
 def test_the_command_calls_the_webhook(tmp_path):
     conversion_ = conversion(url="https://127.0.0.1:1/convert")
     files = [
-        written(tmp_path, "all.yaml", definition(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
+        write(tmp_path, "all.yaml", definition(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
     ]
     code, out, err = run("-f", files[0], "--to", "v1")
     assert code == 1
     assert out.startswith("apiVersion: example.com/v1\n")
-    why = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'
-    assert err == f"{files[0]}:3: conversion webhook for example.com/v1beta1, Kind=Ferry failed: {why}\n"
+    cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'
+    assert err == f"{files[0]}:3: conversion webhook for example.com/v1beta1, Kind=Ferry failed: {cause}\n"
 
 
-def test_what_keeps_the_command_from_its_work(tmp_path):
-    objects = written(tmp_path, "a.yaml", ferry())
+def test_command_reports_invalid_input(tmp_path):
+    objects = write(tmp_path, "a.yaml", ferry())
     assert run("--to", "v1") == (2, "", "crdkit: no files given\n")
     assert run(objects, "--to", "v1") == (
         1,
@@ -144,7 +144,7 @@ def test_what_keeps_the_command_from_its_work(tmp_path):
             "",
             f"crdkit: --using {unnamed}: not of the form MODULE:FUNCTION\n",
         )
-    assert run(written(tmp_path, "alone.yaml", definition()), "--to", "v1") == (
+    assert run(write(tmp_path, "alone.yaml", definition()), "--to", "v1") == (
         0,
         "",
         "crdkit: no objects found to convert\n",
@@ -153,18 +153,18 @@ def test_what_keeps_the_command_from_its_work(tmp_path):
     assert (
         run(objects, "--to", "v1", "--using", "json:__name__")[2] == "crdkit: --using json:__name__: not a function\n"
     )
-    code, _, told = run(objects, "--to", "v1", "--service-resolver", "x")
-    assert (code, told.splitlines()[-1]) == (
+    code, _, message = run(objects, "--to", "v1", "--service-resolver", "x")
+    assert (code, message.splitlines()[-1]) == (
         2,
         "Error: Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port",
     )
-    bad = written(tmp_path, "crd.yaml", definition(scope="Galactic"))
+    bad = write(tmp_path, "crd.yaml", definition(scope="Galactic"))
     code, _, err = run(bad, objects, "--to", "v1")
     assert (code, 'Unsupported value: "Galactic"' in err) == (2, True)
 
 
 @pytest.mark.parametrize(
-    ("source", "told"),
+    ("source", "message"),
     [
         ("def f(:", "SyntaxError: invalid syntax (unsound.py, line 1)"),
         ("{}['nope']", "KeyError: 'nope'"),
@@ -173,8 +173,8 @@ def test_what_keeps_the_command_from_its_work(tmp_path):
         ("import no_such_module", "ModuleNotFoundError: No module named 'no_such_module'"),
     ],
 )
-def test_a_module_that_cannot_be_imported_is_told_in_a_line(tmp_path, monkeypatch, source, told):
+def test_import_error_is_reported_in_one_line(tmp_path, monkeypatch, source, message):
     (tmp_path / "unsound.py").write_text(source)
     monkeypatch.syspath_prepend(tmp_path)
-    objects = written(tmp_path, "a.yaml", ferry())
-    assert run(objects, "--to", "v1", "--using", "unsound:f") == (2, "", f"crdkit: --using unsound:f: {told}\n")
+    objects = write(tmp_path, "a.yaml", ferry())
+    assert run(objects, "--to", "v1", "--using", "unsound:f") == (2, "", f"crdkit: --using unsound:f: {message}\n")

@@ -1,4 +1,4 @@
-"""The library: definitions loaded without a server, and what they say of objects."""
+"""The public API: crdkit.load and the CRD class."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def crontabs() -> crdkit.Definition:
     return crdkit.load(definition())
 
 
-def test_a_definition_is_loaded_from_a_dictionary_which_stays_as_it_is() -> None:
+def test_load_does_not_modify_its_argument() -> None:
     raw = definition()
     before = copy.deepcopy(raw)
     loaded = crdkit.load(raw)
@@ -31,14 +31,14 @@ def test_a_definition_is_loaded_from_a_dictionary_which_stays_as_it_is() -> None
     assert raw == before
 
 
-def test_a_definition_is_loaded_from_a_file_that_holds_others_too(tmp_path: Path) -> None:
+def test_load_ignores_other_objects_in_the_file(tmp_path: Path) -> None:
     file = tmp_path / "all.yaml"
     file.write_text(f"kind: Namespace\napiVersion: v1\nmetadata: {{name: a}}\n---\n{json.dumps(definition())}\n")
     assert crdkit.load(file).kind == "CronTab"
     assert crdkit.load(str(file)).kind == "CronTab"
 
 
-def test_a_file_with_no_definition_or_two_is_not_loaded(tmp_path: Path) -> None:
+def test_load_requires_exactly_one_crd(tmp_path: Path) -> None:
     file = tmp_path / "none.yaml"
     file.write_text("kind: Namespace\napiVersion: v1\n")
     with pytest.raises(ValueError, match=r"none.yaml holds no definition"):
@@ -53,37 +53,37 @@ def test_a_file_with_no_definition_or_two_is_not_loaded(tmp_path: Path) -> None:
         crdkit.load(file)
 
 
-def test_a_definition_that_a_server_refuses_is_refused_in_its_words() -> None:
-    with pytest.raises(crdkit.DefinitionRefused) as refused:
+def test_invalid_crd_raises_the_server_message() -> None:
+    with pytest.raises(crdkit.DefinitionRefused) as raised:
         crdkit.load(definition(scope="Planetary"))
-    told = 'Unsupported value: "Planetary": supported values: "Cluster", "Namespaced"'
-    assert [str(error) for error in refused.value.errors] == [f"spec.scope: {told}"]
-    message = f'CustomResourceDefinition.apiextensions.k8s.io "crontabs.example.com" is invalid: spec.scope: {told}'
-    assert str(refused.value) == message
+    detail = 'Unsupported value: "Planetary": supported values: "Cluster", "Namespaced"'
+    assert [str(error) for error in raised.value.errors] == [f"spec.scope: {detail}"]
+    message = f'CustomResourceDefinition.apiextensions.k8s.io "crontabs.example.com" is invalid: spec.scope: {detail}'
+    assert str(raised.value) == message
 
 
-def test_a_definition_of_old_is_refused() -> None:
+def test_rejects_a_v1beta1_crd() -> None:
     with pytest.raises(crdkit.DefinitionRefused, match=r"no kind \"CustomResourceDefinition\" is registered"):
         crdkit.load({**definition(), "apiVersion": "apiextensions.k8s.io/v1beta1"})
 
 
-def test_an_unsupported_kubernetes_is_told() -> None:
+def test_rejects_an_unsupported_kube_version() -> None:
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.5': supported versions are 1.36, 1.33"):
         crdkit.load(definition(), kube_version="1.5")
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.30': supported versions are 1.36, 1.33"):
         crdkit.load(definition(), kube_version=crdkit.KubeVersion(1, 30))
 
 
-def test_a_good_object_has_no_problems_and_stays_as_it_is(crontabs: crdkit.Definition) -> None:
+def test_valid_object_has_no_errors_and_is_not_modified(crontabs: crdkit.Definition) -> None:
     obj = crontab(unknown=True)
     before = copy.deepcopy(obj)
     assert crontabs.validate(obj) == []
     assert obj == before
 
 
-def test_problems_tell_the_field_and_the_server_s_words(crontabs: crdkit.Definition) -> None:
-    problems = crontabs.validate(crontab(replicas="two", tags=["a", "a"]))
-    assert [(problem.path, problem.message, problem.reason) for problem in problems] == [
+def test_errors_have_path_message_and_reason(crontabs: crdkit.Definition) -> None:
+    errors = crontabs.validate(crontab(replicas="two", tags=["a", "a"]))
+    assert [(error.path, error.message, error.reason) for error in errors] == [
         (
             "spec.replicas",
             'Invalid value: "string": spec.replicas in body must be of type integer: "string"',
@@ -93,22 +93,25 @@ def test_problems_tell_the_field_and_the_server_s_words(crontabs: crdkit.Definit
     ]
 
 
-def test_metadata_is_judged_too(crontabs: crdkit.Definition) -> None:
-    problems = crontabs.validate({**crontab(), "metadata": {"labels": {"a": "b c"}}})
-    assert [problem.path for problem in problems] == ["metadata.name", "metadata.labels"]
-    assert problems[0].message == "Required value: name or generateName is required"
+def test_validates_metadata(crontabs: crdkit.Definition) -> None:
+    errors = crontabs.validate({**crontab(), "metadata": {"labels": {"a": "b c"}}})
+    assert [error.path for error in errors] == ["metadata.name", "metadata.labels"]
+    assert errors[0].message == "Required value: name or generateName is required"
 
 
-def test_the_words_are_those_of_the_kubernetes_wanted() -> None:
+def test_messages_follow_the_kube_version() -> None:
     long = crontab(schedule="*" * 30, tags=[{}])
-    told = {kube: crdkit.load(definition(), kube).validate(long)[0].message for kube in ("1.36", "1.33")}
-    assert told == dict.fromkeys(told, "Too long: may not be more than 20 bytes")
-    twice = version(openapi=schema({**SPEC, "properties": {**SPEC["properties"], "tags": MAP_LIST}}))
-    told = {
-        kube: crdkit.load(definition(twice), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message
-        for kube in told
+    messages = {kube: crdkit.load(definition(), kube).validate(long)[0].message for kube in ("1.36", "1.33")}
+    assert messages == dict.fromkeys(messages, "Too long: may not be more than 20 bytes")
+    with_map_list = version(openapi=schema({**SPEC, "properties": {**SPEC["properties"], "tags": MAP_LIST}}))
+    messages = {
+        kube: crdkit.load(definition(with_map_list), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message
+        for kube in messages
     }
-    assert told == {"1.36": 'Duplicate value: {"k":"a"}', "1.33": 'Duplicate value: map[string]interface {}{"k":"a"}'}
+    assert messages == {
+        "1.36": 'Duplicate value: {"k":"a"}',
+        "1.33": 'Duplicate value: map[string]interface {}{"k":"a"}',
+    }
 
 
 MAP_LIST = {
@@ -119,7 +122,7 @@ MAP_LIST = {
 }
 
 
-def test_the_answer_to_a_new_object_is_what_would_be_stored(crontabs: crdkit.Definition) -> None:
+def test_create_returns_the_stored_object(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(unknown=True, status={"ready": 1}))
     assert verdict.accepted
     assert verdict.code == 201
@@ -133,15 +136,15 @@ def test_the_answer_to_a_new_object_is_what_would_be_stored(crontabs: crdkit.Def
     assert verdict.unknown_fields == ["spec.unknown"]
 
 
-def test_a_refusal_has_the_server_s_message(crontabs: crdkit.Definition) -> None:
+def test_rejection_has_the_server_message(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(replicas=0))
     assert (verdict.accepted, verdict.code, verdict.object) == (False, 422, None)
-    told = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
-    assert verdict.message == f'CronTab.example.com "a" is invalid: {told}'
-    assert [str(error) for error in verdict.errors] == [told]
+    message = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
+    assert verdict.message == f'CronTab.example.com "a" is invalid: {message}'
+    assert [str(error) for error in verdict.errors] == [message]
 
 
-def test_unknown_fields_are_refused_where_that_is_wanted(crontabs: crdkit.Definition) -> None:
+def test_strict_validation_rejects_unknown_fields(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(unknown=1), field_validation="Strict")
     assert verdict.code == 400
     assert [(error.path, error.message) for error in verdict.errors] == [
@@ -153,27 +156,27 @@ def test_unknown_fields_are_refused_where_that_is_wanted(crontabs: crdkit.Defini
     assert crontabs.admit(crontab(unknown=1), field_validation="Ignore").warnings == []
 
 
-def test_metadata_of_a_wrong_type_is_refused_as_a_whole(crontabs: crdkit.Definition) -> None:
+def test_mistyped_metadata_is_a_decode_error(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit({**crontab(), "metadata": {"name": "a", "annotations": {"a": 1}}})
-    told = "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string"
-    assert verdict.message == f'CronTab in version "v1" cannot be handled as a CronTab: {told}'
+    message = "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string"
+    assert verdict.message == f'CronTab in version "v1" cannot be handled as a CronTab: {message}'
     assert [str(error) for error in verdict.errors] == [verdict.message]
 
 
-def test_an_object_without_kind_is_refused(crontabs: crdkit.Definition) -> None:
+def test_rejects_an_object_without_kind(crontabs: crdkit.Definition) -> None:
     obj = crontab()
     del obj["kind"]
     assert "Object 'Kind' is missing in" in crontabs.validate(obj)[0].message
 
 
-def test_an_object_of_another_kind_is_refused(crontabs: crdkit.Definition) -> None:
-    assert [str(problem) for problem in crontabs.validate({**crontab(), "kind": "Crontab"})] == [
+def test_rejects_another_kind(crontabs: crdkit.Definition) -> None:
+    assert [str(error) for error in crontabs.validate({**crontab(), "kind": "Crontab"})] == [
         'kind: Invalid value: "Crontab": must be CronTab'
     ]
 
 
 def test_a_version_that_is_not_served_has_no_match(crontabs: crdkit.Definition) -> None:
-    assert [str(problem) for problem in crontabs.validate(crontab(api="example.com/v7"))] == [
+    assert [str(error) for error in crontabs.validate(crontab(api="example.com/v7"))] == [
         'apiVersion: no matches for kind "CronTab" in version "example.com/v7"'
     ]
 
@@ -198,13 +201,13 @@ def test_a_deprecated_version_warns() -> None:
     assert loaded.admit(crontab()).warnings == ["example.com/v1 CronTab is deprecated; use example.com/v2 CronTab"]
 
 
-def test_an_update_keeps_what_was_wrong_before(crontabs: crdkit.Definition) -> None:
+def test_update_ratchets_unchanged_errors(crontabs: crdkit.Definition) -> None:
     old, new = crontab(replicas=0), crontab(replicas=0, schedule="* * *")
     assert crontabs.validate(new, old) == []
-    assert [problem.path for problem in crontabs.validate(crontab(replicas=-1), old)] == ["spec.replicas"]
+    assert [error.path for error in crontabs.validate(crontab(replicas=-1), old)] == ["spec.replicas"]
 
 
-def test_an_update_keeps_the_status_and_counts_changes(crontabs: crdkit.Definition) -> None:
+def test_update_keeps_status_and_increments_generation(crontabs: crdkit.Definition) -> None:
     old = {
         **crontab(status={"ready": 1}),
         "metadata": {"name": "a", "uid": "u", "resourceVersion": "7", "generation": 4},
@@ -223,30 +226,30 @@ def test_an_update_keeps_the_status_and_counts_changes(crontabs: crdkit.Definiti
     assert crontabs.admit(crontab(), crontab()).object == crontabs.admit(crontab()).object
 
 
-def test_rules_are_run_and_transitions_on_updates() -> None:
+def test_transition_rules_run_only_on_update() -> None:
     rules = [
         {"rule": "self.replicas < 9", "message": "too many"},
         {"rule": "self.replicas >= oldSelf.replicas", "message": "never fewer"},
     ]
     loaded = crdkit.load(definition(version(openapi=schema({**SPEC, "x-kubernetes-validations": rules}))))
-    assert [str(problem) for problem in loaded.validate(crontab(replicas=9))] == ["spec: Invalid value: too many"]
+    assert [str(error) for error in loaded.validate(crontab(replicas=9))] == ["spec: Invalid value: too many"]
     assert loaded.validate(crontab(replicas=2)) == []
-    assert [str(problem) for problem in loaded.validate(crontab(replicas=2), crontab(replicas=3))] == [
+    assert [str(error) for error in loaded.validate(crontab(replicas=2), crontab(replicas=3))] == [
         "spec: Invalid value: never fewer"
     ]
 
 
-def test_a_rule_that_cannot_be_compiled_refuses_its_definition() -> None:
+def test_rejects_a_crd_whose_rule_does_not_compile() -> None:
     with pytest.raises(crdkit.DefinitionRefused, match="undefined field 'gone'"):
         crdkit.load(definition(version(openapi=schema({**SPEC, "x-kubernetes-validations": [{"rule": "self.gone"}]}))))
 
 
 def test_a_name_cannot_be_changed(crontabs: crdkit.Definition) -> None:
-    told = {str(problem) for problem in crontabs.validate(crontab("b"), crontab("a"))}
-    assert told == {'metadata.name: Invalid value: "b": field is immutable'}
+    messages = {str(error) for error in crontabs.validate(crontab("b"), crontab("a"))}
+    assert messages == {'metadata.name: Invalid value: "b": field is immutable'}
 
 
-def test_only_the_status_is_written_at_its_subresource(crontabs: crdkit.Definition) -> None:
+def test_status_subresource_writes_only_status(crontabs: crdkit.Definition) -> None:
     verdict = crontabs.admit(crontab(schedule="other", status={"ready": 3}), crontab(), subresource="status")
     assert verdict.object is not None
     assert (verdict.object["spec"]["schedule"], verdict.object["status"]) == ("* *", {"ready": 3})
@@ -256,7 +259,7 @@ def test_only_the_status_is_written_at_its_subresource(crontabs: crdkit.Definiti
         crontabs.admit(crontab(), crontab(), subresource="scale")
 
 
-def test_what_the_storage_version_does_not_have_is_lost() -> None:
+def test_storage_version_prunes_fields() -> None:
     storage = version("v2", schema({"type": "object", "properties": {"schedule": {"type": "string"}}}))
     loaded = crdkit.load(definition(version("v1", storage=False), storage))
     stored = loaded.admit(crontab(replicas=3)).object
@@ -264,12 +267,12 @@ def test_what_the_storage_version_does_not_have_is_lost() -> None:
     assert stored["spec"] == {"schedule": "* *"}
 
 
-def test_an_older_object_of_another_version_is_compared() -> None:
+def test_converts_the_old_object_before_an_update() -> None:
     loaded = crdkit.load(definition(version("v1", storage=False), version("v2")))
     assert loaded.validate(crontab(api="example.com/v2", replicas=0), crontab(replicas=0)) == []
 
 
-def test_conversion_by_a_webhook_needs_one() -> None:
+def test_webhook_conversion_raises_needs_webhook() -> None:
     hook = {"clientConfig": {"url": "https://localhost"}, "conversionReviewVersions": ["v1"]}
     converted = definition(
         version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook}

@@ -1,4 +1,4 @@
-"""Fields found by the paths that errors tell."""
+"""Mapping error paths to lines."""
 
 from __future__ import annotations
 
@@ -40,16 +40,16 @@ spec:
         ("spec.gone", 5),
     ],
 )
-def test_the_line_is_that_of_the_field_or_of_what_lacks_it(path: str, line: int) -> None:
+def test_finds_the_field_or_its_nearest_ancestor(path: str, line: int) -> None:
     assert lines.find(yaml.read(TEXT).node, path) == line
 
 
-def test_an_empty_text_has_one_line() -> None:
+def test_empty_document_maps_to_the_first_line() -> None:
     assert lines.find(None, "spec") == 0
 
 
 @pytest.mark.parametrize(
-    ("path", "message", "told"),
+    ("path", "message", "expected"),
     [
         ("spec.a", "Required value", "spec.a"),
         (
@@ -65,5 +65,5 @@ def test_an_empty_text_has_one_line() -> None:
         ("<nil>", "Invalid value: null: some validation rules were not checked", ""),
     ],
 )
-def test_errors_of_the_whole_may_name_a_place(path: str, message: str, told: str) -> None:
-    assert lines.path_told(path, message) == told
+def test_extracts_the_path_from_root_errors(path: str, message: str, expected: str) -> None:
+    assert lines.path_told(path, message) == expected

@@ -1,4 +1,4 @@
-"""The examples of docs/validate.md, run in their order."""
+"""Runs the examples in docs/validate.md and docs/rules.md."""
 
 from __future__ import annotations
 
@@ -26,19 +26,19 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("console", [text for kind, _, text in FENCES if kind == "console"])
-def test_commands_print_what_the_page_shows(console: str) -> None:
-    for command, shown in re.findall(r"^\$ crdkit (.*)\n((?:(?!\$ ).*\n)*)", console, re.MULTILINE):
-        assert CliRunner().invoke(main, shlex.split(command)).output == shown
+def test_console_examples(console: str) -> None:
+    for command, expected in re.findall(r"^\$ crdkit (.*)\n((?:(?!\$ ).*\n)*)", console, re.MULTILINE):
+        assert CliRunner().invoke(main, shlex.split(command)).output == expected
 
 
-def test_python_answers_what_the_page_shows() -> None:
+def test_python_examples() -> None:
     text = "\n".join(text for kind, _, text in FENCES if kind == "python")
-    outcome: list[str] = []
+    failures: list[str] = []
     runner = doctest.DocTestRunner(verbose=False)
-    runner.run(doctest.DocTestParser().get_doctest(text, {}, "validate.md", None, 0), out=outcome.append)
-    assert "".join(outcome) == ""
+    runner.run(doctest.DocTestParser().get_doctest(text, {}, "validate.md", None, 0), out=failures.append)
+    assert "".join(failures) == ""
     assert runner.tries > 5
 
 
-def test_the_page_has_all_rules() -> None:
+def test_every_lint_rule_is_documented() -> None:
     assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", PAGE)) >= {rule.id for rule in RULES}

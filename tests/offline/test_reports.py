@@ -1,4 +1,4 @@
-"""Reports in their forms."""
+"""The report formats."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def report() -> Report:
     return Report(findings, [GOOD, BAD], Counter({"no definition of Pod": 2}))
 
 
-def test_text_is_a_line_for_each_finding_in_the_order_of_the_files(report: Report) -> None:
+def test_text_is_sorted_by_file_and_line(report: Report) -> None:
     assert reports.render(report, Output.TEXT).split("\n") == [
         "a.yaml:7: error: CronTab default/bad: <nil>: Invalid value: <b> & c",
         "a.yaml:9: warning: CronTab default/bad: spec.b: 50% odd",
@@ -41,10 +41,10 @@ def test_text_is_a_line_for_each_finding_in_the_order_of_the_files(report: Repor
     assert reports.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no definition of Pod: 2)"
 
 
-def test_json_has_all_there_is(report: Report) -> None:
-    whole = json.loads(reports.render(report, Output.JSON))
-    assert (whole["checked"], whole["skipped"]) == (2, {"no definition of Pod": 2})
-    assert whole["findings"][1] == {
+def test_json_includes_every_attribute(report: Report) -> None:
+    decoded = json.loads(reports.render(report, Output.JSON))
+    assert (decoded["checked"], decoded["skipped"]) == (2, {"no definition of Pod": 2})
+    assert decoded["findings"][1] == {
         "file": "a.yaml",
         "line": 9,
         "severity": "warning",
@@ -55,7 +55,7 @@ def test_json_has_all_there_is(report: Report) -> None:
         "why": "because",
         "fix": "do that",
     }
-    assert whole["findings"][0]["field"] == ""
+    assert decoded["findings"][0]["field"] == ""
 
 
 def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Report) -> None:
@@ -70,7 +70,7 @@ def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Repo
     assert second[0][0].attrib["message"] == "yaml: line 4: broken\ufffd"
 
 
-def test_github_s_annotations_are_escaped(report: Report) -> None:
+def test_github_annotations_are_escaped(report: Report) -> None:
     assert reports.render(report, Output.GITHUB).split("\n") == [
         "::error file=a.yaml,line=7,title=CronTab default/bad::<nil>: Invalid value: <b> & c",
         "::warning file=a.yaml,line=9,title=CronTab default/bad::spec.b: 50%25 odd%0Areally [some-rule]%0Abecause%0Ado that",
@@ -78,6 +78,6 @@ def test_github_s_annotations_are_escaped(report: Report) -> None:
     ]
 
 
-def test_nothing_to_tell_is_an_empty_text() -> None:
+def test_text_is_empty_without_findings() -> None:
     assert reports.render(Report(checked=[GOOD]), Output.TEXT) == ""
     assert reports.summary(Report(checked=[GOOD])) == "1 object checked, 0 errors, 0 warnings"

@@ -1,4 +1,4 @@
-"""Public definitions and objects, judged as real API servers did."""
+"""Compares results for public CRDs and objects with those recorded from kube-apiserver."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ import pytest
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from tests.offline import verdicts
 
-HERE = verdicts.FOLDER.is_dir()
-QUICK = (
+AVAILABLE = verdicts.FOLDER.is_dir()
+PROJECTS = (
     "cert-manager",
     "contour",
     "flux-source",
@@ -20,16 +20,20 @@ QUICK = (
     "tekton",
     "zalando-postgres",
 )
-"""Small ones, and those that taught something; ``python -m tests.offline.verdicts`` compares all."""
+"""A small sample. ``python -m tests.offline.verdicts`` compares all projects."""
 
 
 @pytest.mark.skipif(
-    not HERE, reason="the public definitions are kept beside the repository, in shared/crds, and are not here"
+    not AVAILABLE, reason="the public definitions are kept beside the repository, in shared/crds, and are not here"
 )
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
-def test_public_objects_are_judged_as_by_a_real_server(kube: KubeVersion) -> None:
+def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
     tally = verdicts.Tally()
     record = verdicts.recorded(kube)
-    different = [str(one) for project in QUICK for one in verdicts.compare(project, record[project], kube, tally)]
+    different = [
+        str(difference)
+        for project in PROJECTS
+        for difference in verdicts.compare(project, record[project], kube, tally)
+    ]
     assert different == []
     assert tally.objects > 100

@@ -1,6 +1,7 @@
-"""What real API servers said to public definitions and objects, beside what the library says of them.
+"""Compares offline validation with kube-apiserver's recorded responses for public CRDs and objects.
 
-``python -m tests.offline.verdicts`` prints where they differ. Each project's objects were asked with dryRun=All and fieldValidation=Warn.
+``python -m tests.offline.verdicts`` prints the differences. The responses were recorded with dryRun=All and
+fieldValidation=Warn.
 """
 
 from __future__ import annotations
@@ -47,38 +48,38 @@ def recorded(kube: KubeVersion = DEFAULT) -> dict[str, Any]:
 
 def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tally) -> Iterator[Difference]:
     definitions: dict[tuple[str, str], Definition] = {}
-    for name, wanted in record["definitions"].items():
+    for name, expected in record["definitions"].items():
         verdict = judge_definition(yaml.decode((FOLDER / project / "crds" / name).read_bytes())[0], kube)
         tally.definitions += 1
-        yield from _differences(f"{project}/{name}", wanted, verdict, tally)
+        yield from _differences(f"{project}/{name}", expected, verdict, tally)
         if verdict.object is not None:
             spec = _digest(decoding.normalize(verdict.object, kube=kube)["spec"])
-            if spec != wanted.get("spec"):
-                yield Difference(f"{project}/{name}: stored spec", wanted.get("spec"), spec)
-            found = Definition.accepted(verdict, kube)
-            definitions[found.group, found.kind] = found
-    for name, wanted in record["objects"].items():
-        if wanted["code"] == 0:
+            if spec != expected.get("spec"):
+                yield Difference(f"{project}/{name}: stored spec", expected.get("spec"), spec)
+            loaded = Definition.accepted(verdict, kube)
+            definitions[loaded.group, loaded.kind] = loaded
+    for name, expected in record["objects"].items():
+        if expected["code"] == 0:
             continue
         obj = _as_sent(yaml.decode((FOLDER / project / "objects" / name).read_bytes())[0])
         tally.objects += 1
         definition = definitions.get((obj["apiVersion"].rpartition("/")[0], obj["kind"]))
         if definition is None:
-            yield Difference(f"{project}/{name}", wanted, "no definition")
+            yield Difference(f"{project}/{name}", expected, "no definition")
             continue
         if definition.namespaced:
             obj["metadata"]["namespace"] = f"crds-{project}"
-        yield from _differences(f"{project}/{name}", wanted, definition.admit(obj), tally)
+        yield from _differences(f"{project}/{name}", expected, definition.admit(obj), tally)
 
 
 def _digest(value: Any) -> str:
-    """How stored specs were recorded."""
+    """Hash a stored spec as the recordings do."""
     text = json.dumps(_as_sent(value), sort_keys=True, separators=(",", ":"))
     return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
 def _as_sent(value: Any) -> Any:
-    """The one who asked wrote whole numbers as such, also those that YAML gives with an exponent."""
+    """Convert integral floats to integers, as the recording client did."""
     if isinstance(value, dict):
         return {key: _as_sent(item) for key, item in value.items()}
     if isinstance(value, list):
@@ -86,28 +87,28 @@ def _as_sent(value: Any) -> Any:
     return int(value) if isinstance(value, float) and value.is_integer() and abs(value) < 1e15 else value
 
 
-def _differences(where: str, wanted: dict[str, Any], verdict: Verdict, tally: Tally) -> Iterator[Difference]:
-    if wanted["code"] == 500 and "conversion webhook" in wanted["message"]:
-        return  # without a webhook that answers, the answer is about the webhook
-    tally.same_code += wanted["code"] == verdict.code
-    real, ours = _told(wanted), _said(verdict)
+def _differences(where: str, expected: dict[str, Any], verdict: Verdict, tally: Tally) -> Iterator[Difference]:
+    if expected["code"] == 500 and "conversion webhook" in expected["message"]:
+        return  # the webhook was not running during the recording
+    tally.same_code += expected["code"] == verdict.code
+    real, ours = _summarize_recording(expected), _summarize_result(verdict)
     yield from (Difference(f"{where}: {key}", real[key], ours[key]) for key in real if real[key] != ours[key])
 
 
-def _told(wanted: dict[str, Any]) -> dict[str, Any]:
+def _summarize_recording(expected: dict[str, Any]) -> dict[str, Any]:
     causes = [
-        f"{cause.get('field', '')}: {cause['message']} ({cause['reason']})" for cause in wanted.get("causes") or ()
+        f"{cause.get('field', '')}: {cause['message']} ({cause['reason']})" for cause in expected.get("causes") or ()
     ]
     return {
-        "code": wanted["code"],
+        "code": expected["code"],
         "causes": sorted(set(causes)),
-        "message": "" if causes or wanted["code"] == 404 else wanted.get("message", ""),
-        "warnings": sorted(wanted.get("warnings", ())),
-        "object": _plain(wanted.get("object")),
+        "message": "" if causes or expected["code"] == 404 else expected.get("message", ""),
+        "warnings": sorted(expected.get("warnings", ())),
+        "object": _without_generated_name(expected.get("object")),
     }
 
 
-def _said(verdict: Verdict) -> dict[str, Any]:
+def _summarize_result(verdict: Verdict) -> dict[str, Any]:
     causes = [
         f"{error.path}: {error.message} ({error.reason})"
         for error in verdict.errors
@@ -120,11 +121,11 @@ def _said(verdict: Verdict) -> dict[str, Any]:
         "warnings": sorted(verdict.warnings),
         "object": None
         if verdict.object is None or verdict.object["kind"] == "CustomResourceDefinition"
-        else _plain(verdict.object),
+        else _without_generated_name(verdict.object),
     }
 
 
-def _plain(obj: Any) -> Any:
+def _without_generated_name(obj: Any) -> Any:
     if obj is None:
         return None
     obj = json.loads(json.dumps(obj))

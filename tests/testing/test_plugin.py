@@ -1,4 +1,4 @@
-"""The fixtures, as a project that uses crdkit sees them."""
+"""The pytest fixtures, used from a separate project."""
 
 from __future__ import annotations
 
@@ -19,51 +19,51 @@ TESTS = """
 KITES = "/apis/example.com/v1/namespaces/default/kites"
 KITE = {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}}
 
-def test_definitions_named_in_the_ini_file_are_there(crdkit):
+def test_configured_manifests_are_applied(crdkit):
     assert [item["metadata"]["name"] for item in crdkit.request("GET", KITES).body["items"]] == ["a"]
     crdkit.apply(KITE)
 
-def test_what_another_test_made_is_not(crdkit):
+def test_tests_are_isolated(crdkit):
     assert crdkit.request("GET", f"{KITES}/b").code == 404
 
-def test_the_server_is_one_for_the_session(crdkit_server, crdkit):
+def test_server_is_shared_by_the_session(crdkit_server, crdkit):
     assert crdkit is crdkit_server
     assert crdkit.request("GET", "/version").body["minor"] == "33"
     assert crdkit.kubeconfig.exists()
 """
 
 
-def test_a_project_gets_a_server_by_naming_a_fixture(tmp_path: Path) -> None:
+def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
     (tmp_path / "kites.yaml").write_text(DEFINITION)
     (tmp_path / "pytest.ini").write_text(INI)
     (tmp_path / "test_kites.py").write_text(TESTS)
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
         cwd=tmp_path,
         capture_output=True,
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "3 passed" in done.stdout
+    assert process.returncode == 0, process.stdout + process.stderr
+    assert "3 passed" in process.stdout
 
 
-def test_a_project_that_uses_no_fixture_loads_no_server(tmp_path: Path) -> None:
+def test_server_is_not_imported_unless_used(tmp_path: Path) -> None:
     (tmp_path / "test_nothing.py").write_text(
         "import sys\ndef test_nothing():\n    assert 'crdkit.server' not in sys.modules\n"
     )
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
         cwd=tmp_path,
         capture_output=True,
         text=True,
         check=False,
     )
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert process.returncode == 0, process.stdout + process.stderr
 
 
 @pytest.mark.parametrize(
-    ("line", "told"),
+    ("line", "message"),
     [
         ("crdkit_definitions = kits.yaml", "crdkit_definitions: there is no {here}/kits.yaml"),
         (
@@ -72,23 +72,25 @@ def test_a_project_that_uses_no_fixture_loads_no_server(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_an_ini_option_that_cannot_be_followed_is_named(tmp_path: Path, line: str, told: str) -> None:
+def test_reports_invalid_ini_options(tmp_path: Path, line: str, message: str) -> None:
     (tmp_path / "pytest.ini").write_text(f"[pytest]\n{line}\n")
-    done = subprocess.run([sys.executable, "-m", "pytest"], cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert done.returncode == 4
-    assert f"ERROR: {told.format(here=tmp_path)}" in done.stderr.splitlines()
+    process = subprocess.run(
+        [sys.executable, "-m", "pytest"], cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+    assert process.returncode == 4
+    assert f"ERROR: {message.format(here=tmp_path)}" in process.stderr.splitlines()
 
 
-def test_what_is_refused_shows_the_line_of_the_test_alone(tmp_path: Path) -> None:
+def test_rejection_traceback_shows_only_the_test(tmp_path: Path) -> None:
     (tmp_path / "test_refused.py").write_text(
         'def test_it(crdkit_server):\n    crdkit_server.apply({"apiVersion": "v1", "kind": "Nothing"})\n'
     )
-    done = subprocess.run(
+    process = subprocess.run(
         [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
         cwd=tmp_path,
         capture_output=True,
         text=True,
         check=False,
     )
-    assert "test_refused.py:2: Refused" in done.stdout
-    assert ".py:" not in done.stdout.replace("test_refused.py:", "")
+    assert "test_refused.py:2: Refused" in process.stdout
+    assert ".py:" not in process.stdout.replace("test_refused.py:", "")

@@ -1,4 +1,4 @@
-"""The server within tests."""
+"""The in-process test server."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def manifest(tmp_path: Path) -> Path:
     return path
 
 
-def test_a_file_is_applied_and_served_at_once(crdkit: Server, manifest: Path) -> None:
+def test_applied_crd_is_served_immediately(crdkit: Server, manifest: Path) -> None:
     assert [obj["kind"] for obj in crdkit.apply(manifest)] == ["CustomResourceDefinition", "Kite"]
     assert crdkit.request("GET", KITE).body["spec"] == {"lines": 2}
 
@@ -52,7 +52,7 @@ def test_applying_again_replaces(crdkit: Server, manifest: Path) -> None:
     assert crdkit.request("GET", KITE).body["spec"] == {"lines": 3}
 
 
-def test_definitions_and_namespaces_go_first(crdkit: Server, tmp_path: Path) -> None:
+def test_crds_and_namespaces_are_applied_first(crdkit: Server, tmp_path: Path) -> None:
     definition, _, kite = DEFINITION.split("---")
     (tmp_path / "a.yaml").write_text(kite.replace("name: a", "name: a, namespace: sky"))
     (tmp_path / "b.yaml").write_text("{apiVersion: v1, kind: Namespace, metadata: {name: sky}}")
@@ -60,32 +60,32 @@ def test_definitions_and_namespaces_go_first(crdkit: Server, tmp_path: Path) -> 
     assert [obj["kind"] for obj in crdkit.apply(tmp_path)] == ["CustomResourceDefinition", "Namespace", "Kite"]
 
 
-def test_a_folder_and_a_list_are_taken_apart(crdkit: Server, manifest: Path) -> None:
+def test_expands_directories_and_lists(crdkit: Server, manifest: Path) -> None:
     kites = [{"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": name}} for name in "bc"]
     applied = crdkit.apply([manifest.parent, {"apiVersion": "v1", "kind": "List", "items": kites}])
     assert [obj["metadata"]["name"] for obj in applied] == ["kites.example.com", "a", "b", "c"]
 
 
-def test_every_test_finds_it_empty(crdkit: Server) -> None:
+def test_each_test_starts_empty(crdkit: Server) -> None:
     assert crdkit.request("GET", KITE).code == 404
 
 
-def test_what_is_refused_fails_the_test_in_the_servers_words(crdkit: Server, manifest: Path) -> None:
+def test_rejection_has_the_server_message(crdkit: Server, manifest: Path) -> None:
     crdkit.apply(manifest)
-    with pytest.raises(Refused) as refused:
+    with pytest.raises(Refused) as raised:
         crdkit.apply(
             {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}, "spec": {"lines": "many"}}
         )
-    assert str(refused.value) == (
+    assert str(raised.value) == (
         'Kite.example.com "b" is invalid: spec.lines: Invalid value: "string": spec.lines in body must be of type integer: "string"'
     )
 
 
-def test_a_kind_without_definition_is_told(crdkit: Server) -> None:
-    with pytest.raises(Refused) as refused:
+def test_rejects_a_kind_without_a_crd(crdkit: Server) -> None:
+    with pytest.raises(Refused) as raised:
         crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}})
     assert (
-        str(refused.value)
+        str(raised.value)
         == 'no matches for kind "Kite" in version "example.com/v1": no definition of it has been applied'
     )
     with pytest.raises(Refused, match=r"^Object 'Kind' is missing$"):
@@ -108,7 +108,7 @@ def test_it_starts_and_empties_in_no_time(manifest: Path) -> None:
     assert min(resets) < 0.2
 
 
-def test_another_version_can_be_asked_for() -> None:
+def test_kube_version_is_configurable() -> None:
     with Server(tls=False, kube_version="1.33") as server:
         assert server.request("GET", "/version").body["minor"] == "33"
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1\.2'"):

@@ -1,4 +1,4 @@
-"""``crdkit backup``: all objects in one file, while they are served."""
+"""``crdkit backup``: write a snapshot of all objects to a file."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ if TYPE_CHECKING:
 @etcd_options
 @options.kube_version
 def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion) -> None:
-    """Write all objects to FILE, in the state of one moment; the server goes on meanwhile.
+    """Write a consistent snapshot of all objects to FILE. The server can keep running.
 
-    The store is the one in the data directory, or an etcd. Tokens and certificates are not part of it.
+    Objects are read from the data directory or from etcd. The server's token and certificate files are not included.
     """
     from crdkit.storage.backup import back_up_directory  # noqa: PLC0415 (--help loads no store)
     from crdkit.storage.errors import StorageError  # noqa: PLC0415

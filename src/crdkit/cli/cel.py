@@ -1,4 +1,4 @@
-"""``crdkit cel``: evaluate an expression."""
+"""``crdkit cel``: evaluate a CEL expression."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from crdkit.meta.version import KubeVersion
 if TYPE_CHECKING:
     from crdkit.offline.expressions import Place
 
-_UNGIVEN: Final = {
+_HINTS: Final = {
     "no such attribute(s): self": " (--self names a file with its value)",
     "no such attribute(s): oldSelf": " (--old names a file with its value)",
 }
@@ -50,60 +50,60 @@ def cel(
     kube_version: KubeVersion,
     output: str,
 ) -> None:
-    """Evaluate EXPR as a rule of a schema is evaluated: its value, its type, and what it costs.
+    """Evaluate the CEL expression EXPR like a CRD validation rule, and print its value, type and cost.
 
-    With --schema the files of --self and --old may also hold whole objects of the definition. Without it self is of any type, and nothing can
-    be estimated.
+    With --schema, the expression is type-checked, its maximum cost is estimated, and --self and --old also accept
+    complete custom resources.
 
-    Exits with 0 if there is a value, 1 if the expression is wrong or fails, 2 if it could not be tried.
+    Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
     from crdkit.cel.errors import CelError  # noqa: PLC0415 (--help loads no language)
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import json  # noqa: PLC0415
     from crdkit.offline import expressions  # noqa: PLC0415
 
-    place, kind = (None, "") if schema is None else _place(schema, version)
-    new, old = _value(self_file, place, kind), _value(old_file, place, kind)
-    given = expressions.Given(new, old, has_new=self_file is not None, has_old=old_file is not None, place=place)
+    place, kind = (None, "") if schema is None else _read_field(schema, version)
+    new, old = _read_value(self_file, place, kind), _read_value(old_file, place, kind)
+    variables = expressions.Given(new, old, has_new=self_file is not None, has_old=old_file is not None, place=place)
     try:
-        asked = expressions.Asked(expression, given, kube_version)
-        value, cost = asked.evaluate()
+        compiled = expressions.Asked(expression, variables, kube_version)
+        value, cost = compiled.evaluate()
     except expressions.NoSuchPlace as error:
         reporting.fail(str(error))
     except CelError as error:
-        click.echo(f"{error}{_UNGIVEN.get(str(error), '')}", err=True)
+        click.echo(f"{error}{_HINTS.get(str(error), '')}", err=True)
         sys.exit(1)
-    told = {"value": expressions.printed(value), "type": asked.type, "cost": cost, "estimate": asked.estimate}
+    result = {"value": expressions.printed(value), "type": compiled.type, "cost": cost, "estimate": compiled.estimate}
     if output == "json":
-        click.echo(json.encode(told))
+        click.echo(json.encode(result))
         return
-    most = "" if asked.estimate is None else f" (at most {asked.estimate:,})"
-    click.echo(f"value: {told['value']}\ntype:  {told['type']}\ncost:  {cost:,}{most}")
+    estimate = "" if compiled.estimate is None else f" (at most {compiled.estimate:,})"
+    click.echo(f"value: {result['value']}\ntype:  {result['type']}\ncost:  {cost:,}{estimate}")
 
 
-def _place(schema: tuple[str, str], version: str | None) -> tuple[Place, str]:
-    """The node that --schema names, and the kind of the definition."""
+def _read_field(schema: tuple[str, str], version: str | None) -> tuple[Place, str]:
+    """Return the schema field selected by --schema, and the kind that the CRD defines."""
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.offline import documents, expressions  # noqa: PLC0415
     from crdkit.offline.definition import is_definition  # noqa: PLC0415
 
     file, path = schema
     try:
-        found = [document.value for document in documents.read_file(file) if is_definition(document.value)]
+        crds = [document.value for document in documents.read_file(file) if is_definition(document.value)]
     except OSError as error:
         reporting.fail(f"cannot read {file}: {error.strerror}")
     except documents.Unreadable as error:
         reporting.fail(str(error))
-    if len(found) != 1:
-        reporting.fail(f"{file} holds {len(found)} definitions, not one")
+    if len(crds) != 1:
+        reporting.fail(f"{file} holds {len(crds)} definitions, not one")
     try:
-        return expressions.place_in(found[0], path, version), found[0]["spec"]["names"]["kind"]
+        return expressions.place_in(crds[0], path, version), crds[0]["spec"]["names"]["kind"]
     except expressions.NoSuchPlace as error:
         reporting.fail(f"{file}: {error}")
 
 
-def _value(file: str | None, place: Place | None, kind: str) -> Json:
-    """The value in a file; of a whole object, the part that is meant."""
+def _read_value(file: str | None, place: Place | None, kind: str) -> Json:
+    """Read a value from a file. If it is a complete custom resource, return only ``field``."""
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import yaml  # noqa: PLC0415
     from crdkit.offline import documents  # noqa: PLC0415
@@ -126,5 +126,5 @@ def _value(file: str | None, place: Place | None, kind: str) -> Json:
 
 
 def _is_object(value: Json, kind: str) -> bool:
-    found: JsonObject = value if isinstance(value, dict) else {}
-    return "apiVersion" in found and found.get("kind") == kind
+    obj: JsonObject = value if isinstance(value, dict) else {}
+    return "apiVersion" in obj and obj.get("kind") == kind

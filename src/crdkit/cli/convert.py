@@ -1,4 +1,4 @@
-"""``crdkit convert``: objects of one version of their definition as those of another."""
+"""``crdkit convert``: convert custom resources to another version."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def convert(
     services: tuple[str, ...],
     kube_version: KubeVersion,
 ) -> None:
-    """Convert custom objects to another version of their definition, and print them as a server would show them.
+    """Convert custom resources to another version of their CRD and print them as YAML.
 
-    PATHs are YAML or JSON files, folders, patterns, or - for standard input; the definitions must be among them, and are not printed. A
-    definition's webhook is called, unless there is a function that does its work.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
 
-    Exits with 0 if all is done, 1 if an object could not be converted, 2 if something could not be read.
+    Exits with 0 on success, 1 if an object could not be converted, and 2 if the input could not be read.
     """
     import asyncio  # noqa: PLC0415 (--help loads nothing)
 
@@ -52,10 +52,10 @@ def convert(
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
     if not (paths or filenames):
         reporting.fail("no files given")
-    with reporting.progress() as shown:
-        inputs = reporting.read([*paths, *filenames], shown)
+    with reporting.progress() as progress:
+        inputs = reporting.read([*paths, *filenames], progress)
     try:
-        function = _function(using) if using else None
+        function = _import_function(using) if using else None
         results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
     except Unusable as error:
         reporting.fail(str(error))
@@ -71,21 +71,21 @@ def convert(
     sys.exit(1 if any(isinstance(result, str) for result in results) else 0)
 
 
-def _function(text: str) -> ConversionFunction:
-    """The function that ``module:function`` names; the module may stand in the working directory."""
+def _import_function(reference: str) -> ConversionFunction:
+    """Import ``module:function``, searching the working directory first."""
     import importlib  # noqa: PLC0415
 
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.conversion.function import describe_exception  # noqa: PLC0415
 
-    module, _, name = text.partition(":")
+    module, _, name = reference.partition(":")
     if not (module and name):
-        reporting.fail(f"--using {text}: not of the form MODULE:FUNCTION")
+        reporting.fail(f"--using {reference}: not of the form MODULE:FUNCTION")
     sys.path.insert(0, "")
     try:
         function: ConversionFunction = getattr(importlib.import_module(module), name)
     except (Exception, SystemExit) as error:  # noqa: BLE001 (a module may raise anything)
-        reporting.fail(f"--using {text}: {describe_exception(error)}")
+        reporting.fail(f"--using {reference}: {describe_exception(error)}")
     if not callable(function):
-        reporting.fail(f"--using {text}: not a function")
+        reporting.fail(f"--using {reference}: not a function")
     return function

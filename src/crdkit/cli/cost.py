@@ -1,4 +1,4 @@
-"""``crdkit cost``: what the rules of definitions may cost, and which limit would lower that most."""
+"""``crdkit cost``: estimate the cost of the CEL rules in CRDs."""
 
 from __future__ import annotations
 
@@ -25,24 +25,26 @@ from crdkit.meta.version import KubeVersion
 def cost(
     *, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str
 ) -> None:
-    """Estimate the costs of the rules (x-kubernetes-validations) of definitions, as a server does before it accepts one.
+    """Estimate the cost of CEL rules (x-kubernetes-validations) as the API server does, and suggest limits.
 
-    PATHs are YAML or JSON files, folders, patterns, or - for standard input; what is no definition is skipped.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Objects other than CRDs are skipped.
 
-    Exits with 0 if all rules are within their budgets, 1 if a server would refuse some, 2 if it could not be checked.
+    Exits with 0 if all rules are within budget, 1 if a rule would be rejected, and 2 if the input could not be read
+    or contains no CRD.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
     from crdkit.offline import costs  # noqa: PLC0415
 
     if not (paths or filenames):
         reporting.fail("no files given")
-    with reporting.progress() as shown:
-        inputs = reporting.read([*paths, *filenames], shown)
-        shown.begin("Estimating", len(inputs))
-        found = costs.price(inputs, kube_version, advance=shown.advance)
-    for told in found.unreadable:
-        click.echo(f"crdkit: {told}", err=True)
-    if not found.versions:
+    with reporting.progress() as progress:
+        inputs = reporting.read([*paths, *filenames], progress)
+        progress.begin("Estimating", len(inputs))
+        report = costs.price(inputs, kube_version, advance=progress.advance)
+    for error in report.unreadable:
+        click.echo(f"crdkit: {error}", err=True)
+    if not report.versions:
         reporting.fail("no definitions found")
-    click.echo(costs.as_json(found) if output == "json" else costs.as_text(found, all_rules=all_rules))
-    sys.exit(reporting.COULD_NOT_RUN if found.unreadable else 1 if found.is_refused else 0)
+    click.echo(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))
+    sys.exit(reporting.COULD_NOT_RUN if report.unreadable else 1 if report.is_refused else 0)

@@ -1,4 +1,4 @@
-"""The options that tell where an etcd is, for every command that has to do with one."""
+"""The etcd connection options shared by several commands."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _OPTIONS: Final = (
 
 
 def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Give a command the options, and their outcome as ``etcd``: None where no etcd is named."""
+    """Add the --etcd-* options to a command, which receives them as ``etcd``: `EtcdSettings` or None."""
 
     @functools.wraps(command)
     def wrapper(
@@ -40,7 +40,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
         etcd_keyfile: Path | None,
         etcd_username: str,
         etcd_password_file: Path | None,
-        **more: Any,
+        **kwargs: Any,
     ) -> Any:
         etcd = None
         if etcd_endpoints:
@@ -55,19 +55,19 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
             raise click.UsageError("--etcd-certfile and --etcd-keyfile belong together")
-        return command(etcd=etcd, **more)
+        return command(etcd=etcd, **kwargs)
 
     for option in reversed(_OPTIONS):
         wrapper = option(wrapper)
     return wrapper
 
 
-def _endpoints(text: str) -> tuple[Endpoint, ...]:
+def _endpoints(value: str) -> tuple[Endpoint, ...]:
     try:
-        return tuple(Endpoint.parse(each.strip()) for each in text.split(",") if each.strip())
+        return tuple(Endpoint.parse(url.strip()) for url in value.split(",") if url.strip())
     except BadEndpoint as error:
         raise click.BadParameter(str(error), param_hint="--etcd-endpoints") from error
 
 
-def _root(text: str) -> str:
-    return "/" + text.strip("/") if text.strip("/") else ""
+def _root(value: str) -> str:
+    return "/" + value.strip("/") if value.strip("/") else ""

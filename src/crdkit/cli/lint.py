@@ -1,4 +1,4 @@
-"""``crdkit lint``: what a server would refuse in definitions, and what of them would surprise."""
+"""``crdkit lint``: check CRDs for errors and likely mistakes."""
 
 from __future__ import annotations
 
@@ -25,11 +25,12 @@ def lint(
     kube_version: KubeVersion,
     output: str,
 ) -> None:
-    """Check definitions: what a server would refuse, in its words, and what it would take although it may surprise.
+    """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
-    PATHs are YAML or JSON files, folders, patterns, or - for standard input; what is no definition is skipped.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Objects other than CRDs are skipped.
 
-    Exits with 0 if there is nothing to tell, 1 if there is, 2 if it could not be checked.
+    Exits with 0 if there are no findings, 1 if there are any, and 2 if the check could not run.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
     from crdkit.offline import lint as linting  # noqa: PLC0415
@@ -41,12 +42,12 @@ def lint(
         return
     if not (paths or filenames):
         reporting.fail("no files given")
-    if wrong := [name for name in without if name not in known]:
-        reporting.fail(f"no rule is called {wrong[0]}; --list-rules shows them")
-    with reporting.progress() as shown:
-        inputs = reporting.read([*paths, *filenames], shown)
-        shown.begin("Checking", len(inputs))
+    if unknown := [name for name in without if name not in known]:
+        reporting.fail(f"no rule is called {unknown[0]}; --list-rules shows them")
+    with reporting.progress() as progress:
+        inputs = reporting.read([*paths, *filenames], progress)
+        progress.begin("Checking", len(inputs))
         report = linting.lint(
-            inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=shown.advance
+            inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=progress.advance
         )
     reporting.finish(report, output, failed=bool(report.findings))

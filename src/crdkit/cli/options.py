@@ -1,4 +1,4 @@
-"""Options that several commands have."""
+"""Options and help formatting shared by several commands."""
 
 from __future__ import annotations
 
@@ -28,49 +28,51 @@ class _Version(click.ParamType[KubeVersion]):
 
 
 def kube_version(command: _Command) -> _Command:
-    """``--kube-version``."""
-    told = f"Behave as {' or '.join(map(str, SUPPORTED))}."
-    return click.option("--kube-version", type=_Version(), default=str(DEFAULT), show_default=True, help=told)(command)
+    """Add ``--kube-version`` to a command."""
+    description = f"Behave as {' or '.join(map(str, SUPPORTED))}."
+    return click.option("--kube-version", type=_Version(), default=str(DEFAULT), show_default=True, help=description)(
+        command
+    )
 
 
 def data_dir(command: _Command) -> _Command:
-    """``--data-dir``."""
-    told = "Where state is kept [default: the platform's place]."
-    return click.option("--data-dir", type=click.Path(file_okay=False, path_type=Path), help=told)(command)
+    """Add ``--data-dir`` to a command."""
+    description = "Where state is kept [default: the platform's place]."
+    return click.option("--data-dir", type=click.Path(file_okay=False, path_type=Path), help=description)(command)
 
 
 def store_directory(data_dir: Path | None) -> Path:
-    """Where in a data directory the store is."""
+    """Return the database directory inside the given or the default data directory."""
     from crdkit.server.directories import STORE, default_data_directory  # noqa: PLC0415 (--help needs no platform's places)
 
     return (data_dir or default_data_directory()) / STORE
 
 
 def services(command: _Command) -> _Command:
-    """``--service-resolver``."""
-    told = "Where a service really listens that a webhook is named by. May be given several times."
-    return click.option("--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=told)(
-        command
-    )
+    """Add ``--service-resolver`` to a command."""
+    description = "Where a service really listens that a webhook is named by. May be given several times."
+    return click.option(
+        "--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=description
+    )(command)
 
 
-def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], texts: Sequence[str]) -> _Parsed:
-    """What the texts of an option mean, where the room that knows is loaded by the command alone. Raises `click.BadParameter`."""
+def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Sequence[str]) -> _Parsed:
+    """Parse the values of a repeatable option, turning `ValueError` into `click.BadParameter`."""
     try:
-        return parse(texts)
+        return parse(values)
     except ValueError as error:
         raise click.BadParameter(str(error), param_hint=option) from error
 
 
 def output(command: _Command) -> _Command:
-    """``--output``."""
+    """Add ``--output`` with the report formats to a command."""
     return click.option(
         "-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="The form of the report."
     )(command)
 
 
 def inputs(command: _Command) -> _Command:
-    """Files, as arguments or, as kubectl has it, after ``-f``."""
+    """Add PATH arguments and the equivalent kubectl-style ``-f`` option to a command."""
     command = click.argument("paths", nargs=-1, metavar="PATH...")(command)
-    told = "The same, as kubectl has it; - is standard input. May be given several times."
-    return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=told)(command)
+    description = "The same, as kubectl has it; - is standard input. May be given several times."
+    return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=description)(command)

@@ -1,4 +1,4 @@
-"""What `validate` and `lint` have in common: reading files, showing progress, printing a report."""
+"""Input, progress and output handling shared by the commands."""
 
 from __future__ import annotations
 
@@ -18,36 +18,36 @@ from crdkit.offline.findings import Report
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
 
-PATIENCE: Final = 1.0
-"""Seconds of silence before a progress bar is shown."""
+PROGRESS_DELAY_SECONDS: Final = 1.0
+"""How long a command runs before its progress bar appears."""
 COULD_NOT_RUN: Final = 2
 
 
-def fail(why: str) -> NoReturn:
-    """End the program as one that could not do what it was asked."""
-    click.echo(f"crdkit: {why}", err=True)
+def fail(message: str) -> NoReturn:
+    """Print an error and exit with status 2."""
+    click.echo(f"crdkit: {message}", err=True)
     sys.exit(COULD_NOT_RUN)
 
 
 class Progress:
-    """A bar on the terminal, once something has taken a while; none where nobody looks."""
+    """A progress bar that appears after a delay, and only if standard error is a terminal."""
 
     def __init__(self) -> None:
-        self._is_seen = sys.stderr.isatty()
-        self._begun = time.monotonic()
-        self._what, self._done, self._total = "", 0, 0
+        self._is_terminal = sys.stderr.isatty()
+        self._started = time.monotonic()
+        self._description, self._done, self._total = "", 0, 0
         self._bar: Bar | None = None
 
-    def begin(self, what: str, total: int = 0) -> None:
-        """Begin a part of the work; without a total nobody knows its end."""
-        self._what, self._done, self._total = what, 0, total
+    def begin(self, description: str, total: int = 0) -> None:
+        """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
+        self._description, self._done, self._total = description, 0, total
 
     def advance(self) -> None:
-        """A step of the part is done."""
+        """Count one completed step."""
         self._done += 1
         if self._bar is not None:
-            self._bar.update(self._task, description=self._what, completed=self._done, total=self._total or None)
-        elif self._is_seen and time.monotonic() - self._begun > PATIENCE:
+            self._bar.update(self._task, description=self._description, completed=self._done, total=self._total or None)
+        elif self._is_terminal and time.monotonic() - self._started > PROGRESS_DELAY_SECONDS:
             self._show()
 
     def _show(self) -> None:
@@ -55,38 +55,36 @@ class Progress:
         from rich.progress import Progress as Bar  # noqa: PLC0415
 
         self._bar = Bar(console=Console(stderr=True), transient=True)
-        self._task = self._bar.add_task(self._what, total=self._total or None, completed=self._done)
+        self._task = self._bar.add_task(self._description, total=self._total or None, completed=self._done)
         self._bar.start()
 
     def close(self) -> None:
+        """Remove the bar from the terminal."""
         if self._bar is not None:
             self._bar.stop()
 
 
 @contextmanager
 def progress() -> Iterator[Progress]:
-    """Progress that is shown while the context lasts."""
-    shown = Progress()
+    """Provide a progress bar for the duration of the context."""
+    bar = Progress()
     try:
-        yield shown
+        yield bar
     finally:
-        shown.close()
+        bar.close()
 
 
-def read(paths: Sequence[str], shown: Progress) -> list[Input]:
-    """All that is in files, folders and patterns; ends the program where one cannot be read.
-
-    The many nodes that documents are made of live as long as this program does: looking for garbage among them would take half of its time.
-    """
+def read(paths: Sequence[str], bar: Progress) -> list[Input]:
+    """Read all documents in files, directories and glob patterns. Exits if there is no path or one is unreadable."""
     gc.disable()
-    shown.begin("Reading")
+    bar.begin("Reading")
     inputs = []
     try:
         for file in documents.files(paths):
             name = "<stdin>" if file == documents.STDIN else file
-            for found in documents.scan(file):
-                inputs.append(Input(name, found))
-                shown.advance()
+            for document in documents.scan(file):
+                inputs.append(Input(name, document))
+                bar.advance()
     except documents.NoInput as error:
         fail(str(error))
     except OSError as error:
@@ -95,9 +93,9 @@ def read(paths: Sequence[str], shown: Progress) -> list[Input]:
 
 
 def finish(report: Report, output: str, *, failed: bool) -> NoReturn:
-    """Print the report and end the program with 1 if it failed, else 0."""
-    if told := reports.render(report, reports.Output(output)):
-        click.echo(told)
+    """Print the report and exit with 1 if ``failed``, otherwise 0."""
+    if rendered := reports.render(report, reports.Output(output)):
+        click.echo(rendered)
     if output == "text":
         click.echo(reports.summary(report), err=True)
     sys.exit(1 if failed else 0)

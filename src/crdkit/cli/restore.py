@@ -1,4 +1,4 @@
-"""``crdkit restore``: a backup's objects put into a store."""
+"""``crdkit restore``: load a backup into a data directory or etcd."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ if TYPE_CHECKING:
 def restore(
     *, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion, replace: bool
 ) -> None:
-    """Make a store hold exactly the objects of FILE, which `crdkit backup` wrote, from this or from another store.
+    """Restore the objects in FILE, written by `crdkit backup`, to a data directory or etcd.
 
-    A data directory must not be in use; an etcd may be, and its servers tell their clients of every change. What clients know of
-    earlier revisions is out of date afterwards: they list again.
+    Stop the server before restoring to its data directory. Servers that use etcd can keep running, and send watch
+    events for the changes. Clients with an expired resourceVersion must list again.
     """
     from crdkit.storage.backup import NotEmpty, restore_directory  # noqa: PLC0415 (--help loads no store)
     from crdkit.storage.errors import StorageError  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""``crdkit upgrade``: rewrite definitions of apiextensions.k8s.io/v1beta1 to v1."""
+"""``crdkit upgrade``: upgrade v1beta1 CRDs to v1."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ def upgrade(
     prune: bool,
     kube_version: KubeVersion,
 ) -> None:
-    """Rewrite definitions of apiextensions.k8s.io/v1beta1, which is gone since Kubernetes 1.22, to v1.
+    """Upgrade CRDs from apiextensions.k8s.io/v1beta1, removed in Kubernetes 1.22, to v1.
 
-    Comments and the order of fields are kept, and so is all else in the files. What was done beyond moving things, and what somebody must
-    decide, is told on standard error.
+    Comments, field order and other documents are preserved. Notable changes, and problems that you must fix by hand,
+    are reported on standard error.
 
-    Exits with 0 if all is done, 1 if a server would still refuse something or a file holds what is no YAML (or with --check, if there is
-    something to do), 2 if a file could not be read, rewritten or written.
+    Exits with 0 on success, 1 if a CRD is still invalid or a document is malformed (or, with --check, a CRD needs
+    upgrading), and 2 if a file could not be read, rewritten or written.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
     from crdkit.offline import documents  # noqa: PLC0415
@@ -49,17 +49,17 @@ def upgrade(
 
     if not (paths or filenames):
         reporting.fail("no files given")
-    is_open, is_first = False, True
+    failed, is_first = False, True
     try:
         for file in documents.files([*paths, *filenames]):
             data = documents.read_bytes(file)
             result = manifests.upgrade(data, kube=kube_version, prune=prune)
-            is_open = _tell_what_is_malformed(file, result) or is_open
+            failed = _report_syntax_errors(file, result) or failed
             if check_only:
-                _tell_what_is_old(file, result)
-                is_open = is_open or bool(result.rewritten)
+                _report_v1beta1(file, result)
+                failed = failed or bool(result.rewritten)
                 continue
-            is_open = _tell(file, result) or is_open
+            failed = _report_notes(file, result) or failed
             if not in_place or file == documents.STDIN:
                 _print(result.data, is_first=is_first)
                 is_first = False
@@ -71,28 +71,28 @@ def upgrade(
         reporting.fail(f"{file}: {error}")
     except OSError as error:
         reporting.fail(f"cannot read or write {error.filename}: {error.strerror}")
-    sys.exit(1 if is_open else 0)
+    sys.exit(1 if failed else 0)
 
 
-def _tell_what_is_malformed(file: str, result: Upgraded) -> bool:
-    """Print where the file cannot be read; whether there is such a place."""
-    for one in result.malformed:
-        click.echo(f"{file}:{one.line}: error: {one}", err=True)
+def _report_syntax_errors(file: str, result: Upgraded) -> bool:
+    """Print a file's syntax errors and return whether there are any."""
+    for error in result.malformed:
+        click.echo(f"{file}:{error.line}: error: {error}", err=True)
     return bool(result.malformed)
 
 
-def _tell_what_is_old(file: str, result: Upgraded) -> None:
-    for one in result.rewritten:
-        click.echo(f"{file}:{one.line}: {one.name} is of apiextensions.k8s.io/v1beta1")
+def _report_v1beta1(file: str, result: Upgraded) -> None:
+    for crd in result.rewritten:
+        click.echo(f"{file}:{crd.line}: {crd.name} is of apiextensions.k8s.io/v1beta1")
 
 
-def _tell(file: str, result: Upgraded) -> bool:
-    """Print the notes; whether some are open."""
-    for one in result.rewritten:
-        for note in one.notes:
-            mark = "undecided" if note.is_open else "note"
-            click.echo(f"{file}: {one.name}: {mark}: {note.text}", err=True)
-    return any(note.is_open for one in result.rewritten for note in one.notes)
+def _report_notes(file: str, result: Upgraded) -> bool:
+    """Print a file's notes and return whether any requires action."""
+    for crd in result.rewritten:
+        for note in crd.notes:
+            label = "undecided" if note.is_open else "note"
+            click.echo(f"{file}: {crd.name}: {label}: {note.text}", err=True)
+    return any(note.is_open for crd in result.rewritten for note in crd.notes)
 
 
 def _print(data: bytes, *, is_first: bool) -> None:

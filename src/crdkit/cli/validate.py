@@ -1,4 +1,4 @@
-"""``crdkit validate``: check definitions and objects in files, as a server would."""
+"""``crdkit validate``: validate CRDs and custom resources in files."""
 
 from __future__ import annotations
 
@@ -37,11 +37,12 @@ def validate(
     kube_version: KubeVersion,
     output: str,
 ) -> None:
-    """Check custom objects by their definitions, and the definitions themselves, as a server would.
+    """Validate CRDs and custom resources as the API server would.
 
-    PATHs are YAML or JSON files, folders, patterns, or - for standard input; definitions are found among them, in whatever order.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Include the CRDs, in any order.
 
-    Exits with 0 if all is well, 1 if a server would refuse something, 2 if it could not be checked.
+    Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if validation could not run.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
     from crdkit.offline import checking  # noqa: PLC0415
@@ -50,9 +51,9 @@ def validate(
     if not (paths or filenames):
         reporting.fail("no files given")
     settings = checking.Settings(kube_version, FieldValidation(FIELD_VALIDATIONS[field_validation]), strict_kinds)
-    with reporting.progress() as shown:
-        inputs = reporting.read([*paths, *filenames], shown)
-        older = reporting.read(against, shown) if against else []
-        shown.begin("Checking", len(inputs))
-        report = checking.check(inputs, settings, against=older, advance=shown.advance)
+    with reporting.progress() as progress:
+        inputs = reporting.read([*paths, *filenames], progress)
+        existing = reporting.read(against, progress) if against else []
+        progress.begin("Checking", len(inputs))
+        report = checking.check(inputs, settings, against=existing, advance=progress.advance)
     reporting.finish(report, output, failed=report.has_errors)

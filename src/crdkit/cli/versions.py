@@ -1,4 +1,4 @@
-"""``crdkit versions``: who still asks for which version of a definition."""
+"""``crdkit versions``: show which clients use each version of a CRD."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import click
 if TYPE_CHECKING:
     from crdkit.server.observability.version_usage import VersionUsage
 
-HEAD: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
+_HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 
 
 @click.command(short_help="Tell who still asks for which version.")
@@ -25,9 +25,9 @@ HEAD: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 )
 @click.option("--json", "as_json", is_flag=True, help="Print a list of JSON objects.")
 def versions(*, name: str, log: Path, as_json: bool) -> None:
-    """Tell who asked for which version of the definition NAME (crontabs.example.com), from an audit log.
+    """Show which clients requested each version of the CRD NAME (PLURAL.GROUP), based on an audit log.
 
-    Exits with 2 if that is no audit log.
+    Exits with 2 if the file contains no audit events.
     """
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import json  # noqa: PLC0415 (--help loads no server)
@@ -37,25 +37,28 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     if not dot:
         msg = f"{name} is no name of a definition: that is its plural and its group, as in crontabs.example.com"
         raise click.BadParameter(msg, param_hint="NAME")
-    found, events, unread = summarize_usage(read_audit_log(log), group, plural)
+    usages, events, unreadable = summarize_usage(read_audit_log(log), group, plural)
     if not events:
         reporting.fail(f"{log} holds no audit events")
-    if unread:
-        click.echo(f"{log}: {unread} {'line' if unread == 1 else 'lines'} could not be read.", err=True)
+    if unreadable:
+        click.echo(f"{log}: {unreadable} {'line' if unreadable == 1 else 'lines'} could not be read.", err=True)
     if as_json:
-        click.echo(json.encode([asdict(one) for one in found]).decode())
-    elif found:
-        click.echo(_table(found))
+        click.echo(json.encode([asdict(usage) for usage in usages]).decode())
+    elif usages:
+        click.echo(_table(usages))
     else:
         click.echo(f"{log} tells of nobody who asked for {name}.", err=True)
 
 
-def _table(found: list[VersionUsage]) -> str:
+def _table(usages: list[VersionUsage]) -> str:
     rows = [
-        HEAD,
-        *((one.version, str(one.requests), one.last[:19], one.user or "-", one.agent or "-") for one in found),
+        _HEADER,
+        *(
+            (usage.version, str(usage.requests), usage.last[:19], usage.user or "-", usage.agent or "-")
+            for usage in usages
+        ),
     ]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(HEAD))]
+    widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADER))]
     return "\n".join(
         "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows
     )

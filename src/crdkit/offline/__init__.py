@@ -1,1 +1,4 @@
-"""What the server would say, without a server: definitions and objects from files or dictionaries are judged by the code that serves them."""
+"""Tools that check CRDs and custom resources without a server.
+
+They share `manifests` (reading files), `dry_run` (the server's write pipeline) and `report` (output).
+"""

@@ -1,4 +1,4 @@
-"""Checking files: definitions and objects are judged as a server that has these definitions would."""
+"""Validation of a set of manifests, as if they were applied to a cluster with the CRDs among them installed."""
 
 from __future__ import annotations
 
@@ -18,27 +18,27 @@ from crdkit.offline.judging import DEFAULT_NAMESPACE, FieldValidation
 from crdkit.offline.verdict import Verdict
 
 API_VERSION: Final = "apiextensions.k8s.io/v1"
-_OLD_API: Final = "apiextensions.k8s.io/v1beta1"
-_SHARED: Final = {
+_V1BETA1: Final = "apiextensions.k8s.io/v1beta1"
+_SHARED_FIELD_PATHS: Final = {
     "spec.validation": "spec.versions[0].schema",
     "spec.subresources": "spec.versions[0].subresources",
     "spec.additionalPrinterColumns": "spec.versions[0].additionalPrinterColumns",
     "spec.selectableFields": "spec.versions[0].selectableFields",
 }
-"""Where a server tells what all versions have in common, and where it stands."""
+"""Maps the error path of a field that all versions share to that field's location in a v1 manifest."""
 
 
 @record
 class Settings:
-    """How strictly is looked, and as which Kubernetes."""
+    """Options of a validation run."""
 
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
     strict_kinds: bool = False
 
 
-class Key(NamedTuple):
-    """What an object is matched with its older state by."""
+class ObjectKey(NamedTuple):
+    """The identity by which an object is matched with its previous state."""
 
     group: str
     kind: str
@@ -47,14 +47,14 @@ class Key(NamedTuple):
 
 
 class Input(NamedTuple):
-    """Something read from the file of that name."""
+    """A document or parse error, with the name of its file."""
 
     file: str
     found: Found
 
 
 class Accepted(NamedTuple):
-    """A definition that a server accepts, and where it was found."""
+    """A valid CRD and its location in the input."""
 
     document: Document
     subject: Subject
@@ -62,185 +62,189 @@ class Accepted(NamedTuple):
 
 
 @record(frozen=False)
-class _Known:
-    """The definitions found so far, by group and kind, and why others cannot be used."""
+class _CRDIndex:
+    """The usable CRDs, and the reason why each other one is unusable, by group and kind."""
 
     definitions: dict[tuple[str, str], Definition] = field(default_factory=dict)
     refused: dict[tuple[str, str], str] = field(default_factory=dict)
 
 
-def check(
+def validate(
     inputs: Iterable[Input],
     settings: Settings,
     *,
     against: Iterable[Input] = (),
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
-    """Check all that was read, as new objects or, where ``against`` has an older state, as updates of it.
+    """Validate each document as a create, or as an update if ``against`` contains the same object.
 
-    The values of the documents are used up. ``advance`` is called after each document.
+    Modifies the documents' values. ``advance`` is called after each document.
     """
-    run = Run(settings)
-    run.remember(against)
+    validator = Run(settings)
+    validator.remember(against)
     objects = []
-    for one in inputs:
-        if (document := run.take(one)) is None:
+    for item in inputs:
+        if (document := validator.take(item)) is None:
             advance()
         else:
             objects.append(document)
     for document in objects:
-        run.check_object(document)
+        validator.check_object(document)
         advance()
-    return run.report
+    return validator.report
 
 
 class Run:
-    """One check on its way: definitions are judged as they are taken, objects once all definitions are known."""
+    """The state of one validation run. Add all inputs first, so that every CRD is known, then validate the objects."""
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self.report = Report()
         self.accepted: list[Accepted] = []
-        self._subjects = 0
-        self._known = _Known()
-        self._older: dict[Key, JsonObject] = {}
-        self._older_definitions: dict[str, JsonObject] = {}
+        self._subject_count = 0
+        self._index = _CRDIndex()
+        self._old_objects: dict[ObjectKey, JsonObject] = {}
+        self._old_crds: dict[str, JsonObject] = {}
 
     def remember(self, against: Iterable[Input]) -> None:
-        """Take up older objects, and older definitions; what a server would refuse of these is no base of anything."""
-        for file, found in against:
-            if isinstance(found, Unreadable):
-                self._unreadable(file, found)
-            elif not is_definition(found.value):
-                self._older[_key(found.value)] = found.value
-            elif found.value.get("apiVersion") == API_VERSION:
-                verdict = judge_definition(found.value, self.settings.kube)
+        """Record the objects and CRDs that the inputs update. Invalid CRDs are ignored."""
+        for file, document in against:
+            if isinstance(document, Unreadable):
+                self._report_parse_error(file, document)
+            elif not is_definition(document.value):
+                self._old_objects[_key(document.value)] = document.value
+            elif document.value.get("apiVersion") == API_VERSION:
+                verdict = judge_definition(document.value, self.settings.kube)
                 if verdict.object is not None:
-                    definition = self._learn(verdict)
-                    self._older_definitions[definition.name] = definition.stored.raw
+                    definition = self._register(verdict)
+                    self._old_crds[definition.name] = definition.stored.raw
 
-    def take(self, one: Input) -> Document | None:
-        """Judge what is a definition, tell what is no object, and give back what is left for later."""
-        file, found = one
-        if isinstance(found, Unreadable):
-            self._unreadable(file, found)
+    def take(self, item: Input) -> Document | None:
+        """Validate a CRD or report a parse error. Return any other document, to be passed to `validate_object`."""
+        file, document = item
+        if isinstance(document, Unreadable):
+            self._report_parse_error(file, document)
             return None
-        if not is_definition(found.value):
-            return found
-        self._check_definition(found)
+        if not is_definition(document.value):
+            return document
+        self._validate_crd(document)
         return None
 
-    def _unreadable(self, file: str, error: Unreadable) -> None:
+    def _report_parse_error(self, file: str, error: Unreadable) -> None:
         subject = self._new_subject(file, "")
         self.report.findings.append(Finding(subject, error.line, Severity.ERROR, "", str(error)))
 
-    def _check_definition(self, document: Document) -> None:
+    def _validate_crd(self, document: Document) -> None:
         subject = self._subject(document)
         if document.value.get("apiVersion") != API_VERSION:
-            self._check_old_api(document, subject)
+            self._report_unserved_api(document, subject)
             return
-        older = self._older_definitions.get(_key(document.value).name)
-        verdict = judge_definition(document.value, self.settings.kube, old=older)
-        self._tell(document, subject, verdict, _at_home)
+        old = self._old_crds.get(_key(document.value).name)
+        verdict = judge_definition(document.value, self.settings.kube, old=old)
+        self._report_result(document, subject, verdict, _manifest_path)
         if verdict.object is None:
-            self._known.refused[_served_as(document.value)] = "is refused"
+            self._index.refused[_group_kind(document.value)] = "is refused"
         else:
-            self.accepted.append(Accepted(document, subject, self._learn(verdict).stored))
+            self.accepted.append(Accepted(document, subject, self._register(verdict).stored))
 
-    def _learn(self, verdict: Verdict) -> Definition:
+    def _register(self, verdict: Verdict) -> Definition:
         definition = Definition.accepted(verdict, self.settings.kube)
-        self._known.definitions[definition.group, definition.kind] = definition
-        self._known.refused.pop((definition.group, definition.kind), None)
+        self._index.definitions[definition.group, definition.kind] = definition
+        self._index.refused.pop((definition.group, definition.kind), None)
         return definition
 
-    def _check_old_api(self, document: Document, subject: Subject) -> None:
-        """No server of today knows the definitions of old."""
-        text = f'no matches for kind "CustomResourceDefinition" in version "{document.value.get("apiVersion")}"'
-        if document.value.get("apiVersion") == _OLD_API:
-            text += " (crdkit upgrade rewrites it)"
-        self.report.findings.append(Finding(subject, document.line("apiVersion"), Severity.ERROR, "apiVersion", text))
-        self._known.refused[_served_as(document.value)] = "is of an API that is gone"
+    def _report_unserved_api(self, document: Document, subject: Subject) -> None:
+        """Report a CRD with an apiVersion that Kubernetes does not serve."""
+        message = f'no matches for kind "CustomResourceDefinition" in version "{document.value.get("apiVersion")}"'
+        if document.value.get("apiVersion") == _V1BETA1:
+            message += " (crdkit upgrade rewrites it)"
+        self.report.findings.append(
+            Finding(subject, document.line("apiVersion"), Severity.ERROR, "apiVersion", message)
+        )
+        self._index.refused[_group_kind(document.value)] = "is of an API that is gone"
 
     def check_object(self, document: Document) -> None:
-        """Judge an object by its definition, if there is one."""
+        """Validate an object against its CRD. Without a CRD, count it as skipped or report an error."""
         key = _key(document.value)
-        definition = self._known.definitions.get(key[:2])
+        definition = self._index.definitions.get(key[:2])
         if definition is None:
-            self._without_definition(document, key)
+            self._report_unknown_kind(document, key)
             return
         subject = self._subject(document, namespaced=definition.namespaced)
-        self._tell(document, subject, self._judge(definition, document, subject, key))
+        self._report_result(document, subject, self._dry_run(definition, document, subject, key))
 
-    def _judge(self, definition: Definition, document: Document, subject: Subject, key: Key) -> Verdict:
+    def _dry_run(self, definition: Definition, document: Document, subject: Subject, key: ObjectKey) -> Verdict:
         validation = (
             FieldValidation.IGNORE if self.settings.validation is FieldValidation.IGNORE else FieldValidation.WARN
         )
-        older = self._older.get(key) if key.name else None  # a name that is yet to be generated is nobody's
-        if older is not None:
+        old = self._old_objects.get(key) if key.name else None  # an object with only generateName is always new
+        if old is not None:
             try:
-                return definition.admit(document.value, older, field_validation=validation)
+                return definition.admit(document.value, old, field_validation=validation)
             except (NeedsWebhook, ValueError) as error:
-                text = f"not compared with its older state: {error}"
-                self.report.findings.append(Finding(subject, document.line("apiVersion"), Severity.WARNING, "", text))
+                message = f"not compared with its older state: {error}"
+                self.report.findings.append(
+                    Finding(subject, document.line("apiVersion"), Severity.WARNING, "", message)
+                )
         return definition.judge(document.value, field_validation=validation)
 
-    def _without_definition(self, document: Document, key: Key) -> None:
+    def _report_unknown_kind(self, document: Document, key: ObjectKey) -> None:
         subject = self._subject(document)
         kind = key.kind + (f".{key.group}" if key.group else "")
         if not key.kind:
-            self._error(document, subject, "", "Object 'Kind' is missing")
+            self._report_error(document, subject, "", "Object 'Kind' is missing")
         elif not document.value.get("apiVersion"):
-            self._error(document, subject, "", "Object 'apiVersion' is missing")
-        elif why := self._known.refused.get(key[:2]):
-            self.report.skipped[f"the definition of {kind} {why}"] += 1
+            self._report_error(document, subject, "", "Object 'apiVersion' is missing")
+        elif reason := self._index.refused.get(key[:2]):
+            self.report.skipped[f"the definition of {kind} {reason}"] += 1
         elif self.settings.strict_kinds:
-            text = f'no matches for kind "{key.kind}" in version "{document.value.get("apiVersion")}"'
-            self._error(document, subject, "apiVersion", text)
+            message = f'no matches for kind "{key.kind}" in version "{document.value.get("apiVersion")}"'
+            self._report_error(document, subject, "apiVersion", message)
         else:
             self.report.skipped[f"no definition of {kind}"] += 1
 
-    def _error(self, document: Document, subject: Subject, path: str, text: str) -> None:
+    def _report_error(self, document: Document, subject: Subject, path: str, message: str) -> None:
         self.report.checked.append(subject)
-        self.report.findings.append(Finding(subject, document.line(path), Severity.ERROR, path, text))
+        self.report.findings.append(Finding(subject, document.line(path), Severity.ERROR, path, message))
 
     def _subject(self, document: Document, *, namespaced: bool = False) -> Subject:
-        return self._new_subject(document.file, label(document.value, namespaced=namespaced))
+        return self._new_subject(document.file, display_name(document.value, namespaced=namespaced))
 
     def _new_subject(self, file: str, name: str) -> Subject:
-        self._subjects += 1
-        return Subject(file, self._subjects, name)
+        self._subject_count += 1
+        return Subject(file, self._subject_count, name)
 
-    def _tell(
+    def _report_result(
         self,
         document: Document,
         subject: Subject,
         verdict: Verdict,
-        place: Callable[[Document, str], str] | None = None,
+        translate: Callable[[Document, str], str] | None = None,
     ) -> None:
         report, validation = self.report, self.settings.validation
         report.checked.append(subject)
-        for twice in document.twice if validation is not FieldValidation.IGNORE else ():
-            report.findings.append(Finding(subject, twice.line, self._strictness, "", twice.text))
-        for problem in verdict.errors:
-            path = lines.path_told(problem.path, problem.message)
-            line = document.line(place(document, path) if place else path)
-            report.findings.append(Finding(subject, line, Severity.ERROR, problem.path, problem.message))
+        for duplicate in document.twice if validation is not FieldValidation.IGNORE else ():
+            report.findings.append(Finding(subject, duplicate.line, self._field_severity, "", duplicate.text))
+        for error in verdict.errors:
+            path = lines.path_told(error.path, error.message)
+            line = document.line(translate(document, path) if translate else path)
+            report.findings.append(Finding(subject, line, Severity.ERROR, error.path, error.message))
         for path in verdict.unknown_fields if validation is not FieldValidation.IGNORE else ():
             report.findings.append(
-                Finding(subject, document.line(path), self._strictness, path, f'unknown field "{path}"')
+                Finding(subject, document.line(path), self._field_severity, path, f'unknown field "{path}"')
             )
         unknown = {f'unknown field "{path}"' for path in verdict.unknown_fields}
-        for text in verdict.warnings:
-            if text not in unknown:
-                report.findings.append(Finding(subject, document.line(), Severity.WARNING, "", text))
+        for message in verdict.warnings:
+            if message not in unknown:
+                report.findings.append(Finding(subject, document.line(), Severity.WARNING, "", message))
 
     @property
-    def _strictness(self) -> Severity:
+    def _field_severity(self) -> Severity:
         return Severity.ERROR if self.settings.validation is FieldValidation.STRICT else Severity.WARNING
 
 
-def label(value: JsonObject, *, namespaced: bool = False) -> str:
-    """What an object is called in reports: ``CronTab default/nightly``; nothing where it tells neither kind nor name."""
+def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
+    """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name."""
     metadata = value.get("metadata")
     metadata = metadata if isinstance(metadata, dict) else {}
     if not (value.get("kind") or metadata.get("name")):
@@ -254,11 +258,11 @@ def label(value: JsonObject, *, namespaced: bool = False) -> str:
     )
 
 
-def _key(value: JsonObject) -> Key:
+def _key(value: JsonObject) -> ObjectKey:
     metadata = value.get("metadata")
     metadata = metadata if isinstance(metadata, dict) else {}
     group = str(value.get("apiVersion") or "").rpartition("/")[0]
-    return Key(
+    return ObjectKey(
         group,
         str(value.get("kind") or ""),
         str(metadata.get("namespace") or DEFAULT_NAMESPACE),
@@ -266,17 +270,17 @@ def _key(value: JsonObject) -> Key:
     )
 
 
-def _served_as(value: JsonObject) -> tuple[str, str]:
-    """Group and kind of a definition that may be quite wrong."""
+def _group_kind(value: JsonObject) -> tuple[str, str]:
+    """Return the group and kind that a possibly malformed CRD defines."""
     spec = value.get("spec")
     spec = spec if isinstance(spec, dict) else {}
     names = spec.get("names")
     return str(spec.get("group") or ""), str((names if isinstance(names, dict) else {}).get("kind") or "")
 
 
-def _at_home(document: Document, path: str) -> str:
-    """Where in a definition something stands that is told as common to all its versions."""
-    for told, home in _SHARED.items():
-        if path.startswith(told) and told.removeprefix("spec.") not in document.value["spec"]:
-            return home + path[len(told) :]
+def _manifest_path(document: Document, path: str) -> str:
+    """Translate the path in a CRD validation error to the corresponding path in the manifest."""
+    for reported, actual in _SHARED_FIELD_PATHS.items():
+        if path.startswith(reported) and reported.removeprefix("spec.") not in document.value["spec"]:
+            return actual + path[len(reported) :]
     return path

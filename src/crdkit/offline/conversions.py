@@ -1,4 +1,4 @@
-"""Converting all objects of files, by the definitions that stand among them."""
+"""Conversion of the custom resources in a set of manifests, using the CRDs among them."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from crdkit.webhooks.services import ServiceResolver
 
 
 class Unusable(Exception):
-    """Something among the inputs keeps all from being converted; ``str()`` tells what."""
+    """A malformed document or an invalid CRD prevents the whole conversion."""
 
 
 async def convert_all(
     inputs: Iterable[Input],
-    wanted: str,
+    version: str,
     *,
     kube: KubeVersion,
     function: ConversionFunction | None,
     services: ServiceResolver,
 ) -> list[JsonObject | str]:
-    """The objects in the version wanted, in their order; a text tells why one could not be had. Raises `Unusable`."""
+    """Return each custom resource in ``version``, or an error message in its place. Raises `InvalidInput`."""
     definitions: dict[tuple[str, str], Definition] = {}
     objects: list[Document] = []
     for file, found in inputs:
@@ -45,18 +45,18 @@ async def convert_all(
         definitions[definition.group, definition.kind] = definition
     caller = HttpCaller(services)
     try:
-        strategies = ConverterFactory(caller)
-        return [await _converted(document, definitions, wanted, function, strategies) for document in objects]
+        factory = ConverterFactory(caller)
+        return [await _convert_document(document, definitions, version, function, factory) for document in objects]
     finally:
         await caller.close()
 
 
-async def _converted(
+async def _convert_document(
     document: Document,
     definitions: dict[tuple[str, str], Definition],
-    wanted: str,
+    version: str,
     function: ConversionFunction | None,
-    strategies: ConverterFactory,
+    factory: ConverterFactory,
 ) -> JsonObject | str:
     obj = document.value
     group, kind = str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")
@@ -65,11 +65,11 @@ async def _converted(
         return f"{document.file}:{document.line()}: no definition of {kind}.{group} is among the files"
     stored = definition.stored
     converter: Converter = (
-        strategies.converter(stored.name, stored.conversion, stored.kube)
+        factory.converter(stored.name, stored.conversion, stored.kube)
         if function is None
         else FunctionConverter(function, kube=stored.kube)
     )
     try:
-        return await converting.convert(stored, obj, wanted, converter)
+        return await converting.convert(stored, obj, version, converter)
     except (ConversionFailed, ValueError) as error:
         return f"{document.file}:{document.line()}: {error}"

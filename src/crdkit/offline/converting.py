@@ -1,4 +1,4 @@
-"""Objects from one version of their definition to another, as a server that stores them in the one shows them in the other."""
+"""Conversion of one custom resource between the versions of its CRD."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 
 def version_of(definition: CRD, api_version: str) -> CRDVersion:
-    """The version of a definition that is meant by its name alone or with its group, be it served or not. Raises `ValueError`."""
+    """Return the version named ``v1`` or ``group/v1``, even if it is not served. Raises `ValueError`."""
     group, _, name = api_version.rpartition("/")
     found = definition.version(name) if group in ("", definition.group) else None
     if found is None:
@@ -24,12 +24,12 @@ def version_of(definition: CRD, api_version: str) -> CRDVersion:
     return found
 
 
-async def convert(definition: CRD, obj: JsonObject, wanted: str, converter: Converter) -> JsonObject:
-    """An object, which is used up, in the version wanted: completed in its own version, converted, and pruned in the other.
+async def convert(definition: CRD, obj: JsonObject, version: str, converter: Converter) -> JsonObject:
+    """Prune and default ``obj`` in place, convert it to ``version``, and return the pruned result.
 
-    Raises `ConversionFailed`, and `ValueError` for an object that is none of the definition's.
+    Raises `ConversionFailed`, or `ValueError` if the object does not belong to the CRD.
     """
-    source, target = version_of(definition, str(obj.get("apiVersion") or "")), version_of(definition, wanted)
+    source, target = version_of(definition, str(obj.get("apiVersion") or "")), version_of(definition, version)
     if obj.get("kind") != definition.names.kind:
         msg = f"{definition.name} defines {definition.names.kind}, not {obj.get('kind')!r}"
         raise ValueError(msg)
@@ -46,13 +46,13 @@ async def convert(definition: CRD, obj: JsonObject, wanted: str, converter: Conv
     return converted
 
 
-def at_once(work: Coroutine[Any, Any, T]) -> T:
-    """The result of a coroutine that waits for nothing."""
+def at_once(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine that never suspends, without an event loop, and return its result."""
     try:
-        work.send(None)
+        coroutine.send(None)
     except StopIteration as done:
         result: T = done.value
         return result
-    work.close()
+    coroutine.close()
     msg = "the work waits for something"
     raise RuntimeError(msg)

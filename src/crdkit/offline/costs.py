@@ -1,4 +1,4 @@
-"""What the rules of definitions in files may cost, and what would lower that: as data, as text and as JSON."""
+"""Cost estimates for the CEL rules of CRDs, with suggested limits, formatted as text or JSON."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_r
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
 
-_LONGEST_TEXT: Final = 72
+_MAX_EXPRESSION_WIDTH: Final = 72
 
 
 @record
 class VersionCosts:
-    """The prices of one version of a definition, and where it stands; with ``error`` they could not be told."""
+    """The estimates for one CRD version and the line of each expression, or the error that prevented them."""
 
     file: str
     definition: str
@@ -39,40 +39,44 @@ class VersionCosts:
 
     @property
     def total(self) -> int:
-        return sum(price.total for price in self.prices)
+        """The sum of the estimated costs."""
+        return sum(estimate_costs.total for estimate_costs in self.prices)
 
     @property
     def is_refused(self) -> bool:
-        """Whether a server would refuse the version for its rules."""
-        too_dear = self.total > SCHEMA_LIMIT or any(price.total > EXPRESSION_LIMIT for price in self.prices)
-        return bool(self.error) or too_dear or any(price.error for price in self.prices)
+        """Whether the API server would reject this version's rules."""
+        over_limit = self.total > SCHEMA_LIMIT or any(
+            estimate_costs.total > EXPRESSION_LIMIT for estimate_costs in self.prices
+        )
+        return bool(self.error) or over_limit or any(estimate_costs.error for estimate_costs in self.prices)
 
 
 @record(frozen=False)
 class Costs:
-    """What was found in all files."""
+    """The estimates for all input files, and their parse errors."""
 
     versions: list[VersionCosts] = field(default_factory=list)
     unreadable: list[str] = field(default_factory=list)
 
     @property
     def is_refused(self) -> bool:
+        """Whether the API server would reject the rules of any version."""
         return any(version.is_refused for version in self.versions)
 
 
-def price(inputs: Iterable[Input], kube: KubeVersion, *, advance: Callable[[], None] = lambda: None) -> Costs:
-    """The costs of all definitions among what was read. ``advance`` is called after each document."""
+def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Callable[[], None] = lambda: None) -> Costs:
+    """Estimate the rule costs of every CRD in the input. ``advance`` is called after each document."""
     costs = Costs()
-    for file, found in inputs:
-        if isinstance(found, Unreadable):
-            costs.unreadable.append(f"{file}:{found.line}: {found}")
-        elif is_definition(found.value):
-            costs.versions += _definition(file, found, kube)
+    for file, document in inputs:
+        if isinstance(document, Unreadable):
+            costs.unreadable.append(f"{file}:{document.line}: {document}")
+        elif is_definition(document.value):
+            costs.versions += _estimate_crd(file, document, kube)
         advance()
     return costs
 
 
-def _definition(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
+def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
     name = str((document.value.get("metadata") or {}).get("name") or "")
     try:
         definition: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value
@@ -83,21 +87,18 @@ def _definition(file: str, document: Document, kube: KubeVersion) -> Iterator[Ve
         schema = (version.get("schema") or {}).get("openAPIV3Schema")
         if schema is None:
             continue
-        at = (ROOT / "spec" / "versions").index(index) / "schema" / "openAPIV3Schema"
+        schema_path = (ROOT / "spec" / "versions").index(index) / "schema" / "openAPIV3Schema"
         try:
-            prices = tuple(estimate_rules(schema, at, kube))
+            prices = tuple(estimate_rules(schema, schema_path, kube))
         except NotStructural as error:
             yield VersionCosts(file, name, version["name"], error=str(error))
         else:
-            lines = tuple(document.line(str(price.at)) for price in prices)
+            lines = tuple(document.line(str(estimate_costs.at)) for estimate_costs in prices)
             yield VersionCosts(file, name, version["name"], prices, lines)
 
 
-# Telling them
-
-
 def as_text(costs: Costs, *, all_rules: bool = False) -> str:
-    """The dearest first; unless ``all_rules`` are asked for, those that cost less than a hundredth of what one may are only counted."""
+    """Format the estimates, most expensive first. Rules under 1% of the limit appear only with ``all_rules``."""
     return "\n".join(line for version in costs.versions for line in _version_lines(version, all_rules=all_rules))
 
 
@@ -109,110 +110,117 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     if not version.prices:
         yield f"{title}: no rules"
         return
-    told = (
-        f"{counted(len(version.prices), 'expression')}, {_share(version.total / SCHEMA_LIMIT)} the budget of the schema"
-    )
-    yield f"{title}: {told}{' (refused)' if version.is_refused else ''}"
+    summary = f"{counted(len(version.prices), 'expression')}, {_format_share(version.total / SCHEMA_LIMIT)} the budget of the schema"
+    yield f"{title}: {summary}{' (refused)' if version.is_refused else ''}"
     ordered = sorted(
         zip(version.prices, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
     )
     shown = [entry for entry in ordered if all_rules or entry[0].error or entry[0].share_of_rule >= 0.01]
-    for price, line in shown:
-        yield from _price_lines(price, line)
+    for estimate_costs, line in shown:
+        yield from _estimate_lines(estimate_costs, line)
     if len(shown) < len(ordered):
-        rest = sum(price.total for price, _ in ordered[len(shown) :])
-        yield f"  {counted(len(ordered) - len(shown), 'expression')} of less than 1% each cost {_share(rest / SCHEMA_LIMIT)} the budget together"
+        rest = sum(estimate_costs.total for estimate_costs, _ in ordered[len(shown) :])
+        yield f"  {counted(len(ordered) - len(shown), 'expression')} of less than 1% each cost {_format_share(rest / SCHEMA_LIMIT)} the budget together"
 
 
-def _price_lines(price: CostEstimate, line: int) -> Iterator[str]:
-    yield f"  line {line}: {_field(price.at)}: {textwrap.shorten(price.expression, _LONGEST_TEXT, placeholder=' ...')}"
-    if price.error:
-        yield textwrap.indent(price.error, "    ")
+def _estimate_lines(estimate_costs: CostEstimate, line: int) -> Iterator[str]:
+    yield f"  line {line}: {_field_name(estimate_costs.at)}: {textwrap.shorten(estimate_costs.expression, _MAX_EXPRESSION_WIDTH, placeholder=' ...')}"
+    if estimate_costs.error:
+        yield textwrap.indent(estimate_costs.error, "    ")
         return
-    times = f"{price.per_evaluation:,} x {price.cardinality:,} times = " if price.cardinality != 1 else ""
-    yield (
-        f"    {times}{price.total:,}: {_share(price.share_of_rule)} the budget of a rule,"
-        f" {_share(price.share_of_schema)} that of the schema"
+    times = (
+        f"{estimate_costs.per_evaluation:,} x {estimate_costs.cardinality:,} times = "
+        if estimate_costs.cardinality != 1
+        else ""
     )
-    for remedy in price.suggestions:
-        yield f"    {_remedy(remedy, price)}"
+    yield (
+        f"    {times}{estimate_costs.total:,}: {_format_share(estimate_costs.share_of_rule)} the budget of a rule,"
+        f" {_format_share(estimate_costs.share_of_schema)} that of the schema"
+    )
+    for suggestion in estimate_costs.suggestions:
+        yield f"    {_format_suggestion(suggestion, estimate_costs)}"
 
 
-def _remedy(remedy: Suggestion, price: CostEstimate) -> str:
-    names = ", ".join(f"{bound.keyword} of {_field(bound.at)}{_now(bound)}" for bound in remedy.bounds)
-    if remedy.max_value is not None:
-        return f"would fit with {remedy.max_value:,} as {names}"
-    if price.total > EXPRESSION_LIMIT:
-        return f"would still cost {remedy.min_cost:,} with 1 as {names}"
+def _format_suggestion(suggestion: Suggestion, estimate_costs: CostEstimate) -> str:
+    names = ", ".join(
+        f"{bound.keyword} of {_field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
+    )
+    if suggestion.max_value is not None:
+        return f"would fit with {suggestion.max_value:,} as {names}"
+    if estimate_costs.total > EXPRESSION_LIMIT:
+        return f"would still cost {suggestion.min_cost:,} with 1 as {names}"
     return f"most depends on {names}"
 
 
-def _now(bound: Bound) -> str:
+def _current_value(bound: Bound) -> str:
     return " (none yet)" if bound.current is None else f" (now {bound.current:,})"
 
 
-def _field(at: FieldPath) -> str:
-    """A place in a schema as what it means in objects: ``spec.jobs[*].name``."""
+def _field_name(schema_path: FieldPath) -> str:
+    """Format a schema path as the path of the field it describes, such as ``spec.jobs[*].name``."""
     parts: list[str] = []
-    path: FieldPath | None = at
+    path: FieldPath | None = schema_path
     while path is not None and path.part != ".openAPIV3Schema":
         parts.append(path.part)
         path = path.parent
     parts.reverse()
-    told: list[str] = []
+    segments: list[str] = []
     for index, part in enumerate(parts):
         if part == ".x-kubernetes-validations":
-            told += ["" if told else "the object", *_rule_name(parts[index + 1 :])]
+            segments += ["" if segments else "the object", *_rule_name(parts[index + 1 :])]
             break
         if part in (".items", ".additionalProperties"):
-            told.append("[*]")
+            segments.append("[*]")
         elif part != ".properties":
-            told.append("." + part[1:-1])
-    return "".join(told).removeprefix(".") or "the object"
+            segments.append("." + part[1:-1])
+    return "".join(segments).removeprefix(".") or "the object"
 
 
 def _rule_name(rest: list[str]) -> list[str]:
-    index, what = rest
-    return [f" {'message' if what == '.messageExpression' else 'rule'} {int(index[1:-1]) + 1}"]
+    index, keyword = rest
+    return [f" {'message' if keyword == '.messageExpression' else 'rule'} {int(index[1:-1]) + 1}"]
 
 
-def _share(share: float) -> str:
+def _format_share(share: float) -> str:
     return f"{share:.1%} of" if share < 100 else f"{share:,.0f} times"
 
 
 def as_json(costs: Costs) -> str:
-    """All there is to tell, for programs."""
+    """Format the estimates as a JSON array with one item per CRD version."""
     return json.encode([_version_json(version) for version in costs.versions]).decode()
 
 
 def _version_json(version: VersionCosts) -> JsonObject:
-    told: JsonObject = {"file": version.file, "definition": version.definition, "version": version.version}
+    common: JsonObject = {"file": version.file, "definition": version.definition, "version": version.version}
     if version.error:
-        return {**told, "error": version.error}
-    rules = [_price_json(price, line) for price, line in zip(version.prices, version.lines, strict=True)]
-    return {**told, "cost": version.total, "limit": SCHEMA_LIMIT, "refused": version.is_refused, "expressions": rules}
+        return {**common, "error": version.error}
+    rules = [
+        _estimate_json(estimate_costs, line) for estimate_costs, line in zip(version.prices, version.lines, strict=True)
+    ]
+    return {**common, "cost": version.total, "limit": SCHEMA_LIMIT, "refused": version.is_refused, "expressions": rules}
 
 
-def _price_json(price: CostEstimate, line: int) -> JsonObject:
-    told: JsonObject = {"path": str(price.at), "line": line, "text": price.expression}
-    if price.error:
-        return {**told, "error": price.error}
+def _estimate_json(estimate_costs: CostEstimate, line: int) -> JsonObject:
+    common: JsonObject = {"path": str(estimate_costs.at), "line": line, "text": estimate_costs.expression}
+    if estimate_costs.error:
+        return {**common, "error": estimate_costs.error}
     remedies = [
         {
             "bounds": [
-                {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in remedy.bounds
+                {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current}
+                for bound in suggestion.bounds
             ],
-            "costWithOne": remedy.min_cost,
-            "enough": remedy.max_value,
+            "costWithOne": suggestion.min_cost,
+            "enough": suggestion.max_value,
         }
-        for remedy in price.suggestions
+        for suggestion in estimate_costs.suggestions
     ]
-    shares = {"shareOfRule": price.share_of_rule, "shareOfSchema": price.share_of_schema}
+    shares = {"shareOfRule": estimate_costs.share_of_rule, "shareOfSchema": estimate_costs.share_of_schema}
     return {
-        **told,
-        "each": price.per_evaluation,
-        "often": price.cardinality,
-        "cost": price.total,
+        **common,
+        "each": estimate_costs.per_evaluation,
+        "often": estimate_costs.cardinality,
+        "cost": estimate_costs.total,
         "limit": EXPRESSION_LIMIT,
         **shares,
         "remedies": remedies,

@@ -1,4 +1,4 @@
-"""Objects as they stand in files: YAML documents, JSON texts, lists of objects; each knows its lines."""
+"""Reads Kubernetes objects from YAML streams, JSON streams and List objects, keeping their line numbers."""
 
 from __future__ import annotations
 
@@ -21,36 +21,36 @@ from crdkit.offline import lines
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 STDIN: Final = "-"
 _separator = re.compile(rb"^---(?:[ \t].*)?(?:\r?\n|\Z)", re.MULTILINE)
-_told_line = re.compile(r"line (\d+)(?:: )?")
-_WILD: Final = re.compile(r"[*?\[]")
+_LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
+_GLOB_CHARACTER: Final = re.compile(r"[*?\[]")
 
 
 class NoInput(Exception):
-    """A path names nothing that could be read; ``str()`` tells which."""
+    """A path does not exist, or is a directory without manifests."""
 
 
 class Unreadable(ValueError):
-    """A text holds no object. ``line`` counts from 1 in the file."""
+    """A document is not a Kubernetes object. ``line`` is its 1-based line in the file."""
 
-    def __init__(self, why: str, line: int) -> None:
-        super().__init__(why)
+    def __init__(self, message: str, line: int) -> None:
+        super().__init__(message)
         self.line = line
 
 
 class Malformed(Unreadable):
-    """A text is neither YAML nor JSON."""
+    """A document is neither valid YAML nor valid JSON."""
 
 
 @record(frozen=False)
 class Twice:
-    """A field that is there more than once."""
+    """The error message and line of a repeated key."""
 
     text: str
     line: int
 
 
 class Text:
-    """A text that was read: its first line in the file, and the nodes it is composed of, which tell the lines of fields."""
+    """The source of one document, used to look up the lines of its fields."""
 
     def __init__(self, data: bytes, first_line: int) -> None:
         self._data = data
@@ -58,7 +58,7 @@ class Text:
 
     @cached_property
     def node(self) -> Any:
-        """JSON is read without nodes, which are made when somebody asks for a line. None where YAML cannot read it."""
+        """The root YAML node, or None if the source is not valid YAML. Built on first use for JSON."""
         try:
             return yaml.read(self._data).node
         except YamlError:
@@ -67,7 +67,7 @@ class Text:
 
 @record(frozen=False)
 class Document:
-    """An object of a file. ``within`` is its place in the text, such as ``items[3]``; empty for the whole."""
+    """An object read from a file. ``list_path`` is its position in a List (``items[3]``), or empty."""
 
     file: str
     value: JsonObject
@@ -76,76 +76,76 @@ class Document:
     twice: tuple[Twice, ...] = ()
 
     def line(self, path: str = "") -> int:
-        """The line of a field, or of the nearest one around it that is there; from 1."""
-        whole = f"{self.within}.{path}" if self.within and path else self.within or path
-        return self.text.first_line + lines.find(self.text.node, whole)
+        """Return the 1-based line of a field, or of its nearest existing ancestor."""
+        full_path = f"{self.within}.{path}" if self.within and path else self.within or path
+        return self.text.first_line + lines.find(self.text.node, full_path)
 
 
 Found = Document | Unreadable
 
 
 def files(paths: Iterable[str]) -> list[str]:
-    """The files that paths, folders and patterns stand for; folders are searched to their ends. Raises `NoInput`."""
+    """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
     found: dict[str, None] = {}
     for path in paths:
-        found.update(dict.fromkeys(_files(path)))
+        found.update(dict.fromkeys(_expand_path(path)))
     return list(found)
 
 
-def _files(path: str) -> list[str]:
+def _expand_path(path: str) -> list[str]:
     if path == STDIN or Path(path).is_file():
         return [path]
     if Path(path).is_dir():
-        inside = sorted(
-            str(one)
-            for one in Path(path).rglob("*")
-            if one.suffix in SUFFIXES and one.is_file() and not _is_hidden(one, Path(path))
+        manifests = sorted(
+            str(entry)
+            for entry in Path(path).rglob("*")
+            if entry.suffix in SUFFIXES and entry.is_file() and not _is_hidden(entry, Path(path))
         )
-        if not inside:
+        if not manifests:
             msg = f"no YAML or JSON files in {path}"
             raise NoInput(msg)
-        return inside
-    if _WILD.search(path) and (matched := sorted(glob.glob(path, recursive=True))):  # noqa: PTH207 (Path.glob takes no absolute patterns)
-        return [file for one in matched for file in _files(one)]
+        return manifests
+    if _GLOB_CHARACTER.search(path) and (matched := sorted(glob.glob(path, recursive=True))):  # noqa: PTH207 (Path.glob takes no absolute patterns)
+        return [file for entry in matched for file in _expand_path(entry)]
     if Path(path).exists():
         return [path]
     msg = f"the path {path} does not exist"
     raise NoInput(msg)
 
 
-def _is_hidden(file: Path, folder: Path) -> bool:
-    return any(part.startswith(".") for part in file.relative_to(folder).parts)
+def _is_hidden(file: Path, directory: Path) -> bool:
+    return any(part.startswith(".") for part in file.relative_to(directory).parts)
 
 
 def read_file(path: str | Path) -> Iterator[Document]:
-    """The objects of a file. Raises `Unreadable`, which tells the file and the line, and `OSError`."""
-    for found in scan(str(path)):
-        if isinstance(found, Unreadable):
-            msg = f"{path}:{found.line}: {found}"
-            raise Unreadable(msg, found.line)
-        yield found
+    """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
+    for document in scan(str(path)):
+        if isinstance(document, Unreadable):
+            msg = f"{path}:{document.line}: {document}"
+            raise Unreadable(msg, document.line)
+        yield document
 
 
 def scan(path: str) -> Iterator[Found]:
-    """The objects of a file, and what is in it that is none. Raises `OSError`."""
+    """Yield each object in a file, or the error in its place. Raises `OSError`."""
     yield from scan_text(read_bytes(path), "<stdin>" if path == STDIN else path)
 
 
 def read_bytes(path: str) -> bytes:
-    """A file's content, or that of standard input. Raises `OSError`."""
+    """Return the content of a file, or of standard input for ``-``. Raises `OSError`."""
     return sys.stdin.buffer.read() if path == STDIN else Path(path).read_bytes()
 
 
 def scan_text(data: bytes, file: str) -> Iterator[Found]:
-    """The objects of a text, which is JSON if it looks like that."""
+    """Yield each object in ``data``, or the error in its place. Data that starts like JSON is tried as JSON first."""
     if data.lstrip()[:1] in (b"{", b"["):
         try:
             yield from list(_json_documents(data, file))
         except Unreadable as error:
             if not file.endswith(".json"):
-                in_yaml = list(_yaml_documents(data, file))
-                if not any(isinstance(found, Unreadable) for found in in_yaml):
-                    yield from in_yaml
+                as_yaml = list(_yaml_documents(data, file))
+                if not any(isinstance(document, Unreadable) for document in as_yaml):
+                    yield from as_yaml
                     return
             yield error
     else:
@@ -153,18 +153,18 @@ def scan_text(data: bytes, file: str) -> Iterator[Found]:
 
 
 def _json_documents(data: bytes, file: str) -> Iterator[Document]:
-    for part, first_line in _json_texts(data):
+    for part, first_line in _split_json(data):
         try:
             value, duplicates = json.decode_strict(part)
         except JsonError as error:
             why = f"json parse error: {error}"
             raise Malformed(why, first_line) from error
-        text = Text(part, first_line)
-        yield from _objects(file, value, text, [Twice(told, 0) for told in duplicates])
+        source = Text(part, first_line)
+        yield from _objects(file, value, source, [Twice(told, 0) for told in duplicates])
 
 
-def _json_texts(data: bytes) -> Iterator[tuple[bytes, int]]:
-    """The texts of a stream of JSON values, with the line each begins in."""
+def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
+    """Split a stream of JSON values into (value, first line) pairs."""
     text = data.decode("utf-8", "replace")
     decoder, position = standard_json.JSONDecoder(), 0
     if text.count("}\n{") + text.count("}{") + text.count("}\r\n{") == 0:
@@ -184,13 +184,13 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[Found]:
         try:
             document = yaml.read(part)
         except YamlError as error:
-            told = _told_line.search(str(error))
-            # It counts from the document's first line: beside the line in the file that would be a second, other number.
-            yield Malformed(_told_line.sub("", str(error), count=1), first_line + (int(told[1]) - 1 if told else 0))
+            match = _LINE_NUMBER.search(str(error))
+            # The line in the message is relative to the document, and would contradict the line in the file.
+            yield Malformed(_LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0))
             continue
         if document.value is None:
             continue
-        twice = [_twice(told, first_line) for told in document.duplicates]
+        twice = [_yaml_duplicate(message, first_line) for message in document.duplicates]
         try:
             yield from _objects(file, document.value, Text(part, first_line), twice)
         except Unreadable as error:
@@ -198,7 +198,7 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[Found]:
 
 
 def split(data: bytes) -> list[tuple[bytes, int]]:
-    """The documents of a YAML stream, each with its first line, as clients cut it."""
+    """Split a YAML stream into (document, first line) pairs, as kubectl does."""
     parts, start, line = [], 0, 1
     for match in _separator.finditer(data):
         parts.append((data[start : match.start()], line))
@@ -208,35 +208,37 @@ def split(data: bytes) -> list[tuple[bytes, int]]:
     return parts
 
 
-def _twice(told: str, first_line: int) -> Twice:
-    match = _told_line.match(told)
+def _yaml_duplicate(message: str, first_line: int) -> Twice:
+    match = _LINE_NUMBER.match(message)
     assert match is not None
-    return Twice(told[match.end() :], first_line + int(match[1]) - 1)
+    return Twice(message[match.end() :], first_line + int(match[1]) - 1)
 
 
-def _objects(file: str, value: Json, text: Text, twice: list[Twice]) -> Iterator[Document]:
-    """The object, or those of a list."""
+def _objects(file: str, value: Json, source: Text, twice: list[Twice]) -> Iterator[Document]:
+    """Yield the object itself, or its items if it is a List."""
     if type(value) is not dict:
         msg = f"not an object: {json.encode(value)[:60].decode(errors='replace')}"
-        raise Unreadable(msg, text.first_line + lines.find(text.node, ""))
+        raise Unreadable(msg, source.first_line + lines.find(source.node, ""))
     items = value.get("items")
     if type(items) is not list:
-        yield Document(file, value, text, "", _with_lines(twice, text))
+        yield Document(file, value, source, "", _with_lines(twice, source))
         return
     kind = value.get("kind")
     item_kind = kind.removesuffix("List") if isinstance(kind, str) and kind != "List" else ""
     for index, item in enumerate(items):
         if type(item) is not dict:
             msg = f"items[{index}] is not an object"
-            raise Unreadable(msg, text.first_line + lines.find(text.node, f"items[{index}]"))
+            raise Unreadable(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
         if item_kind and not item.get("kind"):
             item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items of a typed list need not tell)
-        yield Document(file, item, text, f"items[{index}]", _with_lines(twice, text) if index == 0 else ())
+        yield Document(file, item, source, f"items[{index}]", _with_lines(twice, source) if index == 0 else ())
 
 
-def _with_lines(twice: list[Twice], text: Text) -> tuple[Twice, ...]:
-    """JSON's duplicates are told by their path: ``duplicate field "spec.a"``."""
+def _with_lines(twice: list[Twice], source: Text) -> tuple[Twice, ...]:
+    """Add line numbers to JSON duplicate errors, which only contain a path: ``duplicate field "spec.a"``."""
     return tuple(
-        one if one.line else Twice(one.text, text.first_line + lines.find(text.node, one.text.split('"')[1]))
-        for one in twice
+        duplicate
+        if duplicate.line
+        else Twice(duplicate.text, source.first_line + lines.find(source.node, duplicate.text.split('"')[1]))
+        for duplicate in twice
     )

@@ -1,4 +1,4 @@
-"""Expressions on their own: what one is worth for a value, with the types of a definition's schema or without any."""
+"""Evaluation of a single CEL expression, optionally type-checked against a CRD schema."""
 
 from __future__ import annotations
 
@@ -25,43 +25,44 @@ _STEP: Final = re.compile(r"\.?(?P<name>[^.\[\]']+)|\['(?P<quoted>[^']*)'\]|\[(?
 
 
 class NoSuchPlace(ValueError):
-    """A path leads nowhere in a schema, or in a value; ``str()`` tells where it ends."""
+    """A field path is malformed or cannot be resolved in a schema or object."""
 
 
 @record
 class Place:
-    """A node of a schema, and the way to it from the root: names, and None for items and the values of maps."""
+    """A schema node and its path from the root: field names, list indexes, and None for ``[*]``."""
 
     node: Structural
     steps: tuple[str | int | None, ...] = ()
 
     @property
     def is_root(self) -> bool:
+        """Whether this is the whole object."""
         return not self.steps
 
 
 def place_in(definition: JsonObject, path: str, version: str | None = None) -> Place:
-    """The node that a path means in a version of a definition, by default the stored one. Raises `NoSuchPlace`."""
+    """Resolve a field path in a CRD version, by default the storage version. Raises `FieldPathError`."""
     spec = definition.get("spec") or {}
-    for one in spec.get("versions") or ():
-        if one.get("name") == version if version else one.get("storage"):
+    for candidate in spec.get("versions") or ():
+        if candidate.get("name") == version if version else candidate.get("storage"):
             try:
-                return find_place((one.get("schema") or {}).get("openAPIV3Schema") or {}, path.lstrip("."))
+                return _resolve_path((candidate.get("schema") or {}).get("openAPIV3Schema") or {}, path.lstrip("."))
             except NotStructural as error:
                 raise NoSuchPlace(str(error)) from error
     msg = f"the definition has no version {version or 'that is stored'}"
     raise NoSuchPlace(msg)
 
 
-def find_place(schema: JsonObject, path: str) -> Place:
-    """The node that a path such as ``spec.jobs[*].name`` means in objects. Raises `NoSuchPlace`, and `NotStructural`."""
+def _resolve_path(schema: JsonObject, path: str) -> Place:
+    """Resolve a path such as ``spec.jobs[*].name`` in a schema. Raises `FieldPathError` or `NotStructural`."""
     node, steps = build(schema), list[str | int | None]()
     for step in _steps(path):
-        below = node.properties.get(step) or node.values if isinstance(step, str) else node.items or node.values
-        if below is None:
+        child = node.properties.get(step) or node.values if isinstance(step, str) else node.items or node.values
+        if child is None:
             msg = f"the schema has nothing at {path}"
             raise NoSuchPlace(msg)
-        node = below
+        node = child
         steps.append(step)
     return Place(node, tuple(steps))
 
@@ -69,17 +70,17 @@ def find_place(schema: JsonObject, path: str) -> Place:
 def _steps(path: str) -> Iterator[str | int | None]:
     position = 0
     while position < len(path):
-        found = _STEP.match(path, position)
-        if found is None:
+        match = _STEP.match(path, position)
+        if match is None:
             msg = f"{path} is no path: it goes wrong at {path[position:]}"
             raise NoSuchPlace(msg)
-        position = found.end()
-        item = found["item"]
-        yield found["name"] or found["quoted"] if item is None else int(item) if item.isdigit() else None
+        position = match.end()
+        item = match["item"]
+        yield match["name"] or match["quoted"] if item is None else int(item) if item.isdigit() else None
 
 
 def part_of(value: Json, place: Place) -> Json:
-    """The part of a whole object that stands at a place. Raises `NoSuchPlace`."""
+    """Return the value of ``field`` in a complete object. Raises `FieldPathError`."""
     for step in place.steps:
         if step is None:
             msg = "the path goes through all items or values: a whole object does not tell which is meant"
@@ -94,7 +95,7 @@ def part_of(value: Json, place: Place) -> Json:
 
 @record
 class Given:
-    """What an expression may speak of: self, and oldSelf if there is one. ``place`` gives them their types."""
+    """The values of ``self`` and ``oldSelf``, and the schema field that determines their type."""
 
     new: Json = None
     old: Json = None
@@ -104,43 +105,43 @@ class Given:
 
 
 class Asked:
-    """An expression, compiled. Raises `CompileError`."""
+    """An expression compiled for the given variables. The constructor raises `CompileError` or `FieldPathError`."""
 
-    def __init__(self, text: str, given: Given, kube: KubeVersion) -> None:
-        self._given = given
+    def __init__(self, source: str, inputs: Given, kube: KubeVersion) -> None:
+        self._inputs = inputs
         self._kube = kube
         self._schema: JsonObject | None = None
         types: RuleTypes | None = None
-        if given.place is not None:
-            if not is_visible(given.place.node):
+        if inputs.place is not None:
+            if not is_visible(inputs.place.node):
                 msg = "rules cannot see values of this type"
                 raise NoSuchPlace(msg)
-            self._schema = to_cel_schema(as_resource(given.place.node, is_root=given.place.is_root))
+            self._schema = to_cel_schema(as_resource(inputs.place.node, is_root=inputs.place.is_root))
             types = RuleTypes(self._schema, SELF)
         variables: dict[str, Type] = types.variables(optional=False) if types else {SELF: DYN, OLD_SELF: DYN}
         self._types = types
-        self.expression: Expression = environment(kube).compile(text, variables, types.provider if types else None)
+        self.expression: Expression = environment(kube).compile(source, variables, types.provider if types else None)
 
     @property
     def type(self) -> str:
-        """The type of its value."""
+        """The name of the result type."""
         return str(self.expression.type)
 
     @property
     def estimate(self) -> int | None:
-        """The most that it may cost, where there is a schema."""
+        """The estimated maximum cost, or None without a schema."""
         return self.expression.estimate(self._types.provider).high if self._types else None
 
     def evaluate(self) -> tuple[Value, int]:
-        """Its value, and what that cost. Raises `CelError`."""
-        given, bindings = self._given, dict[str, Value]()
-        if given.has_new:
-            bindings[SELF] = self._read(given.new)
-        if given.has_old:
-            bindings[OLD_SELF] = self._read(given.old)
+        """Return the result and its runtime cost. Raises `CelError`."""
+        inputs, bindings = self._inputs, dict[str, Value]()
+        if inputs.has_new:
+            bindings[SELF] = self._to_cel(inputs.new)
+        if inputs.has_old:
+            bindings[OLD_SELF] = self._to_cel(inputs.old)
         return self.expression.program().evaluate(bindings)
 
-    def _read(self, raw: Json) -> Value:
+    def _to_cel(self, raw: Json) -> Value:
         if self._schema is None:
             return raw
         try:
@@ -150,7 +151,7 @@ class Asked:
 
 
 def printed(value: Value) -> str:
-    """A value as it might be written in an expression."""
+    """Format a value as a CEL literal."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if value is None:
@@ -167,13 +168,13 @@ def printed(value: Value) -> str:
     if isinstance(value, bytes):
         return "b" + fmt.quote(value.decode("latin-1"))
     if isinstance(value, LISTS):
-        return "[" + ", ".join(_attempts(value)) + "]"
+        return "[" + ", ".join(_format_elements(value)) + "]"
     if isinstance(value, MAPS):
-        return "{" + ", ".join(f"{printed(key)}: {_attempt(value, key)}" for key in value if key is not None) + "}"
-    return _printed_other(value)
+        return "{" + ", ".join(f"{printed(key)}: {_format_entry(value, key)}" for key in value if key is not None) + "}"
+    return _format_non_json(value)
 
 
-def _printed_other(value: Value) -> str:
+def _format_non_json(value: Value) -> str:
     if isinstance(value, Timestamp):
         return f"timestamp({fmt.quote(format_timestamp(value))})"
     if isinstance(value, Duration):
@@ -183,11 +184,11 @@ def _printed_other(value: Value) -> str:
     return f"error({value})" if isinstance(value, CelError) else str(value)
 
 
-def _attempts(elements: Value) -> Iterator[str]:
+def _format_elements(elements: Value) -> Iterator[str]:
     yield from map(printed, elements if isinstance(elements, list) else elements.each())
 
 
-def _attempt(container: Value, key: Value) -> str:
+def _format_entry(container: Value, key: Value) -> str:
     try:
         return printed(values.find(container, key))
     except CelError as error:

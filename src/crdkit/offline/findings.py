@@ -1,4 +1,4 @@
-"""What a check found, as data: each finding tells where it is; a report also counts what was fine and what was not looked at."""
+"""The results of `crdkit validate` and `crdkit lint`, independent of the output format."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from crdkit.meta.records import record
 
 
 class Severity(enum.StrEnum):
-    """An error is what a server refuses; a warning, what it takes although somebody may be surprised."""
+    """Whether the API server would reject the object (error) or accept it (warning)."""
 
     ERROR = "error"
     WARNING = "warning"
@@ -18,20 +18,20 @@ class Severity(enum.StrEnum):
 
 @record
 class Subject:
-    """What was looked at: an object, or a file that holds none."""
+    """The object that a finding is about, or the file if it could not be parsed."""
 
     file: str
     number: int
-    """Tells it from others of the same name."""
+    """Distinguishes objects with the same name."""
     name: str = ""
     """Such as ``CronTab default/nightly``."""
 
 
 @record
 class Finding:
-    """One thing to tell. ``field`` is the path as the server prints it; empty for the object as a whole.
+    """An error or warning. ``field`` is the path as the server prints it, or empty for the whole object.
 
-    ``rule``, ``why`` and ``fix`` are those of a rule of `lint`, and empty where a server speaks.
+    ``rule``, ``why`` and ``fix`` are set only by lint rules.
     """
 
     subject: Subject
@@ -45,30 +45,32 @@ class Finding:
 
     @property
     def file(self) -> str:
+        """The name of the file that contains the subject."""
         return self.subject.file
 
     @property
     def text(self) -> str:
-        """What is told of the field, after file, line and object."""
-        told = f"{self.field}: {self.message}" if self.field else self.message
-        return f"{told} [{self.rule}]" if self.rule else told
+        """The message with its field path and rule ID."""
+        message = f"{self.field}: {self.message}" if self.field else self.message
+        return f"{message} [{self.rule}]" if self.rule else message
 
 
 @record(frozen=False)
 class Report:
-    """The outcome of a run."""
+    """The findings of a run, and the objects that it checked or skipped."""
 
     findings: list[Finding] = field(default_factory=list)
     checked: list[Subject] = field(default_factory=list)
     skipped: Counter[str] = field(default_factory=Counter)
-    """How many objects were not looked at, by why: ``no definition of Deployment.apps``."""
+    """The number of skipped objects by reason, such as ``no CRD for Deployment.apps``."""
 
     @property
     def has_errors(self) -> bool:
+        """Whether any finding is an error."""
         return any(finding.severity is Severity.ERROR for finding in self.findings)
 
     def ordered(self) -> list[Finding]:
-        """The findings as they stand in the files, files in the order they were read."""
+        """Return the findings sorted by file, in reading order, and then by line."""
         files = {subject.file: None for subject in self.checked} | {finding.file: None for finding in self.findings}
         order = {file: position for position, file in enumerate(files)}
         return sorted(self.findings, key=lambda finding: (order[finding.file], finding.line))

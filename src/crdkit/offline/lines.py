@@ -1,4 +1,4 @@
-"""Where in a text a field stands, by its path as errors print it."""
+"""Maps the field paths in validation errors to lines in a YAML document."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ _METADATA_FIELD: Final = re.compile(r"Go struct field ObjectMeta\.([\w.]+)")
 
 
 def find(root: Any, path: str) -> int:
-    """The line (from 0) of the field at a path such as ``spec.ports[1].name`` or ``properties[spec]``, below a YAML node.
+    """Return the 0-based line of a path such as ``spec.ports[1].name`` or ``properties[spec]`` under a YAML node.
 
-    Where the path leads to nothing, it is the line of the last thing on its way: of a missing field, the object that lacks it.
+    If the field does not exist, return the line of its nearest existing ancestor.
     """
     if root is None:
         return 0
@@ -35,7 +35,7 @@ def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
 
 
 def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """The field of the longest name that the path may begin with: names have dots."""
+    """Return (line, node, remaining path) for the longest key that starts the path. Keys may contain dots."""
     if node.id != "mapping":
         return None
     rest = rest.removeprefix(".")
@@ -48,7 +48,7 @@ def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
 
 
 def _after(name: str, rest: str) -> str | None:
-    """What is left of a path after a field of that name, if it begins with one."""
+    """Return the path without its leading field ``name``, or None if it starts with another field."""
     if rest.startswith(f"[{name}]"):
         return rest[len(name) + 2 :]
     if rest.startswith(name) and (len(rest) == len(name) or rest[len(name)] in ".["):
@@ -57,7 +57,7 @@ def _after(name: str, rest: str) -> str | None:
 
 
 def path_told(path: str, message: str) -> str:
-    """The path that an error is about. Errors of the whole object may name a place in their text."""
+    """Return the path that an error refers to. Some errors on the root name the field only in their message."""
     if path not in ("", "<nil>"):
         return path
     if named := _VALIDATED.search(message):

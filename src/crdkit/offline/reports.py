@@ -1,4 +1,4 @@
-"""Reports as text, JSON, JUnit's XML, and GitHub's annotations."""
+"""Formats reports as text, JSON, JUnit XML or GitHub Actions annotations."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.offline.findings import Finding, Report, Severity, Subject
 
 
 class Output(enum.StrEnum):
-    """A form of reports."""
+    """A report format."""
 
     TEXT = "text"
     JSON = "json"
@@ -21,12 +21,12 @@ class Output(enum.StrEnum):
 
 
 def render(report: Report, output: Output) -> str:
-    """The report in that form, without a newline at its end; empty where there is nothing to tell."""
+    """Format a report without a trailing newline. Line-based formats are empty if there are no findings."""
     return _RENDERERS[output](report)
 
 
 def summary(report: Report) -> str:
-    """The outcome in a line."""
+    """Return one line with the numbers of checked objects, errors, warnings and skipped objects."""
     errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
     warnings = len(report.findings) - errors
     parts = [
@@ -35,18 +35,18 @@ def summary(report: Report) -> str:
         counted(warnings, "warning"),
     ]
     if report.skipped:
-        whys = "; ".join(f"{why}: {count}" for why, count in sorted(report.skipped.items()))
-        parts.append(f"{report.skipped.total()} skipped ({whys})")
+        reasons = "; ".join(f"{reason}: {count}" for reason, count in sorted(report.skipped.items()))
+        parts.append(f"{report.skipped.total()} skipped ({reasons})")
     return ", ".join(parts)
 
 
 def counted(number: int, noun: str) -> str:
-    """``1 object``, ``2 objects``."""
+    """Format a count with its noun: ``1 object``, ``2 objects``."""
     return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
 
 
-def text_of(finding: Finding) -> str:
-    """``file:line: error: CronTab default/a: spec.replicas: Invalid value: ...``, with why and what to do on lines of their own."""
+def _format_finding(finding: Finding) -> str:
+    """Format a finding as ``file:line: severity: object: message``, followed by its lint rule's advice."""
     name = f"{finding.subject.name}: " if finding.subject.name else ""
     first = f"{finding.file}:{finding.line}: {finding.severity}: {name}{finding.text}"
     return "\n".join(
@@ -55,7 +55,7 @@ def text_of(finding: Finding) -> str:
 
 
 def _text(report: Report) -> str:
-    return "\n".join(text_of(finding) for finding in report.ordered())
+    return "\n".join(_format_finding(finding) for finding in report.ordered())
 
 
 def _json(report: Report) -> str:
@@ -80,32 +80,32 @@ def _github(report: Report) -> str:
 
 def _annotation(finding: Finding) -> str:
     advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
-    where = f"file={_property(finding.file)},line={finding.line},title={_property(finding.subject.name or 'crdkit')}"
-    return f"::{finding.severity} {where}::{_data(finding.text + advice)}"
+    location = f"file={_escape_property(finding.file)},line={finding.line},title={_escape_property(finding.subject.name or 'crdkit')}"
+    return f"::{finding.severity} {location}::{_escape_data(finding.text + advice)}"
 
 
-def _data(text: str) -> str:
+def _escape_data(text: str) -> str:
     return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
 
 
-def _property(text: str) -> str:
-    return _data(text).replace(":", "%3A").replace(",", "%2C")
+def _escape_property(text: str) -> str:
+    return _escape_data(text).replace(":", "%3A").replace(",", "%2C")
 
 
 def _junit(report: Report) -> str:
-    """A suite for each file, a case for each object; warnings are told beside a case that passes."""
-    found: dict[Subject, list[Finding]] = {subject: [] for subject in report.checked}
+    """Format one test suite per file and one test case per object. Warnings do not fail a case."""
+    by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in report.checked}
     for finding in report.ordered():
-        found.setdefault(finding.subject, []).append(finding)
+        by_subject.setdefault(finding.subject, []).append(finding)
     suites: dict[str, list[str]] = {}
     failures: dict[str, int] = {}
-    for subject, findings in found.items():
+    for subject, findings in by_subject.items():
         errors = [finding for finding in findings if finding.severity is Severity.ERROR]
         suites.setdefault(subject.file, []).append(_case(subject, findings))
         failures[subject.file] = failures.get(subject.file, 0) + bool(errors)
     lines = [
         '<?xml version="1.0" encoding="UTF-8"?>',
-        f'<testsuites tests="{len(found)}" failures="{sum(failures.values())}">',
+        f'<testsuites tests="{len(by_subject)}" failures="{sum(failures.values())}">',
     ]
     for file, cases in suites.items():
         lines.append(f'  <testsuite name={_attribute(file)} tests="{len(cases)}" failures="{failures[file]}">')
@@ -115,16 +115,16 @@ def _junit(report: Report) -> str:
 
 def _case(subject: Subject, findings: Iterable[Finding]) -> str:
     head = f"    <testcase classname={_attribute(subject.file)} name={_attribute(subject.name or 'file')}"
-    inside = [_failure(finding) if finding.severity is Severity.ERROR else _note(finding) for finding in findings]
-    return "\n".join([f"{head}>", *inside, "    </testcase>"]) if inside else f"{head}/>"
+    children = [_failure(finding) if finding.severity is Severity.ERROR else _note(finding) for finding in findings]
+    return "\n".join([f"{head}>", *children, "    </testcase>"]) if children else f"{head}/>"
 
 
 def _failure(finding: Finding) -> str:
-    return f"      <failure message={_attribute(finding.text)}>{escape(_printable(text_of(finding)))}</failure>"
+    return f"      <failure message={_attribute(finding.text)}>{escape(_printable(_format_finding(finding)))}</failure>"
 
 
 def _note(finding: Finding) -> str:
-    return f"      <system-out>{escape(_printable(text_of(finding)))}</system-out>"
+    return f"      <system-out>{escape(_printable(_format_finding(finding)))}</system-out>"
 
 
 def _attribute(text: str) -> str:
@@ -132,7 +132,7 @@ def _attribute(text: str) -> str:
 
 
 def _printable(text: str) -> str:
-    """XML 1.0 has no place for most control characters."""
+    """Replace the control characters that XML 1.0 forbids."""
     return "".join(char if char >= " " or char in "\t\n\r" else "\ufffd" for char in text)
 
 

@@ -1,4 +1,4 @@
-"""What becomes of an object that is sent to a server: stored as told, or refused for these reasons."""
+"""The result of a dry-run write: the object that would be stored, or the validation errors."""
 
 from __future__ import annotations
 
@@ -13,10 +13,11 @@ from crdkit.meta.version import KubeVersion
 
 @record
 class Problem:
-    """One thing that is wrong, in the server's words: ``str()`` gives ``spec.replicas: Invalid value: ...``.
+    """One cause of a rejected write. ``str()`` gives the server's wording: ``spec.replicas: Invalid value: ...``.
 
-    ``path`` is the field as the server prints it, ``<nil>`` for the object as a whole, and empty where an object could not be read at all.
-    ``reason`` is that of the cause in the server's answer, such as ``FieldValueRequired``, or of the answer as a whole.
+    ``path`` is the field path, ``<nil>`` for the whole object, or empty if the object could not be decoded.
+    ``reason`` is the type of the cause, such as ``FieldValueRequired``, or else the reason of the Status. This is a
+    value, not an exception.
     """
 
     path: str
@@ -29,10 +30,11 @@ class Problem:
 
 @record
 class Verdict:
-    """A server's answer to a write. ``object`` is what is stored, without what differs each time (uid, times, managers); None if refused.
+    """The API server's response to a write.
 
-    ``message`` and ``code`` are those of the answer; ``errors`` tells its causes one by one. ``unknown_fields`` are the paths of what is
-    dropped for being unknown, which is told in ``warnings`` too unless it is ignored.
+    ``code`` is the HTTP status. ``object`` is what would be stored, without a generated uid, timestamps or
+    managedFields. If the write is rejected, ``object`` is None, ``message`` is the Status message and ``errors``
+    lists its causes. ``unknown_fields`` has the paths of pruned fields, unless field validation is Ignore.
     """
 
     code: int
@@ -44,6 +46,7 @@ class Verdict:
 
     @property
     def accepted(self) -> bool:
+        """Whether the server would accept the write."""
         return self.object is not None
 
 

@@ -1,4 +1,4 @@
-"""A server within the tests: `Server`, what it does not take (`Refused`), and the fixtures of `crdkit.testing.plugin`."""
+"""An in-process API server for tests. The pytest fixtures are in `crdkit.testing.plugin`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ __all__ = ["Refused", "Server"]
 
 
 def __getattr__(name: str) -> Any:
-    """Load the server when it is used: pytest loads this package wherever crdkit is installed."""
+    """Import the server on first use, because pytest imports this package wherever crdkit is installed."""
     if name not in __all__:
         raise AttributeError(name)
     return getattr(importlib.import_module("crdkit.testing.server"), name)

@@ -1,4 +1,4 @@
-"""Objects to apply, given as they come: dictionaries, files, folders of files."""
+"""Collects the objects to apply from dictionaries, files and directories."""
 
 from __future__ import annotations
 
@@ -11,29 +11,32 @@ from crdkit.gocompat import json, yaml
 
 Manifest: TypeAlias = "str | Path | Mapping[str, Any] | Iterable[Manifest]"
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
-_FIRST: Final = ("CustomResourceDefinition", "Namespace")
+_APPLY_FIRST: Final = ("CustomResourceDefinition", "Namespace")
 _separator = re.compile(rb"^---(?:[ \t].*)?$", re.MULTILINE)
 
 
 def read(manifest: Manifest) -> Iterator[Mapping[str, Any]]:
-    """The objects of a dictionary, a file of YAML documents, a folder, or several of these; lists are taken apart."""
+    """Yield the objects in a dictionary, file or directory, or an iterable of these. Lists are expanded."""
     if isinstance(manifest, Mapping):
         yield from _items(manifest)
     elif isinstance(manifest, str | Path):
         for path in _files(Path(manifest)):
             yield from _read_file(path)
     else:
-        for one in manifest:
-            yield from read(one)
+        for entry in manifest:
+            yield from read(entry)
 
 
 def in_order(objects: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
-    """What others need goes first; names of files in a folder say nothing about that."""
-    return sorted(objects, key=lambda obj: _FIRST.index(obj["kind"]) if obj.get("kind") in _FIRST else len(_FIRST))
+    """Sort CRDs first and namespaces second, keeping the order of all other objects."""
+    return sorted(
+        objects,
+        key=lambda obj: _APPLY_FIRST.index(obj["kind"]) if obj.get("kind") in _APPLY_FIRST else len(_APPLY_FIRST),
+    )
 
 
 def _files(path: Path) -> list[Path]:
-    return sorted(one for one in path.iterdir() if one.suffix in SUFFIXES) if path.is_dir() else [path]
+    return sorted(entry for entry in path.iterdir() if entry.suffix in SUFFIXES) if path.is_dir() else [path]
 
 
 def _read_file(path: Path) -> Iterator[Mapping[str, Any]]:

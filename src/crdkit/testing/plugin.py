@@ -1,4 +1,4 @@
-"""Fixtures for pytest: `crdkit_server` runs for the whole session, `crdkit` is the same server, empty for each test."""
+"""The pytest plugin: `crdkit_server` runs for the whole session, and `crdkit` resets it before each test."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register the ini options."""
     parser.addini("crdkit_kube_version", "the Kubernetes version that the server of the fixtures behaves as")
     parser.addini(
         "crdkit_definitions",
@@ -25,7 +26,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Refuse ini options that no test could use; last, because others may write the definitions as they are configured."""
+    """Validate the ini options. Runs last, because other plugins may generate the CRD files."""
     if version := config.getini("crdkit_kube_version"):
         try:
             KubeVersion.parse(version)
@@ -40,7 +41,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(scope="session")
 def crdkit_server(pytestconfig: pytest.Config) -> Iterator[Server]:
-    """A running server. Tests that share it see each other's objects; use `crdkit` for one that is empty."""
+    """Provide a server shared by the whole session. Use `crdkit` to isolate tests from each other."""
     from crdkit.testing import Server  # noqa: PLC0415 (loaded by tests that use it alone)
 
     version = pytestconfig.getini("crdkit_kube_version")
@@ -50,7 +51,7 @@ def crdkit_server(pytestconfig: pytest.Config) -> Iterator[Server]:
 
 @pytest.fixture
 def crdkit(crdkit_server: Server, pytestconfig: pytest.Config) -> Server:
-    """A server that holds nothing but the definitions named in the ini option `crdkit_definitions`."""
+    """Provide a freshly reset server with the manifests of the ini option `crdkit_crds` applied."""
     crdkit_server.reset()
     crdkit_server.apply(pytestconfig.getini("crdkit_definitions"))
     return crdkit_server

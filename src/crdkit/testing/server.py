@@ -1,4 +1,4 @@
-"""The real server in a thread of the process that tests: started in milliseconds, emptied between tests."""
+"""Runs the API server in a background thread of the test process."""
 
 from __future__ import annotations
 
@@ -32,20 +32,20 @@ from crdkit.testing.manifests import Manifest
 
 T = TypeVar("T")
 
-PATIENCE: Final = 30.0
+TIMEOUT_SECONDS: Final = 30.0
 GOODBYE_SECONDS: Final = 0.2
-ESTABLISHED_WITHIN: Final = 5.0
+ESTABLISH_TIMEOUT_SECONDS: Final = 5.0
 CONFLICT: Final = 409
-MANAGER: Final = "crdkit-testing"
-DEFINITIONS: Final = "apiextensions.k8s.io/v1"
+FIELD_MANAGER: Final = "crdkit-testing"
+CRD_API_VERSION: Final = "apiextensions.k8s.io/v1"
 
 
 class Refused(AssertionError):
-    """The server did not take an object; the message is its answer."""
+    """The server rejected an object. The message is that of the server's response."""
 
 
 class Response(NamedTuple):
-    """An answer: HTTP status and the object, or the text where it is none."""
+    """An HTTP status code and the body: decoded JSON, or a string for other content types."""
 
     code: int
     body: Any
@@ -84,6 +84,7 @@ class Server:
 
     @property
     def url(self) -> str:
+        """The server's base URL."""
         return self._address.url
 
     @property
@@ -93,31 +94,34 @@ class Server:
 
     @property
     def kubeconfig(self) -> Path:
+        """The path of a kubeconfig file with administrator credentials."""
         return self._address.kubeconfig
 
     @property
     def certificate_authority(self) -> Path:
-        """What clients trust the server by."""
-        return self._identity.ca_file
+        """The path of the CA certificate that verifies the server."""
+        return self._certificate.ca_file
 
     def start(self) -> Self:
+        """Start the server and return once it accepts requests."""
         self._directory = Path(tempfile.mkdtemp(prefix="crdkit-"))
-        self._identity = GeneratedCertificate(_certificates(self._directory), LOOPBACK)
+        self._certificate = GeneratedCertificate(_certificate_directory(self._directory), LOOPBACK)
         started: Future[Address] = Future()
         self._thread = threading.Thread(target=self._run, args=(started,), name="crdkit server", daemon=True)
         self._thread.start()
         try:
-            self._address = started.result(PATIENCE)
+            self._address = started.result(TIMEOUT_SECONDS)
         except BaseException:
             shutil.rmtree(self._directory, ignore_errors=True)
             raise
         return self
 
     def stop(self) -> None:
+        """Stop the server and remove its temporary files."""
         if not self._thread.is_alive():
             return
         self._loop.call_soon_threadsafe(self._stop.set)
-        self._thread.join(PATIENCE)
+        self._thread.join(TIMEOUT_SECONDS)
         shutil.rmtree(self._directory, ignore_errors=True)
 
     def __enter__(self) -> Self:
@@ -129,26 +133,27 @@ class Server:
         self.stop()
 
     def reset(self) -> None:
-        """Forget everything: definitions, objects, namespaces. Open watches end; address and token stay."""
+        """Delete all objects, including CRDs, and close open watches. The URL and token stay valid."""
         self._call(self._server.reset())
 
     def request(self, method: str, path: str, body: Any = None, *, content_type: str = "application/json") -> Response:
-        """Ask the server as its administrator, without a detour through the network."""
-        return self._call(self._ask(method, path, body, content_type))
+        """Send an in-process request as the administrator. ``body`` is bytes or a JSON value.
+
+        Raises `ValueError` for a watch.
+        """
+        return self._call(self._request(method, path, body, content_type))
 
     def apply(self, manifest: Manifest) -> list[JsonObject]:
-        """Create objects, or replace those that are there: a dictionary, a file, a folder, or several of these.
+        """Create or replace the objects in a dictionary, file or directory, or an iterable of these, and return them.
 
-        Definitions go first, then namespaces, then the rest as given. Definitions are served when this returns.
-        Raises `Refused` for the first that the server does not take.
+        CRDs are applied first and are established on return; namespaces come next. Raises `Rejected` for the first
+        object that the server rejects.
         """
         __tracebackhide__ = True
         try:
             return [self._call(self._apply(obj)) for obj in manifests.in_order(manifests.read(manifest))]
-        except Refused as refused:
-            raise refused.with_traceback(None) from None  # who asked is shown alone, not how we did
-
-    # In the server's thread
+        except Refused as error:
+            raise error.with_traceback(None) from None  # show only the caller's frames
 
     def _run(self, started: Future[Address]) -> None:
         with asyncio.Runner(loop_factory=new_event_loop) as runner:
@@ -158,7 +163,7 @@ class Server:
         self._loop, self._stop = asyncio.get_running_loop(), asyncio.Event()
         settings = Settings(
             directory=self._directory,
-            certificate=self._identity if self._tls else None,
+            certificate=self._certificate if self._tls else None,
             port=self._port,
             in_memory=True,
             tokens=self._tokens,
@@ -177,17 +182,17 @@ class Server:
         await self._server.stop(seconds=GOODBYE_SECONDS)
 
     def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
-        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(PATIENCE)
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(TIMEOUT_SECONDS)
 
-    async def _ask(self, method: str, path: str, body: Any, content_type: str) -> Response:
+    async def _request(self, method: str, path: str, body: Any, content_type: str) -> Response:
         decoded, query = target.split(path.encode())
         content = body if isinstance(body, bytes) else b"" if body is None else json.encode(body)
         headers = Headers(
             [(b"authorization", f"Bearer {self.token}".encode()), (b"content-type", content_type.encode())]
         )
-        return await self._answer(method, decoded, query, headers, content)
+        return await self._handle(method, decoded, query, headers, content)
 
-    async def _answer(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
+    async def _handle(self, method: str, path: str, query: Query, headers: Headers, content: bytes) -> Response:
         response = await self._server.application.handle(HttpRequest(method, path, query, headers, content))
         body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
         if not isinstance(body, bytes):
@@ -198,37 +203,39 @@ class Server:
         return Response(response.code, json.decode(body) if is_json else body.decode())
 
     async def _apply(self, obj: Mapping[str, Any]) -> JsonObject:
-        collection, name = self._place(obj)
-        response = await self._ask("POST", f"{collection}?fieldManager={MANAGER}", obj, "application/json")
+        collection, name = self._locate(obj)
+        response = await self._request("POST", f"{collection}?fieldManager={FIELD_MANAGER}", obj, "application/json")
         if response.code == CONFLICT and name:
             response = await self._replace(f"{collection}/{name}", obj)
         if response.code not in (200, 201):
             message = response.body.get("message") if isinstance(response.body, dict) else response.body
             raise Refused(message)
-        if obj["apiVersion"] == DEFINITIONS:
-            await self._established(f"{collection}/{name}")
+        if obj["apiVersion"] == CRD_API_VERSION:
+            await self._wait_until_established(f"{collection}/{name}")
         applied: JsonObject = response.body
         return applied
 
     async def _replace(self, path: str, obj: Mapping[str, Any]) -> Response:
-        current = (await self._ask("GET", path, None, "")).body
+        current = (await self._request("GET", path, None, "")).body
         metadata = {**obj["metadata"], "resourceVersion": current["metadata"]["resourceVersion"]}
-        return await self._ask(
-            "PUT", f"{path}?fieldManager={MANAGER}", {**obj, "metadata": metadata}, "application/json"
+        return await self._request(
+            "PUT", f"{path}?fieldManager={FIELD_MANAGER}", {**obj, "metadata": metadata}, "application/json"
         )
 
-    async def _established(self, path: str) -> None:
-        """Wait until a definition's objects are served, or it is known that they will not be."""
-        async with asyncio.timeout(ESTABLISHED_WITHIN):
+    async def _wait_until_established(self, path: str) -> None:
+        """Wait until a CRD is established or its names are rejected."""
+        async with asyncio.timeout(ESTABLISH_TIMEOUT_SECONDS):
             while True:
-                definition = (await self._ask("GET", path, None, "")).body
-                conditions = {one["type"]: one["status"] for one in definition.get("status", {}).get("conditions", ())}
+                definition = (await self._request("GET", path, None, "")).body
+                conditions = {
+                    item["type"]: item["status"] for item in definition.get("status", {}).get("conditions", ())
+                }
                 if conditions.get("Established") == "True" or conditions.get("NamesAccepted") == "False":
                     return
                 await asyncio.sleep(0.002)
 
-    def _place(self, obj: Mapping[str, Any]) -> tuple[str, str]:
-        """The path of the objects like this one, and its name."""
+    def _locate(self, obj: Mapping[str, Any]) -> tuple[str, str]:
+        """Return the URL path of an object's collection, and the object's name."""
         group, _, version = str(obj.get("apiVersion", "")).rpartition("/")
         plural, namespaced = self._plural(group, version, str(obj.get("kind", "")))
         metadata = obj.get("metadata") or {}
@@ -249,11 +256,11 @@ class Server:
         raise Refused(msg)
 
 
-def _certificates(directory: Path) -> Path:
-    """Where certificates are kept from one run to the next; where nothing can be kept, they are made each time."""
-    kept = default_cache_directory() / "testing"
+def _certificate_directory(directory: Path) -> Path:
+    """Return the directory that caches certificates between runs, or a temporary one if it cannot be created."""
+    cache = default_cache_directory() / "testing"
     try:
-        kept.parent.mkdir(parents=True, exist_ok=True)
+        cache.parent.mkdir(parents=True, exist_ok=True)
     except OSError:
         return directory / CERTIFICATES
-    return kept
+    return cache

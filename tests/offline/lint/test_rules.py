@@ -1,4 +1,4 @@
-"""Each rule on the smallest definition that breaks it, and on one that does not."""
+"""Each lint rule, on a minimal CRD that violates it and on one that does not."""
 
 from __future__ import annotations
 
@@ -18,37 +18,37 @@ SPEC = f"{ROOT}.properties[spec]"
 
 
 def linted(*definitions: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
-    text = "\n".join(json.dumps(one) for one in definitions)
-    inputs = [Input("a.json", found) for found in documents.scan_text(text.encode(), "a.json")]
+    text = "\n".join(json.dumps(item) for item in definitions)
+    inputs = [Input("a.json", document) for document in documents.scan_text(text.encode(), "a.json")]
     return lint(inputs, Settings(), without=without, errors_only=errors_only)
 
 
-def found(rule: str, *definitions: dict[str, Any]) -> list[tuple[str, str]]:
+def violations(rule: str, *definitions: dict[str, Any]) -> list[tuple[str, str]]:
     return [(finding.field, finding.message) for finding in linted(*definitions).findings if finding.rule == rule]
 
 
 def field(**node: Any) -> dict[str, Any]:
-    """A definition with one field."""
+    """Return a CRD with the single field spec.a."""
     return definition(version(openapi=schema({"type": "object", "properties": {"a": node}})))
 
 
-def objects(has: str, name: str = "v1", *, storage: bool = True) -> dict[str, Any]:
-    """A version whose objects have one field."""
-    return version(name, schema({"type": "object", "properties": {has: {"type": "string"}}}), storage=storage)
+def version_with(field_name: str, name: str = "v1", *, storage: bool = True) -> dict[str, Any]:
+    """Return a version with a single spec field."""
+    return version(name, schema({"type": "object", "properties": {field_name: {"type": "string"}}}), storage=storage)
 
 
 RULE = {"x-kubernetes-validations": [{"rule": "self != ''", "message": "say something"}]}
-TEXTS = {"type": "string", "maxLength": 9}
+STRING = {"type": "string", "maxLength": 9}
 CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] = {
     "unbounded-rule": (
-        field(type="array", items={**TEXTS, **RULE}),
+        field(type="array", items={**STRING, **RULE}),
         [(f"{SPEC}.properties[a]", "the list .spec.a has rules but no maxItems")],
-        field(type="array", items={**TEXTS, **RULE}, maxItems=3),
+        field(type="array", items={**STRING, **RULE}, maxItems=3),
     ),
     "rule-without-message": (
-        field(**TEXTS, **{"x-kubernetes-validations": [{"rule": "self != ''"}]}),
+        field(**STRING, **{"x-kubernetes-validations": [{"rule": "self != ''"}]}),
         [(f"{SPEC}.properties[a].x-kubernetes-validations[0]", """the rule "self != ''" has no message""")],
-        field(**TEXTS, **RULE),
+        field(**STRING, **RULE),
     ),
     "preserve-unknown-root": (
         definition(version(openapi=schema(**{"x-kubernetes-preserve-unknown-fields": True}))),
@@ -152,12 +152,12 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         field(type="string", format="ipv4"),
     ),
     "conversion-loses-fields": (
-        definition(objects("a"), objects("b", "v2", storage=False)),
+        definition(version_with("a"), version_with("b", "v2", storage=False)),
         [
             ("spec.versions[1].schema", "fields of v2 are not stored, since v1 does not have them: .spec.b"),
             ("spec.versions[1].schema", "who writes v2 drops fields that only v1 has: .spec.a"),
         ],
-        definition(objects("a"), objects("a", "v2", storage=False)),
+        definition(version_with("a"), version_with("a", "v2", storage=False)),
     ),
     "short-name-taken": (
         definition(names={"shortNames": ["po", "ct"]}),
@@ -167,29 +167,29 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
 }
 
 
-def test_every_rule_has_a_case_a_reason_and_a_way_out() -> None:
+def test_every_rule_has_a_case_a_rationale_and_a_fix() -> None:
     assert sorted(rule.id for rule in RULES) == sorted(CASES)
     assert all(rule.why.endswith(".") and rule.fix.endswith(".") for rule in RULES)
 
 
 @pytest.mark.parametrize("rule", CASES)
-def test_what_breaks_the_rule_is_told_where_it_stands(rule: str) -> None:
+def test_reports_a_violation_with_its_path(rule: str) -> None:
     broken, expected, _ = CASES[rule]
-    assert found(rule, broken) == expected
+    assert violations(rule, broken) == expected
 
 
 @pytest.mark.parametrize("rule", CASES)
-def test_what_keeps_the_rule_is_not_told(rule: str) -> None:
-    assert found(rule, CASES[rule][2]) == []
+def test_accepts_a_conforming_crd(rule: str) -> None:
+    assert violations(rule, CASES[rule][2]) == []
 
 
-def test_a_short_name_of_another_definition_is_told() -> None:
+def test_reports_a_short_name_used_by_another_crd() -> None:
     other = definition(names={"plural": "cutters", "kind": "Cutter", "shortNames": ["ct"]})
     other["metadata"]["name"] = "cutters.example.com"
     first = definition(names={"shortNames": ["ct"]})
     expected = [("spec.names.shortNames[0]", "the short name ct is one of crontabs.example.com too")]
-    assert found("short-name-taken", first, other) == expected
-    assert found("short-name-taken", first, first) == []
+    assert violations("short-name-taken", first, other) == expected
+    assert violations("short-name-taken", first, first) == []
 
 
 @pytest.mark.parametrize(
@@ -202,8 +202,8 @@ def test_a_short_name_of_another_definition_is_told() -> None:
         ".spec.any.thing",
     ],
 )
-def test_paths_of_columns_that_lead_somewhere(path: str) -> None:
-    kept = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+def test_accepts_valid_column_paths(path: str) -> None:
+    preserved = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     conditions = {
         "type": "array",
         "items": {"type": "object", "properties": {"type": {"type": "string"}, "status": {"type": "string"}}},
@@ -211,12 +211,12 @@ def test_paths_of_columns_that_lead_somewhere(path: str) -> None:
     root = {
         "type": "object",
         "properties": {
-            "spec": {"type": "object", "properties": {"schedule": {"type": "string"}, "any": kept}},
+            "spec": {"type": "object", "properties": {"schedule": {"type": "string"}, "any": preserved}},
             "status": {"type": "object", "properties": {"conditions": conditions}},
         },
     }
     assert (
-        found(
+        violations(
             "column-path",
             definition(
                 version(openapi=root, additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": path}])
@@ -226,19 +226,21 @@ def test_paths_of_columns_that_lead_somewhere(path: str) -> None:
     )
 
 
-def test_a_default_below_what_may_be_null_is_told() -> None:
+def test_reports_a_default_under_a_nullable_parent() -> None:
     inner = {"type": "object", "nullable": True, "properties": {"b": {"type": "string", "default": "x"}}}
-    told = ".spec.a may be null, and then .spec.a.b does not get its default"
-    assert found("default-under-nullable", field(**inner)) == [(f"{SPEC}.properties[a].properties[b].default", told)]
+    message = ".spec.a may be null, and then .spec.a.b does not get its default"
+    assert violations("default-under-nullable", field(**inner)) == [
+        (f"{SPEC}.properties[a].properties[b].default", message)
+    ]
 
 
-def test_a_refused_definition_is_told_in_the_server_s_words_alone() -> None:
+def test_invalid_crd_gets_only_server_errors() -> None:
     report = linted(definition(version(openapi={"type": "string"})))
     assert {finding.rule for finding in report.findings} == {""}
     assert report.has_errors
 
 
-def test_rules_can_be_left_out() -> None:
+def test_rules_can_be_disabled() -> None:
     broken = field(type="array", items={"type": "string"})
     rules = {finding.rule for finding in linted(broken).findings}
     assert rules == {"list-without-type", "no-description"}
@@ -246,8 +248,10 @@ def test_rules_can_be_left_out() -> None:
     assert linted(broken, errors_only=True).findings == []
 
 
-def test_a_format_is_told_by_the_rule_and_not_by_the_server_too() -> None:
-    messages = [one.message for one in linted(field(type="string", format="ip"), without=("no-description",)).findings]
+def test_unknown_format_is_reported_once() -> None:
+    messages = [
+        item.message for item in linted(field(type="string", format="ip"), without=("no-description",)).findings
+    ]
     assert messages == ["the format 'ip' of .spec.a is not checked"]
 
 

@@ -1,4 +1,4 @@
-"""Manifests of v1beta1, rewritten."""
+"""Upgrading v1beta1 manifests."""
 
 from __future__ import annotations
 
@@ -105,7 +105,7 @@ spec:
 
 
 def upgraded(**spec: Any) -> tuple[dict[str, Any], list[str], list[str]]:
-    """The spec that becomes of one of v1beta1, what is told of it, and what is open."""
+    """Upgrade a v1beta1 spec and return the new spec, the informational notes and the required actions."""
     base = {"group": "example.com", "scope": "Namespaced", "names": {"plural": "crontabs", "kind": "CronTab"}}
     old = {
         "apiVersion": "apiextensions.k8s.io/v1beta1",
@@ -130,19 +130,19 @@ def schema_of(spec: dict[str, Any]) -> Any:
     return spec["versions"][0]["schema"]["openAPIV3Schema"]
 
 
-def test_comments_order_and_style_are_kept_and_other_documents_to_the_byte() -> None:
+def test_preserves_comments_order_style_and_other_documents() -> None:
     result = manifests.upgrade(OLD.encode())
     assert result.data.decode() == NEW
-    assert [(one.name, one.line, one.notes) for one in result.rewritten] == [("crontabs.example.com", 7, [])]
+    assert [(item.name, item.line, item.notes) for item in result.rewritten] == [("crontabs.example.com", 7, [])]
 
 
-def test_what_is_new_already_stays_as_it_is() -> None:
+def test_v1_manifests_are_unchanged() -> None:
     assert manifests.upgrade(NEW.encode()) == Upgraded(NEW.encode())
     mentioned = b"# once apiextensions.k8s.io/v1beta1\nkind:   A\n"
     assert manifests.upgrade(mentioned) == Upgraded(mentioned)
 
 
-def test_definitions_in_a_list_are_rewritten() -> None:
+def test_upgrades_crds_in_a_list() -> None:
     (old,) = [part for part in OLD.split("---\n") if "v1beta1" in part]
     item = "- " + old.partition("\n")[2].replace("\n", "\n  ").rstrip() + "\n"
     result = manifests.upgrade(f"apiVersion: v1\nkind: List\nitems:\n{item}".encode())
@@ -150,45 +150,45 @@ def test_definitions_in_a_list_are_rewritten() -> None:
     assert yaml.decode(result.data)[0]["items"][0] == yaml.decode(NEW.split("---\n")[1].encode())[0]
 
 
-def test_what_all_versions_share_is_given_to_each() -> None:
+def test_copies_shared_fields_to_each_version() -> None:
     versions = [{"name": "v1", "served": True, "storage": True}, {"name": "v2", "served": True, "storage": False}]
-    spec, told, questions = upgraded(
+    spec, notes, actions = upgraded(
         **{**schema({"type": "object"}), "version": "v1"}, versions=versions, subresources={"status": {}}
     )
     assert "version" not in spec
     assert "subresources" not in spec
     shared = {"schema": {"openAPIV3Schema": {"type": "object"}}, "subresources": {"status": {}}}
     assert spec["versions"] == [{**version, **shared} for version in versions]
-    assert (told, questions) == ([], [])
+    assert (notes, actions) == ([], [])
 
 
-def test_columns_of_versions_get_their_new_field() -> None:
+def test_renames_jsonpath_in_columns() -> None:
     column = {"name": "A", "type": "string", "JSONPath": ".spec.a"}
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
     spec, _, _ = upgraded(versions=[{**version, "additionalPrinterColumns": [column]}])
     assert spec["versions"][0]["additionalPrinterColumns"] == [{"name": "A", "type": "string", "jsonPath": ".spec.a"}]
 
 
-def test_the_webhook_moves_and_its_default_is_written_out() -> None:
+def test_moves_the_webhook_and_sets_review_versions() -> None:
     client = {"service": {"name": "hook", "namespace": "default"}}
-    spec, told, questions = upgraded(
+    spec, notes, actions = upgraded(
         **schema({"type": "object"}), conversion={"strategy": "Webhook", "webhookClientConfig": client}
     )
     assert spec["conversion"] == {
         "strategy": "Webhook",
         "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]},
     }
-    assert told == [
+    assert notes == [
         "conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"
     ]
-    assert questions == []
+    assert actions == []
     given = {"strategy": "Webhook", "webhookClientConfig": client, "conversionReviewVersions": ["v1"]}
-    spec, told, _ = upgraded(**schema({"type": "object"}), conversion=given)
+    spec, notes, _ = upgraded(**schema({"type": "object"}), conversion=given)
     assert spec["conversion"]["webhook"]["conversionReviewVersions"] == ["v1"]
-    assert told == []
+    assert notes == []
 
 
-def test_unknown_fields_that_were_kept_still_are() -> None:
+def test_keeps_preserving_unknown_fields() -> None:
     root = {
         "type": "object",
         "properties": {
@@ -199,7 +199,7 @@ def test_unknown_fields_that_were_kept_still_are() -> None:
             },
         },
     }
-    spec, told, questions = upgraded(**schema(root), preserveUnknownFields=None)
+    spec, notes, actions = upgraded(**schema(root), preserveUnknownFields=None)
     keep = {"x-kubernetes-preserve-unknown-fields": True}
     assert schema_of(spec) == {
         "type": "object",
@@ -207,71 +207,71 @@ def test_unknown_fields_that_were_kept_still_are() -> None:
         **keep,
     }
     assert "preserveUnknownFields" not in spec
-    assert told == [
+    assert notes == [
         "preserveUnknownFields was not set, which meant true",
         "unknown fields were kept, and still are by x-kubernetes-preserve-unknown-fields (--prune lets them be dropped), at the root, .spec",
     ]
-    assert questions == []
+    assert actions == []
 
 
-def test_unknown_fields_may_be_dropped_from_now_on() -> None:
+def test_prune_option_enables_pruning() -> None:
     text = OLD.replace("  preserveUnknownFields: false\n", "").encode()
     assert b"x-kubernetes-preserve-unknown-fields" in manifests.upgrade(text).data
     assert manifests.upgrade(text, prune=True).data.decode() == NEW
 
 
-def test_types_that_what_is_below_implies_are_set() -> None:
+def test_infers_missing_types() -> None:
     root = {
         "properties": {"spec": {"properties": {"list": {"items": {"type": "string"}}, "any": {"description": "x"}}}}
     }
-    spec, told, questions = upgraded(**schema(root))
+    spec, notes, actions = upgraded(**schema(root))
     inner = {"list": {"type": "array", "items": {"type": "string"}}}
     any_value = {"description": "x", "x-kubernetes-preserve-unknown-fields": True}
     assert schema_of(spec) == {
         "type": "object",
         "properties": {"spec": {"type": "object", "properties": {**inner, "any": any_value}}},
     }
-    assert told == [
+    assert notes == [
         "v1 asks for types, and without one others passed too: type is set, as what is below implies, at the root, .spec, .spec.list"
     ]
-    assert questions == []
+    assert actions == []
 
 
 @pytest.mark.parametrize("junctor", ["oneOf", "anyOf"])
-def test_numbers_or_texts_get_their_extension(junctor: str) -> None:
+def test_uses_the_int_or_string_extension(junctor: str) -> None:
     port = {junctor: [{"type": "string"}, {"type": "integer"}]}
-    spec, _, questions = upgraded(**schema({"type": "object", "properties": {"port": port}}))
+    spec, _, actions = upgraded(**schema({"type": "object", "properties": {"port": port}}))
     assert schema_of(spec)["properties"]["port"] == {"x-kubernetes-int-or-string": True}
-    assert questions == []
+    assert actions == []
 
 
-def test_a_definition_without_schema_takes_anything() -> None:
-    spec, told, questions = upgraded(version="v1")
+def test_adds_a_permissive_schema() -> None:
+    spec, notes, actions = upgraded(version="v1")
     assert schema_of(spec) == {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    assert told == ["v1 had no schema: the one it has now takes anything"]
-    assert questions == []
+    assert notes == ["v1 had no schema: the one it has now takes anything"]
+    assert actions == []
 
 
-def test_the_scope_that_was_the_default_is_written_out() -> None:
-    spec, told, _ = upgraded(**schema({"type": "object"}), scope=None)
+def test_sets_the_default_scope() -> None:
+    spec, notes, _ = upgraded(**schema({"type": "object"}), scope=None)
     assert spec["scope"] == "Namespaced"
-    assert told == ["scope: Namespaced was the default, and is written out"]
+    assert notes == ["scope: Namespaced was the default, and is written out"]
 
 
-def test_what_a_server_would_still_refuse_is_open() -> None:
-    _, _, questions = upgraded(**schema({"type": "object", "properties": {"a": {"minimum": 1}}}))
-    assert questions == [
+def test_remaining_errors_need_action() -> None:
+    _, _, actions = upgraded(**schema({"type": "object", "properties": {"a": {"minimum": 1}}}))
+    assert actions == [
         "spec.validation.openAPIV3Schema.properties[a].type: Required value: must not be empty for specified object fields"
     ]
 
 
-def test_two_answers_to_which_version_comes_first_are_open() -> None:
+def test_conflicting_version_fields_need_action() -> None:
     version = {"name": "v2", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
-    _, _, questions = upgraded(version="v1", versions=[version])
-    assert questions == ["spec.version is v1, but the first of spec.versions is v2: v1 was dropped"]
+    _, _, actions = upgraded(version="v1", versions=[version])
+    assert actions == ["spec.version is v1, but the first of spec.versions is v2: v1 was dropped"]
 
 
-def test_a_text_that_cannot_be_rewritten_is_told() -> None:
+def test_raises_if_a_document_cannot_be_rewritten() -> None:
     with pytest.raises(NotUpgradable, match="the document at line 3 cannot be read: "):
         manifests.upgrade(b"a: 1\n---\napiVersion: apiextensions.k8s.io/v1beta1\nkind: A\nkind: B\n")
 
@@ -296,9 +296,9 @@ def test_a_text_that_cannot_be_rewritten_is_told() -> None:
         (b"- no object\n", {}),
     ],
 )
-def test_what_is_no_yaml_stays_as_it_is_and_is_told(text: bytes, malformed: dict[int, str]) -> None:
+def test_malformed_documents_are_reported_and_unchanged(text: bytes, malformed: dict[int, str]) -> None:
     result = manifests.upgrade(text)
-    assert (result.data, {one.line: str(one) for one in result.malformed}) == (text, malformed)
+    assert (result.data, {item.line: str(item) for item in result.malformed}) == (text, malformed)
 
 
 @pytest.mark.parametrize(
@@ -312,5 +312,5 @@ def test_what_is_no_yaml_stays_as_it_is_and_is_told(text: bytes, malformed: dict
         {"version": "v1", "conversion": "Webhook", "names": None},
     ],
 )
-def test_what_is_of_a_wrong_type_is_left_to_the_server(odd: dict[str, Any]) -> None:
+def test_mistyped_fields_are_reported_by_validation(odd: dict[str, Any]) -> None:
     assert upgraded(**odd)[2] != []

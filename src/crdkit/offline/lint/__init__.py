@@ -1,4 +1,4 @@
-"""What is wrong with definitions, and what of them would only surprise: the server's words first, then rules of our own."""
+"""Runs the server's CRD validation, then the lint rules on each valid CRD."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from crdkit.offline.lint.rules import Rule, root
 from crdkit.offline.lint.wholes import Neighbours
 
 RULES: Final[tuple[Rule[Any], ...]] = (*wholes.RULES, *wholes.NEIGHBOUR_RULES, *versions.RULES, *nodes.RULES)
-_TOLD_BY_A_RULE: Final = "unrecognized format"
-_Looked = TypeVar("_Looked")
+_UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
+_Target = TypeVar("_Looked")
 
 
 def lint(
@@ -25,48 +25,50 @@ def lint(
     errors_only: bool = False,
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
-    """Look at the definitions among what was read. ``without`` names rules that are left out; ``errors_only`` leaves out all of them.
+    """Lint the CRDs in the input. ``without`` lists the rule IDs to disable; ``errors_only`` disables all warnings.
 
     ``advance`` is called after each document.
     """
-    run = Run(settings)
-    for one in inputs:
-        if run.take(one) is not None:
-            run.report.skipped["not a definition"] += 1
+    validator = Run(settings)
+    for item in inputs:
+        if validator.take(item) is not None:
+            validator.report.skipped["not a definition"] += 1
         advance()
-    report = run.report
+    report = validator.report
     if errors_only:
         report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
         return report
-    report.findings = [finding for finding in report.findings if not finding.message.startswith(_TOLD_BY_A_RULE)]
-    skipped = frozenset(without)
-    before: list[CRD] = []
-    for accepted in run.accepted:
+    report.findings = [
+        finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
+    ]
+    disabled = frozenset(without)
+    previous: list[CRD] = []
+    for accepted in validator.accepted:
         definition = accepted.stored
-        report.findings += _findings(accepted, _concerns(definition, before, skipped))
-        before.append(definition)
+        report.findings += _findings(accepted, _violations(definition, previous, disabled))
+        previous.append(definition)
     return report
 
 
-def _findings(accepted: Accepted, concerns: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
-    for rule, at, detail in concerns:
-        line = accepted.document.line(at)
-        yield Finding(accepted.subject, line, Severity.WARNING, at, detail, rule.id, rule.why, rule.fix)
+def _findings(accepted: Accepted, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+    for rule, path, detail in violations:
+        line = accepted.document.line(path)
+        yield Finding(accepted.subject, line, Severity.WARNING, path, detail, rule.id, rule.why, rule.fix)
 
 
-def _concerns(definition: CRD, before: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+def _violations(definition: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
     yield from _apply(wholes.RULES, definition, "", without)
-    yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, before), "", without)
+    yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, previous), "", without)
     for index, version in enumerate(definition.versions):
-        at = f"spec.versions[{index}]."
-        yield from _apply(versions.RULES, version, at, without)
+        path = f"spec.versions[{index}]."
+        yield from _apply(versions.RULES, version, path, without)
         for node in root(version).all():
-            yield from _apply(nodes.RULES, node, at, without)
+            yield from _apply(nodes.RULES, node, path, without)
 
 
 def _apply(
-    rules: Iterable[Rule[_Looked]], looked: _Looked, at: str, without: frozenset[str]
+    rules: Iterable[Rule[_Target]], target: _Target, path: str, without: frozenset[str]
 ) -> Iterator[tuple[Rule[Any], str, str]]:
     for rule in rules:
         if rule.id not in without:
-            yield from ((rule, at + concern.at, concern.detail) for concern in rule.check(looked))
+            yield from ((rule, path + violation.at, violation.detail) for violation in rule.check(target))

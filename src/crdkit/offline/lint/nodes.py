@@ -1,4 +1,4 @@
-"""Rules on the nodes of schemas."""
+"""Lint rules that inspect one schema node."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from typing import Final
 
 from crdkit.offline.lint.rules import Concern, Node, NodeRule, rule
 
-_BEGINNINGS: Final = ("^", r"\A", "(?i)^", "(?s)^")
-_ENDS: Final = ("$", r"\z")
+_START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
+_END_ANCHORS: Final = ("$", r"\z")
 
 
 @rule(
@@ -18,13 +18,13 @@ _ENDS: Final = ("$", r"\z")
     fix="Set maxItems on the list, or maxProperties on the map, that holds the rule.",
 )
 def unbounded_rule(node: Node) -> Iterator[Concern]:
-    """Lists and maps without a limit, with rules on them or on what they hold."""
+    """Report lists and maps that contain CEL rules but have no size limit."""
     schema = node.schema
     unbounded_list = schema.get("type") == "array" and "maxItems" not in schema
     unbounded_map = isinstance(schema.get("additionalProperties"), dict) and "maxProperties" not in schema
-    if (unbounded_list or unbounded_map) and any(inner.rules for inner in node.all()):
-        what, limit = ("list", "maxItems") if unbounded_list else ("map", "maxProperties")
-        yield Concern(node.at, f"the {what} {node.field} has rules but no {limit}")
+    if (unbounded_list or unbounded_map) and any(child.rules for child in node.all()):
+        container, limit = ("list", "maxItems") if unbounded_list else ("map", "maxProperties")
+        yield Concern(node.at, f"the {container} {node.field} has rules but no {limit}")
 
 
 @rule(
@@ -33,11 +33,11 @@ def unbounded_rule(node: Node) -> Iterator[Concern]:
     fix="Add a message, or a messageExpression, that says what is wanted.",
 )
 def rule_without_message(node: Node) -> Iterator[Concern]:
-    """Rules that say nothing."""
-    for index, one in enumerate(node.rules):
-        if not one.get("message") and not one.get("messageExpression"):
+    """Report CEL rules with neither message nor messageExpression."""
+    for index, cel_rule in enumerate(node.rules):
+        if not cel_rule.get("message") and not cel_rule.get("messageExpression"):
             yield Concern(
-                f"{node.at}.x-kubernetes-validations[{index}]", f"the rule {one.get('rule')!r} has no message"
+                f"{node.at}.x-kubernetes-validations[{index}]", f"the rule {cel_rule.get('rule')!r} has no message"
             )
 
 
@@ -47,7 +47,7 @@ def rule_without_message(node: Node) -> Iterator[Concern]:
     fix="Name the fields, and set x-kubernetes-preserve-unknown-fields only where anything may stand.",
 )
 def preserve_unknown_root(node: Node) -> Iterator[Concern]:
-    """Nothing is pruned at the root."""
+    """Report a root schema that disables pruning."""
     if node.is_root and node.schema.get("x-kubernetes-preserve-unknown-fields"):
         yield Concern(f"{node.at}.x-kubernetes-preserve-unknown-fields", "unknown fields are kept at the root")
 
@@ -58,15 +58,15 @@ def preserve_unknown_root(node: Node) -> Iterator[Concern]:
     fix="Drop nullable, so that null counts as missing and gets the default; or drop the default.",
 )
 def default_under_nullable(node: Node) -> Iterator[Concern]:
-    """Defaults that an explicit null keeps out."""
+    """Report defaults that an explicit null bypasses."""
     if not node.schema.get("nullable"):
         return
     if node.schema.get("default") is not None:
         yield Concern(f"{node.at}.default", f"null is allowed at {node.field}, and is not replaced by its default")
-    for name, inner in (node.schema.get("properties") or {}).items():
-        if (inner or {}).get("default") is not None:
-            at = f"{node.at}.properties[{name}].default"
-            yield Concern(at, f"{node.field} may be null, and then {node.field}.{name} does not get its default")
+    for name, child in (node.schema.get("properties") or {}).items():
+        if (child or {}).get("default") is not None:
+            path = f"{node.at}.properties[{name}].default"
+            yield Concern(path, f"{node.field} may be null, and then {node.field}.{name} does not get its default")
 
 
 @rule(
@@ -75,9 +75,9 @@ def default_under_nullable(node: Node) -> Iterator[Concern]:
     fix="Name its properties, or the schema of its values in additionalProperties, or set x-kubernetes-preserve-unknown-fields.",
 )
 def object_without_fields(node: Node) -> Iterator[Concern]:
-    """Objects of which nothing is stored."""
+    """Report objects whose fields are all pruned."""
     schema = node.schema
-    kept = (
+    keywords = (
         "properties",
         "additionalProperties",
         "x-kubernetes-preserve-unknown-fields",
@@ -85,7 +85,7 @@ def object_without_fields(node: Node) -> Iterator[Concern]:
     )
     if (
         schema.get("type") == "object"
-        and not any(schema.get(key) for key in kept)
+        and not any(schema.get(key) for key in keywords)
         and node.field not in ("", ".metadata")
     ):
         yield Concern(node.at, f"nothing within {node.field} is stored")
@@ -98,7 +98,7 @@ def object_without_fields(node: Node) -> Iterator[Concern]:
     " it is meant.",
 )
 def list_without_type(node: Node) -> Iterator[Concern]:
-    """Lists that say nothing of how they are merged."""
+    """Report lists without x-kubernetes-list-type."""
     if node.schema.get("type") == "array" and "x-kubernetes-list-type" not in node.schema:
         yield Concern(node.at, f"the list {node.field} has no x-kubernetes-list-type")
 
@@ -109,14 +109,14 @@ def list_without_type(node: Node) -> Iterator[Concern]:
     fix="Add a pattern, which is checked for texts alone.",
 )
 def int_or_string_without_pattern(node: Node) -> Iterator[Concern]:
-    """Numbers or texts without a form."""
+    """Report int-or-string fields that accept any string."""
     schema = node.schema
     if schema.get("x-kubernetes-int-or-string") and not schema.get("pattern") and not _branch_has(node, "pattern"):
         yield Concern(node.at, f"{node.field} takes any text")
 
 
 def _branch_has(node: Node, keyword: str) -> bool:
-    branches = [branch for junctor in ("allOf", "anyOf", "oneOf") for branch in node.schema.get(junctor) or ()]
+    branches = [branch for combinator in ("allOf", "anyOf", "oneOf") for branch in node.schema.get(combinator) or ()]
     return any(keyword in (branch or {}) for branch in branches)
 
 
@@ -125,8 +125,8 @@ def _branch_has(node: Node, keyword: str) -> bool:
     why='An empty text among the values lets clients that write zero values, as Go\'s do, send "" for a field that nobody set.',
     fix="Leave the empty text out and make the field optional, unless empty is a choice of its own.",
 )
-def enum_with_empty_text(node: Node) -> Iterator[Concern]:
-    """An empty text as a choice."""
+def enum_with_empty_string(node: Node) -> Iterator[Concern]:
+    """Report enums that allow the empty string."""
     if "" in (node.schema.get("enum") or ()):
         yield Concern(f"{node.at}.enum", f'{node.field} may be ""')
 
@@ -137,7 +137,7 @@ def enum_with_empty_text(node: Node) -> Iterator[Concern]:
     fix="Add the field to properties, or drop it from required.",
 )
 def required_but_undefined(node: Node) -> Iterator[Concern]:
-    """Required fields that the schema does not name."""
+    """Report required fields that are missing from properties."""
     schema = node.schema
     if schema.get("additionalProperties") or schema.get("x-kubernetes-preserve-unknown-fields"):
         return
@@ -155,9 +155,9 @@ def required_but_undefined(node: Node) -> Iterator[Concern]:
     fix="Begin the pattern with ^ and end it with $; write .* where the rest may be anything.",
 )
 def pattern_unanchored(node: Node) -> Iterator[Concern]:
-    """Patterns that do not cover the whole text."""
+    """Report patterns that can match a substring."""
     pattern = node.schema.get("pattern")
-    if pattern and not (pattern.startswith(_BEGINNINGS) and pattern.endswith(_ENDS)):
+    if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
         yield Concern(
             f"{node.at}.pattern", f"the pattern {pattern!r} of {node.field} need only match a part of the text"
         )
@@ -171,7 +171,7 @@ RULES: Final[tuple[NodeRule, ...]] = (
     object_without_fields,
     list_without_type,
     int_or_string_without_pattern,
-    enum_with_empty_text,
+    enum_with_empty_string,
     required_but_undefined,
     pattern_unanchored,
 )

@@ -1,4 +1,4 @@
-"""What a rule of `lint` is: a check with an id, the reason why it matters, and what to do about it."""
+"""The types that lint rules are built from."""
 
 from __future__ import annotations
 
@@ -9,34 +9,34 @@ from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
-Looked = TypeVar("Looked")
+Target = TypeVar("Looked")
 
 
 class Concern(NamedTuple):
-    """Something that may surprise, and where: a path below what is looked at, as the server would print it."""
+    """A rule violation. ``path`` is relative to the CRD version, or to the CRD for rules that inspect a whole CRD."""
 
     at: str
     detail: str
 
 
 @record
-class Rule(Generic[Looked]):
-    """One rule. ``check`` is given what the rule looks at: a node, a version, a definition, or all definitions."""
+class Rule(Generic[Target]):
+    """A lint rule with its rationale and suggested fix. ``check`` takes a schema node, a version or a CRD."""
 
     id: str
     why: str
     fix: str
-    check: Callable[[Looked], Iterator[Concern]]
+    check: Callable[[Target], Iterator[Concern]]
 
 
-def rule(name: str, *, why: str, fix: str) -> Callable[[Callable[[Looked], Iterator[Concern]]], Rule[Looked]]:
-    """Make a rule of a check."""
+def rule(name: str, *, why: str, fix: str) -> Callable[[Callable[[Target], Iterator[Concern]]], Rule[Target]]:
+    """Return a decorator that turns a check function into a `Rule`."""
     return lambda check: Rule(name, why, fix, check)
 
 
 @record
 class Node:
-    """A node of a schema's structure. ``at`` is its path below the version; ``field`` is the path of the values it describes."""
+    """A schema node. ``path`` locates it in the CRD version; ``field`` is the path of the value it describes."""
 
     schema: JsonObject
     at: str
@@ -45,15 +45,17 @@ class Node:
 
     @property
     def is_root(self) -> bool:
+        """Whether this node describes the whole object."""
         return self.above is None
 
     @property
     def rules(self) -> Sequence[JsonObject]:
-        found: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
-        return found
+        """The node's x-kubernetes-validations."""
+        rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
+        return rules
 
     def below(self) -> Iterator[Node]:
-        """The nodes one step down: fields, items, values of a map."""
+        """Yield the schemas of the properties, list items and map values."""
         for name, schema in (self.schema.get("properties") or {}).items():
             yield Node(schema or {}, f"{self.at}.properties[{name}]", f"{self.field}.{name}", self)
         items, values = self.schema.get("items"), self.schema.get("additionalProperties")
@@ -63,13 +65,14 @@ class Node:
             yield Node(values, f"{self.at}.additionalProperties", f"{self.field}.*", self)
 
     def all(self) -> Iterator[Node]:
-        """The node and all below it."""
+        """Yield this node and all its descendants."""
         yield self
         for node in self.below():
             yield from node.all()
 
 
 def root(version: CRDVersion) -> Node:
+    """Return the root node of a version's schema."""
     return Node(version.schema, "schema.openAPIV3Schema", "")
 
 

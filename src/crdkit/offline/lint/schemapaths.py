@@ -1,4 +1,4 @@
-"""Where a JSONPath leads in a schema."""
+"""Resolves JSONPath expressions against a schema."""
 
 from __future__ import annotations
 
@@ -10,41 +10,41 @@ from crdkit.meta.types import JsonObject
 
 _STEP: Final = re.compile(r"\.?(?P<name>(?:\\.|[^.\[\]\\])+)|\[(?P<inside>[^\]]*(?:\([^)]*\)[^\]]*)?)\]")
 _QUOTED: Final = re.compile(r"['\"](.*)['\"]\Z")
-_ALWAYS_THERE: Final = ("apiVersion", "kind", "metadata")
+_IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 
 
 class Outcome(enum.Enum):
-    """What is known of a path that has no schema of its own."""
+    """The reason why a path has no schema."""
 
     NOWHERE = "leads to no field of the schema"
     ANYTHING = "leads to where anything may stand"
 
 
 def find(root: JsonObject, path: str) -> JsonObject | Outcome:
-    """The schema of the values that a path such as ``.status.conditions[?(@.type=="Ready")].status`` leads to."""
+    """Return the schema of the values selected by a path such as ``.status.conditions[0].status``."""
     node: JsonObject = root
     if ".." in path:
         return Outcome.ANYTHING
     for position, step in enumerate(_STEP.finditer(path.strip().removeprefix("$"))):
         name = _name(step)
-        if position == 0 and name in _ALWAYS_THERE:
+        if position == 0 and name in _IMPLICIT_FIELDS:
             return Outcome.ANYTHING
-        below = _below(node, name)
-        if isinstance(below, Outcome):
-            return below
-        node = below
+        child = _child(node, name)
+        if isinstance(child, Outcome):
+            return child
+        node = child
     return node
 
 
 def _name(step: re.Match[str]) -> str | None:
-    """The field that a step goes to; None for the items of a list."""
+    """Return the field name in a path step, or None if the step selects list items."""
     if step["name"] is not None:
         return re.sub(r"\\(.)", r"\1", step["name"])
     quoted = _QUOTED.match(step["inside"])
     return quoted[1] if quoted else None
 
 
-def _below(node: JsonObject, name: str | None) -> JsonObject | Outcome:
+def _child(node: JsonObject, name: str | None) -> JsonObject | Outcome:
     declared, values = node.get("properties") or {}, node.get("additionalProperties")
     if name is None:
         child = node.get("items")

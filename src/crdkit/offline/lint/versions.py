@@ -1,4 +1,4 @@
-"""Rules on the versions of a definition."""
+"""Lint rules that inspect one CRD version."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _COLUMN_TYPES: Final = {
     "boolean": ("boolean",),
     "date": ("string",),
 }
-"""Which types of fields a column of a type can show; a column of texts shows all."""
+"""The field types that each column type can display. A string column displays any type."""
 
 
 @rule(
@@ -27,7 +27,7 @@ _COLUMN_TYPES: Final = {
     fix="Add subresources: {status: {}} to the version.",
 )
 def status_without_subresource(version: CRDVersion) -> Iterator[Concern]:
-    """A status that is not kept apart."""
+    """Report a status field without the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Concern("schema.openAPIV3Schema.properties[status]", "there is a status, but no status subresource")
 
@@ -38,7 +38,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Concern]:
     fix="Correct the column's jsonPath, or add the field to the schema.",
 )
 def column_path(version: CRDVersion) -> Iterator[Concern]:
-    """Printer columns of fields that are not there."""
+    """Report printer columns whose field is not in the schema."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         if schemapaths.find(version.schema, column.get("jsonPath", "")) is Outcome.NOWHERE:
             detail = f"the column {column.get('name')}: {column.get('jsonPath')} {Outcome.NOWHERE.value}"
@@ -51,11 +51,11 @@ def column_path(version: CRDVersion) -> Iterator[Concern]:
     fix="Give the column the type of its field, or string, which shows all.",
 )
 def column_type(version: CRDVersion) -> Iterator[Concern]:
-    """Printer columns of another type than their field."""
+    """Report printer columns that cannot display their field's type."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         node = schemapaths.find(version.schema, column.get("jsonPath", ""))
-        wanted = _COLUMN_TYPES.get(column.get("type", ""))
-        if isinstance(node, Outcome) or wanted is None or not node.get("type") or node["type"] in wanted:
+        expected = _COLUMN_TYPES.get(column.get("type", ""))
+        if isinstance(node, Outcome) or expected is None or not node.get("type") or node["type"] in expected:
             continue
         detail = f"the column {column.get('name')} is of type {column.get('type')}, its field of type {node['type']}"
         yield Concern(f"additionalPrinterColumns[{index}].type", detail)
@@ -68,7 +68,7 @@ def column_type(version: CRDVersion) -> Iterator[Concern]:
     fix="Correct the path, or add the field: replicas of type integer, the selector of type string.",
 )
 def scale_path(version: CRDVersion) -> Iterator[Concern]:
-    """Paths of the scale subresource that lead to no field, or one of another type."""
+    """Report scale subresource paths whose field is missing or has the wrong type."""
     if version.scale is None:
         return
     paths = zip(
@@ -77,12 +77,14 @@ def scale_path(version: CRDVersion) -> Iterator[Concern]:
         ("integer", "integer", "string"),
         strict=True,
     )
-    for name, path, wanted in paths:
+    for name, path, expected in paths:
         node = schemapaths.find(version.schema, path) if path else Outcome.ANYTHING
         if node is Outcome.NOWHERE:
             yield Concern(f"subresources.scale.{name}", f"{path} {Outcome.NOWHERE.value}")
-        elif isinstance(node, dict) and node.get("type") not in (wanted, None):
-            yield Concern(f"subresources.scale.{name}", f"{path} leads to a field of type {node['type']}, not {wanted}")
+        elif isinstance(node, dict) and node.get("type") not in (expected, None):
+            yield Concern(
+                f"subresources.scale.{name}", f"{path} leads to a field of type {node['type']}, not {expected}"
+            )
 
 
 @rule(
@@ -91,7 +93,7 @@ def scale_path(version: CRDVersion) -> Iterator[Concern]:
     fix="Serve a newer version that is not deprecated, or say in deprecationWarning what to do.",
 )
 def deprecated_without_replacement(version: CRDVersion) -> Iterator[Concern]:
-    """A deprecated version with nothing to go to."""
+    """Report a deprecated version whose warning names no replacement."""
     if (
         version.served
         and version.deprecated
@@ -107,18 +109,19 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Concern]:
     fix="Add a description to the schema and its fields.",
 )
 def no_description(version: CRDVersion) -> Iterator[Concern]:
-    """Fields that nobody explains: told once for a version."""
-    known = (".apiVersion", ".kind", ".metadata")
+    """Report fields without a description, once per version."""
+    standard = (".apiVersion", ".kind", ".metadata")
     fields = [
         node
         for node in root(version).all()
-        if not node.field.startswith(known) and not node.field.endswith(("[]", ".*"))
+        if not node.field.startswith(standard) and not node.field.endswith(("[]", ".*"))
     ]
-    bare = [node for node in fields if not node.schema.get("description")]
-    if bare:
-        first = bare[0].field or "the root"
+    undocumented = [node for node in fields if not node.schema.get("description")]
+    if undocumented:
+        first = undocumented[0].field or "the root"
         yield Concern(
-            bare[0].at, f"{len(bare)} of {len(fields)} nodes of {version.name} have no description, {first} among them"
+            undocumented[0].at,
+            f"{len(undocumented)} of {len(fields)} nodes of {version.name} have no description, {first} among them",
         )
 
 
@@ -128,7 +131,7 @@ def no_description(version: CRDVersion) -> Iterator[Concern]:
     fix="Correct the format, or check the values by a pattern or a rule.",
 )
 def unknown_format(version: CRDVersion) -> Iterator[Concern]:
-    """Formats that are only decoration."""
+    """Report formats that the API server does not validate."""
     for node in root(version).all():
         if node.schema.get("format") and not is_recognized(
             node.schema["format"], node.schema.get("type", ""), version.crd.kube

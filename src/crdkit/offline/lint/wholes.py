@@ -1,4 +1,4 @@
-"""Rules on whole definitions, and on definitions beside each other."""
+"""Lint rules that inspect a whole CRD or compare it with other CRDs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from crdkit.meta.records import record
 from crdkit.offline.lint.rules import Concern, DefinitionRule, Rule, rule
 
 _SHOWN: Final = 3
-_KUBECTL_NAMES: Final = frozenset(
+_BUILTIN_SHORT_NAMES: Final = frozenset(
     [
         "cm",
         "cs",
@@ -43,7 +43,7 @@ _KUBECTL_NAMES: Final = frozenset(
         "leases",
     ]
 )
-"""Short names that kubectl has for what every cluster serves."""
+"""Short names of built-in resources."""
 
 
 @rule(
@@ -53,55 +53,55 @@ _KUBECTL_NAMES: Final = frozenset(
     fix="Give the versions the same fields, or convert between them by a webhook.",
 )
 def conversion_loses_fields(definition: CRD) -> Iterator[Concern]:
-    """Fields that only one of two versions has."""
+    """Report fields that exist in only one of a served version and the storage version."""
     if definition.conversion.get("strategy") != "None":
         return
     storage = definition.storage_version
     for index, version in enumerate(definition.versions):
         if version is storage or not version.served:
             continue
-        at = f"spec.versions[{index}].schema"
-        if lost := _missing(version, storage):
+        path = f"spec.versions[{index}].schema"
+        if lost := _pruned_fields(version, storage):
             yield Concern(
-                at, f"fields of {version.name} are not stored, since {storage.name} does not have them: {_some(lost)}"
+                path, f"fields of {version.name} are not stored, since {storage.name} does not have them: {_some(lost)}"
             )
-        if hidden := _missing(storage, version):
-            yield Concern(at, f"who writes {version.name} drops fields that only {storage.name} has: {_some(hidden)}")
+        if hidden := _pruned_fields(storage, version):
+            yield Concern(path, f"who writes {version.name} drops fields that only {storage.name} has: {_some(hidden)}")
 
 
-def _missing(version: CRDVersion, other: CRDVersion) -> list[str]:
-    """The fields of a version that are lost in another; what is below a lost field is not told again."""
+def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
+    """Return the outermost fields of ``version`` that ``other`` prunes."""
     lost: list[str] = []
     _compare(version.schema, other.schema, "", lost)
     return lost
 
 
-def _compare(mine: dict[str, object], theirs: dict[str, object], field: str, lost: list[str]) -> None:
-    if theirs.get("x-kubernetes-preserve-unknown-fields") and not theirs.get("properties"):
+def _compare(source: dict[str, object], target: dict[str, object], field: str, lost: list[str]) -> None:
+    if target.get("x-kubernetes-preserve-unknown-fields") and not target.get("properties"):
         return
-    names, other_names = _children(mine), _children(theirs)
+    names, other_names = _children(source), _children(target)
     for name, child in names.items():
-        place = f"{field}{name}"
+        path = f"{field}{name}"
         if name in other_names:
-            _compare(child, other_names[name], place, lost)
-        elif not _takes(theirs):
-            lost.append(place)
+            _compare(child, other_names[name], path, lost)
+        elif not _preserves_unknown(target):
+            lost.append(path)
 
 
 def _children(schema: dict[str, object]) -> dict[str, dict[str, object]]:
-    found: dict[str, dict[str, object]] = {}
+    children: dict[str, dict[str, object]] = {}
     properties, items, values = schema.get("properties"), schema.get("items"), schema.get("additionalProperties")
     if isinstance(properties, dict):
-        found.update({f".{name}": child or {} for name, child in properties.items()})
+        children.update({f".{name}": child or {} for name, child in properties.items()})
     if isinstance(items, dict):
-        found["[]"] = items
+        children["[]"] = items
     if isinstance(values, dict):
-        found[".*"] = values
-    return found
+        children[".*"] = values
+    return children
 
 
-def _takes(schema: dict[str, object]) -> bool:
-    """Whether a schema keeps fields that it does not name."""
+def _preserves_unknown(schema: dict[str, object]) -> bool:
+    """Return whether a schema preserves fields that it does not declare."""
     return any(
         schema.get(key)
         for key in ("x-kubernetes-preserve-unknown-fields", "additionalProperties", "x-kubernetes-embedded-resource")
@@ -115,7 +115,7 @@ def _some(fields: Sequence[str]) -> str:
 
 @record
 class Neighbours:
-    """A definition among those looked at before it."""
+    """A CRD and the CRDs that precede it in the input."""
 
     definition: CRD
     before: Sequence[CRD]
@@ -127,16 +127,16 @@ class Neighbours:
     " not served at all.",
     fix="Choose another short name.",
 )
-def short_name_taken(looked: Neighbours) -> Iterator[Concern]:
-    """Short names of others."""
-    for index, name in enumerate(looked.definition.spec_names.short_names):
-        at = f"spec.names.shortNames[{index}]"
-        if name in _KUBECTL_NAMES:
-            yield Concern(at, f"the short name {name} is that of a kind which every cluster has")
+def short_name_taken(target: Neighbours) -> Iterator[Concern]:
+    """Report short names that another resource already uses."""
+    for index, name in enumerate(target.definition.spec_names.short_names):
+        path = f"spec.names.shortNames[{index}]"
+        if name in _BUILTIN_SHORT_NAMES:
+            yield Concern(path, f"the short name {name} is that of a kind which every cluster has")
         if other := next(
-            (one for one in looked.before if name in _names(one) and one.name != looked.definition.name), None
+            (peer for peer in target.before if name in _names(peer) and peer.name != target.definition.name), None
         ):
-            yield Concern(at, f"the short name {name} is one of {other.name} too")
+            yield Concern(path, f"the short name {name} is one of {other.name} too")
 
 
 def _names(definition: CRD) -> tuple[str, ...]:

@@ -1,1 +1,1 @@
-"""Manifests of definitions in apiextensions.k8s.io/v1beta1, which no server of today knows, rewritten to v1."""
+"""Upgrades CRD manifests from apiextensions.k8s.io/v1beta1, removed in Kubernetes 1.22, to v1."""

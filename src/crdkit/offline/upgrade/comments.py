@@ -1,4 +1,4 @@
-"""Comments where fields are renamed, dropped or moved, in the trees of ruamel.yaml."""
+"""Edits of ruamel.yaml trees that preserve comments."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _OWN_LINE: Final = re.compile(r"(?<=\n) *(?=#)")
 
 
 def rename(mapping: Any, old: str, new: str) -> None:
-    """Give a field another name; its place and its comments stay."""
+    """Rename a key, keeping its position and comments."""
     position, value, comments = list(mapping).index(old), mapping[old], mapping.ca.items.pop(old, None)
     del mapping[old]
     mapping.insert(position, new, value)
@@ -19,12 +19,12 @@ def rename(mapping: Any, old: str, new: str) -> None:
 
 
 def remove(mapping: Any, name: str) -> None:
-    """Drop a field. The comments on it and after it go before the next field."""
+    """Remove a key and move its comments to an adjacent key."""
     names = list(mapping)
     position = names.index(name)
     comments = mapping.ca.items.pop(name, None) or []
     del mapping[name]
-    text = "\n".join(token.value for token in _flat(comments))
+    text = "\n".join(token.value for token in _flatten(comments))
     lines = [line.strip().removeprefix("#").removeprefix(" ") for line in text.split("\n") if line.strip()]
     if not lines:
         return
@@ -36,30 +36,30 @@ def remove(mapping: Any, name: str) -> None:
         )
 
 
-def shift(value: Any, by: int) -> None:
-    """Indent the comments of a value by so many columns more: it is moved."""
+def shift(value: Any, columns: int) -> None:
+    """Indent all comments in a value by ``columns`` more columns."""
     seen: set[int] = set()
     for token in _tokens(value):
         if id(token) in seen:
             continue
         seen.add(id(token))
-        token.start_mark.column += by
-        token.value = _OWN_LINE.sub(lambda match: match.group() + " " * by, token.value)
+        token.start_mark.column += columns
+        token.value = _OWN_LINE.sub(lambda match: match.group() + " " * columns, token.value)
 
 
 def _tokens(value: Any) -> Iterator[Any]:
     if not hasattr(value, "ca"):
         return
-    yield from _flat([value.ca.comment])
-    yield from _flat(list(value.ca.items.values()))
+    yield from _flatten([value.ca.comment])
+    yield from _flatten(list(value.ca.items.values()))
     for child in value.values() if isinstance(value, dict) else value:
         if isinstance(child, dict | list):
             yield from _tokens(child)
 
 
-def _flat(comments: Any) -> Iterator[Any]:
-    for one in comments:
-        if isinstance(one, list):
-            yield from _flat(one)
-        elif one is not None:
-            yield one
+def _flatten(comments: Any) -> Iterator[Any]:
+    for comment in comments:
+        if isinstance(comment, list):
+            yield from _flatten(comment)
+        elif comment is not None:
+            yield comment

@@ -1,4 +1,4 @@
-"""Rewriting one definition from v1beta1 to v1, in place, in a tree that keeps comments and order."""
+"""Rewrites one CRD from v1beta1 to v1 in a ruamel.yaml tree, preserving comments and key order."""
 
 from __future__ import annotations
 
@@ -12,37 +12,39 @@ from crdkit.offline.upgrade.notes import Notes
 from crdkit.offline.upgrade.schemas import PRESERVE, make_structural
 from crdkit.offline.upgrade.trees import fields, objects
 
-OLD: Final = "apiextensions.k8s.io/v1beta1"
-NEW: Final = "apiextensions.k8s.io/v1"
-_SHARED: Final = (
+V1BETA1: Final = "apiextensions.k8s.io/v1beta1"
+V1: Final = "apiextensions.k8s.io/v1"
+_SHARED_FIELDS: Final = (
     ("validation", "schema"),
     ("subresources", "subresources"),
     ("additionalPrinterColumns", "additionalPrinterColumns"),
 )
-"""What a v1beta1 spec may say for all versions at once, and what each version calls it."""
+"""The v1beta1 spec fields that apply to all versions, each with its per-version name."""
 
 
 def is_old(value: Any) -> bool:
-    """Whether an object is a definition to be rewritten."""
+    """Return whether a value is a v1beta1 CRD."""
     return (
-        isinstance(value, dict) and value.get("kind") == "CustomResourceDefinition" and value.get("apiVersion") == OLD
+        isinstance(value, dict)
+        and value.get("kind") == "CustomResourceDefinition"
+        and value.get("apiVersion") == V1BETA1
     )
 
 
 def rewrite(definition: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
-    """Make a definition one of v1. ``prune`` lets unknown fields be dropped although they were kept.
+    """Upgrade a CRD in place. ``prune`` enables pruning even if the CRD preserved unknown fields.
 
-    ``indent`` is by how much the fields of an object in a list are indented.
+    ``indent`` is the indentation of list items in the document, in columns.
     """
-    definition["apiVersion"] = NEW
+    definition["apiVersion"] = V1
     spec = definition.get("spec")
     if not isinstance(spec, CommentedMap):
         notes.ask("there is no spec")
         return
-    keep_unknown = _take_preserve(spec, notes) and not prune
+    keep_unknown = _pop_preserve_unknown_fields(spec, notes) and not prune
     versions = _versions(spec, notes)
-    for name, own in _SHARED:
-        _share(spec, name, own, versions, indent)
+    for name, version_field in _SHARED_FIELDS:
+        _move_to_versions(spec, name, version_field, versions, indent)
     for version in versions:
         _rename_column_paths(version)
         _rewrite_schema(version, notes, keep_unknown=keep_unknown)
@@ -53,18 +55,18 @@ def rewrite(definition: Any, notes: Notes, *, prune: bool, indent: int = 2) -> N
         _rewrite_conversion(spec["conversion"], notes)
 
 
-def _take_preserve(spec: Any, notes: Notes) -> bool:
-    """Whether unknown fields were kept, as they were unless a definition said otherwise; the field goes."""
-    kept = spec.get("preserveUnknownFields")
+def _pop_preserve_unknown_fields(spec: Any, notes: Notes) -> bool:
+    """Remove spec.preserveUnknownFields and return its value, which defaults to true in v1beta1."""
+    preserve = spec.get("preserveUnknownFields")
     if "preserveUnknownFields" in spec:
         remove(spec, "preserveUnknownFields")
-    if kept is None:
+    if preserve is None:
         notes.tell("preserveUnknownFields was not set, which meant true")
-    return kept is None or bool(kept)
+    return preserve is None or bool(preserve)
 
 
 def _versions(spec: Any, notes: Notes) -> Any:
-    """The versions, made of the single one that older definitions have."""
+    """Remove spec.version and return spec.versions, creating it if necessary."""
     name, versions = spec.get("version"), objects(spec.get("versions"))
     if versions:
         if name is not None:
@@ -74,29 +76,29 @@ def _versions(spec: Any, notes: Notes) -> Any:
                 )
             remove(spec, "version")
         return versions
-    made = CommentedSeq([CommentedMap(name=name, served=True, storage=True)] if name else [])
+    created = CommentedSeq([CommentedMap(name=name, served=True, storage=True)] if name else [])
     if "versions" in spec:
         remove(spec, "versions")
     if not name:
         notes.ask("there is no version")
-        spec["versions"] = made
-        return made
+        spec["versions"] = created
+        return created
     position = list(spec).index("version")
     remove(spec, "version")
-    spec.insert(position, "versions", made)
-    return made
+    spec.insert(position, "versions", created)
+    return created
 
 
-def _share(spec: Any, name: str, own: str, versions: Any, indent: int) -> None:
-    """Give each version what the spec said for all of them."""
+def _move_to_versions(spec: Any, name: str, version_field: str, versions: Any, indent: int) -> None:
+    """Move a field of the spec into every version that does not set its own."""
     if name not in spec:
         return
     value = spec[name]
     remove(spec, name)
     shift(value, indent)
     for index, version in enumerate(versions):
-        if own not in version and value is not None:
-            version[own] = value if index == 0 else copy.deepcopy(value)
+        if version_field not in version and value is not None:
+            version[version_field] = value if index == 0 else copy.deepcopy(value)
 
 
 def _rename_column_paths(version: Any) -> None:
@@ -106,7 +108,7 @@ def _rename_column_paths(version: Any) -> None:
 
 
 def _rewrite_schema(version: Any, notes: Notes, *, keep_unknown: bool) -> None:
-    """Every version of v1 has a schema."""
+    """Make a version's schema structural, or add a permissive one: v1 requires a schema."""
     schema = version.get("schema")
     root = fields(schema).get("openAPIV3Schema")
     if root is None and (schema is None or isinstance(schema, CommentedMap)):

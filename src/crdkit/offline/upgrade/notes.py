@@ -1,4 +1,4 @@
-"""What is told of a rewriting: what was done beyond moving things, and what somebody must decide."""
+"""Messages for the user about an upgraded CRD."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from crdkit.meta.records import record
 
 @record
 class Note:
-    """``is_open`` tells that a server would still refuse the definition for it."""
+    """A message. ``needs_action`` marks a problem that the user must fix by hand."""
 
     text: str
     is_open: bool = False
@@ -17,12 +17,14 @@ class Note:
 
 @record(frozen=False)
 class Notes:
-    """Collected while a definition is rewritten."""
+    """The notes collected while upgrading one CRD."""
 
     notes: list[Note] = field(default_factory=list)
 
     def tell(self, text: str) -> None:
+        """Record a change that the user should know about."""
         self.notes.append(Note(text))
 
     def ask(self, text: str) -> None:
+        """Record a problem that the user must fix by hand."""
         self.notes.append(Note(text, is_open=True))

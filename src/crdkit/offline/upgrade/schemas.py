@@ -1,4 +1,4 @@
-"""Making schemas structural where their meaning says how, and keeping unknown fields where these were kept."""
+"""Makes v1beta1 schemas structural where their intent is clear."""
 
 from __future__ import annotations
 
@@ -13,22 +13,22 @@ from crdkit.offline.upgrade.trees import fields
 PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 INT_OR_STRING: Final = "x-kubernetes-int-or-string"
 EMBEDDED: Final = "x-kubernetes-embedded-resource"
-_SAYS_NOTHING: Final = frozenset(("description", "title", "example", "externalDocs", "nullable"))
+_NON_CONSTRAINTS: Final = frozenset(("description", "title", "example", "externalDocs", "nullable"))
 _SHOWN: Final = 3
-_JUNCTORS: Final = ("anyOf", "oneOf")
+_COMBINATORS: Final = ("anyOf", "oneOf")
 
 
 def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
-    """Rewrite a version's schema in place. ``keep_unknown`` marks all objects from which fields would be pruned that were kept before."""
+    """Rewrite a schema in place. ``keep_unknown`` disables pruning for every object in it."""
     marked: list[str] = []
     typed: list[str] = []
-    for node, at, is_metadata in _nodes(schema, "", is_resource=True):
+    for node, path, is_metadata in _nodes(schema, "", is_resource=True):
         _merge_int_or_string(node)
-        if _give_type(node):
-            typed.append(at or "the root")
+        if _infer_type(node):
+            typed.append(path or "the root")
         if keep_unknown and not is_metadata and _would_be_pruned(node):
             node[PRESERVE] = True
-            marked.append(at or "the root")
+            marked.append(path or "the root")
     if typed:
         notes.tell(
             f"v1 asks for types, and without one others passed too: type is set, as what is below implies, at {_some(typed)}"
@@ -45,27 +45,27 @@ def _some(places: list[str]) -> str:
 
 
 def _nodes(
-    node: Any, at: str, *, is_resource: bool = False, is_metadata: bool = False
+    node: Any, path: str, *, is_resource: bool = False, is_metadata: bool = False
 ) -> Iterator[tuple[Any, str, bool]]:
-    """The nodes of the structure, with their path, and whether it is that of an object's metadata."""
+    """Yield (node, field path, whether it describes ObjectMeta) for a schema node and its descendants."""
     if not isinstance(node, CommentedMap):
         return
-    yield node, at, is_metadata
+    yield node, path, is_metadata
     for name, child in fields(node.get("properties")).items():
         has_metadata = name == "metadata" and (is_resource or bool(node.get(EMBEDDED)))
-        yield from _nodes(child, f"{at}.{name}", is_metadata=has_metadata)
-    yield from _nodes(node.get("items"), f"{at}[]")
-    yield from _nodes(node.get("additionalProperties"), f"{at}.*")
+        yield from _nodes(child, f"{path}.{name}", is_metadata=has_metadata)
+    yield from _nodes(node.get("items"), f"{path}[]")
+    yield from _nodes(node.get("additionalProperties"), f"{path}.*")
 
 
 def _merge_int_or_string(node: Any) -> None:
-    """``oneOf: [{type: integer}, {type: string}]`` has an extension of its own."""
-    for junctor in _JUNCTORS:
-        branches = node.get(junctor)
+    """Replace ``oneOf`` or ``anyOf`` of integer and string with x-kubernetes-int-or-string."""
+    for combinator in _COMBINATORS:
+        branches = node.get(combinator)
         if "type" in node or not isinstance(branches, list):
             continue
         if sorted(str(branch) for branch in map(_only_type, branches)) == ["integer", "string"]:
-            del node[junctor]
+            del node[combinator]
             node[INT_OR_STRING] = True
 
 
@@ -73,11 +73,14 @@ def _only_type(branch: Any) -> Any:
     return branch.get("type") if isinstance(branch, dict) and set(branch) == {"type"} else None
 
 
-def _give_type(node: Any) -> bool:
-    """Every node needs a type, but for those of an extension that says which values there are. Whether it got one."""
+def _infer_type(node: Any) -> bool:
+    """Add the type that a node's keywords imply, and return whether one was added.
+
+    A node without any constraint gets x-kubernetes-preserve-unknown-fields instead.
+    """
     if node.get("type") or node.get(INT_OR_STRING) or node.get(PRESERVE):
         return False
-    if not node.keys() - _SAYS_NOTHING:
+    if not node.keys() - _NON_CONSTRAINTS:
         node[PRESERVE] = True
         return False
     implied = "object" if {"properties", "additionalProperties"} & node.keys() else "array" if "items" in node else ""
@@ -87,5 +90,5 @@ def _give_type(node: Any) -> bool:
 
 
 def _would_be_pruned(node: Any) -> bool:
-    """Whether an object loses fields that its schema does not name."""
+    """Return whether v1 would prune the unknown fields of this object."""
     return node.get("type") == "object" and not node.get("additionalProperties") and not node.get(PRESERVE)

@@ -1,4 +1,4 @@
-"""Looking into what users wrote: what is not of the type that belongs there is passed over, since a server will tell."""
+"""Lenient access to unvalidated YAML. Values of the wrong type are skipped here and reported by validation."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from ruamel.yaml.comments import CommentedMap
 
 
 def fields(value: Any) -> Any:
-    """The value, if it is an object, else an empty one."""
+    """Return the value if it is a mapping, otherwise an empty mapping."""
     return value if isinstance(value, CommentedMap) else CommentedMap()
 
 
 def objects(value: Any) -> list[Any]:
-    """The objects of a list."""
-    return [one for one in value if isinstance(one, CommentedMap)] if isinstance(value, list) else []
+    """Return the mappings in a list, or an empty list for any other value."""
+    return [item for item in value if isinstance(item, CommentedMap)] if isinstance(value, list) else []
