@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.cli.main import main
-from crdkit.offline.lint import RULES
+from crdkit.offline.lint.linter import RULES
 
 PAGE = (Path(__file__).parents[2] / "docs" / "validate.md").read_text()
 FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)

@@ -33,10 +33,10 @@ def lint(
     Exits with 0 if there are no findings, 1 if there are any, and 2 if the check could not run.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline import lint as linting  # noqa: PLC0415
+    from crdkit.offline.lint import linter  # noqa: PLC0415
     from crdkit.offline.checking import Settings  # noqa: PLC0415
 
-    known = {rule.id: rule for rule in linting.RULES}
+    known = {rule.id: rule for rule in linter.RULES}
     if list_rules:
         click.echo("\n".join(f"{rule.id}\n    why: {rule.why}\n    fix: {rule.fix}" for rule in known.values()))
         return
@@ -47,7 +47,7 @@ def lint(
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         progress.begin("Checking", len(inputs))
-        report = linting.lint(
+        report = linter.lint(
             inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=progress.advance
         )
     reporting.finish(report, output, failed=bool(report.findings))

@@ -1,4 +1,4 @@
-"""A definition loaded from a file or a dictionary: what a server that has it would do with objects."""
+"""The public `CRD` class, which validates, prunes, defaults and converts custom resources without a server."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ GROUP = "apiextensions.k8s.io"
 
 
 class DefinitionRefused(ValueError):
-    """A server would not accept the definition. ``str()`` is the server's message, ``errors`` tells its causes one by one."""
+    """The API server would reject the CRD. ``str()`` is the server's message, and ``errors`` lists its causes."""
 
     def __init__(self, verdict: Verdict) -> None:
         super().__init__(verdict.message)
@@ -38,17 +38,18 @@ class DefinitionRefused(ValueError):
 
 
 class NeedsWebhook(Exception):
-    """An answer would need the definition's conversion webhook to be called."""
+    """The operation requires the CRD's conversion webhook, which the library does not call."""
 
 
 def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> Definition:
-    """Load a definition from a YAML or JSON file that holds just one, or from a dictionary, which stays as it is.
+    """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
 
-    ``kube_version`` ("1.36", "1.33") is the Kubernetes whose behaviour is wanted, by default the newest. Raises `DefinitionRefused` where a
-    server would refuse the definition, `ValueError` for a file that does not hold one, and `OSError` for one that cannot be read.
+    ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is the newest. Raises
+    `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or the file does not
+    contain exactly one CRD, and `OSError` if it cannot be read.
     """
     kube = kube_of(kube_version)
-    raw = dict(source) if isinstance(source, Mapping) else _only_definition(Path(source))
+    raw = dict(source) if isinstance(source, Mapping) else _read_single_crd(Path(source))
     return Definition.of(raw, kube)
 
 
@@ -57,36 +58,37 @@ def kube_of(version: str | KubeVersion | None) -> KubeVersion:
     return DEFAULT if version is None else KubeVersion.parse(str(version))
 
 
-def _only_definition(path: Path) -> JsonObject:
-    found = [one.value for one in documents.read_file(path) if is_definition(one.value)]
-    if len(found) != 1:
-        names = ", ".join(str(metadata_of(one).get("name")) for one in found)
-        msg = f"{path} holds {len(found)} definitions ({names}), not one" if found else f"{path} holds no definition"
+def _read_single_crd(path: Path) -> JsonObject:
+    crds = [document.value for document in documents.read_file(path) if is_definition(document.value)]
+    if len(crds) != 1:
+        names = ", ".join(str(metadata_of(crd).get("name")) for crd in crds)
+        msg = f"{path} holds {len(crds)} definitions ({names}), not one" if crds else f"{path} holds no definition"
         raise ValueError(msg)
-    return found[0]
+    return crds[0]
 
 
 def is_definition(value: JsonObject) -> bool:
-    """Whether an object is a definition, of whichever version of their API."""
+    """Return whether an object is a CRD, in any version of apiextensions.k8s.io."""
     return value.get("kind") == KIND and str(value.get("apiVersion")).startswith(f"{GROUP}/")
 
 
 class Definition:
-    """A definition that a server accepts, with what the server would do with its objects. Objects passed in stay as they are.
+    """A valid CRD, as returned by `load`.
 
-    The version of an object is that of its apiVersion; ``version`` stands for that of the URL an object is sent to.
+    Methods do not modify their arguments unless their name says so. An optional ``version`` stands for the version
+    in the request URL, and defaults to that of the object's apiVersion.
     """
 
     def __init__(self, stored: StoredDefinition, warnings: list[str]) -> None:
         self.stored = stored
-        """The definition as the rooms below know it."""
+        """The server's internal representation. Not part of the public API."""
         self.warnings = warnings
-        """What a server warns of when the definition is created."""
+        """The warnings that the server returns when the CRD is created."""
         self._resources: dict[str, CustomResource] = {}
 
     @classmethod
     def of(cls, raw: JsonObject, kube: KubeVersion) -> Definition:
-        """A definition as it is after its creation. Raises `DefinitionRefused`."""
+        """Validate a CRD manifest and return the established CRD. Raises `InvalidCRD`."""
         verdict = judge_definition(raw, kube)
         if verdict.object is None:
             raise DefinitionRefused(verdict)
@@ -94,45 +96,50 @@ class Definition:
 
     @classmethod
     def accepted(cls, verdict: Verdict, kube: KubeVersion) -> Definition:
-        """The definition of a verdict that accepts it."""
+        """Return the established CRD for a successful result of `validate_crd`."""
         assert verdict.object is not None
-        return cls(StoredDefinition(_settled(verdict.object, kube), 0, kube), verdict.warnings)
+        return cls(StoredDefinition(_established(verdict.object, kube), 0, kube), verdict.warnings)
 
     def __repr__(self) -> str:
         return f"<Definition {self.name} {', '.join(self.versions)}>"
 
     @property
     def name(self) -> str:
+        """The CRD's name, ``PLURAL.GROUP``."""
         return self.stored.name
 
     @property
     def group(self) -> str:
+        """The API group of the custom resources."""
         return self.stored.group
 
     @property
     def kind(self) -> str:
+        """The kind of the custom resources."""
         return self.stored.names.kind
 
     @property
     def namespaced(self) -> bool:
+        """Whether the scope is Namespaced."""
         return self.stored.namespaced
 
     @property
     def kube_version(self) -> KubeVersion:
+        """The emulated Kubernetes version."""
         return self.stored.kube
 
     @cached_property
     def versions(self) -> list[str]:
-        """The names of the versions served."""
+        """The names of the served versions."""
         return [version.name for version in self.stored.versions if version.served]
 
     @property
     def uses_webhook(self) -> bool:
-        """Whether objects are converted between versions by a webhook."""
+        """Whether the conversion strategy is Webhook."""
         return self.stored.conversion.get("strategy") == "Webhook"
 
     def validate(self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None) -> list[Problem]:
-        """What a server would refuse the object for: nothing, if it would accept it. With ``old`` the object is an update of that one."""
+        """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are not errors."""
         return self.admit(obj, old, version=version).errors
 
     def admit(
@@ -144,12 +151,13 @@ class Definition:
         subresource: str = "",
         field_validation: str = FieldValidation.WARN,
     ) -> Verdict:
-        """A server's answer to the object: as a new one, or as an update of ``old``, which is an older state of it, as stored or as written.
+        """Return the server's response to creating ``obj``, or to updating ``old`` to it.
 
-        ``subresource`` may be "status", for what is written there of an object that is ``old``. ``field_validation`` is Strict, Warn or
-        Ignore. An object without a namespace gets the one called default, if it needs one.
+        ``old`` may be a manifest or a stored object. ``subresource="status"`` updates its status.
+        ``field_validation`` is Strict, Warn or Ignore. The namespace defaults to ``default``.
 
-        Raises `NeedsWebhook` where ``old`` is of another version and the definition converts by a webhook.
+        Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for an unknown
+        subresource.
         """
         return self.judge(
             deep_copy(obj),
@@ -168,20 +176,20 @@ class Definition:
         subresource: str = "",
         field_validation: FieldValidation = FieldValidation.WARN,
     ) -> Verdict:
-        """`admit` for objects that are the callee's own, to change and keep."""
+        """Run `admit` without copying ``obj`` and ``old``, which are modified."""
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)
         if resource is None:
             return self._not_served(obj, name)
         warnings = [resource.served.deprecation_warning] if resource.served.deprecation_warning is not None else []
-        judging = Judging(self._endpoint(resource, subresource), obj, field_validation, warnings)
-        verdict = judging.create() if old is None else judging.update(self._as_stored(old, resource))
+        write = Judging(self._endpoint(resource, subresource), obj, field_validation, warnings)
+        verdict = write.create() if old is None else write.update(self._as_stored(old, resource))
         if verdict.object is not None:
-            self._store(verdict.object, resource)
+            self._round_trip_storage(verdict.object, resource)
         return verdict
 
-    def _store(self, obj: JsonObject, resource: CustomResource) -> None:
-        """Make of an accepted object, in place, what is read again once it is stored, in the version that objects are stored in."""
+    def _round_trip_storage(self, obj: JsonObject, resource: CustomResource) -> None:
+        """Change an object in place as writing it in the storage version and reading it back would."""
         storage = self.stored.storage_version
         if resource.served.storage or self.uses_webhook:
             resource.served.compiled.apply_defaults(obj)  # a status that was dropped may have a default
@@ -193,11 +201,11 @@ class Definition:
         resource.served.compiled.coerce(obj)
 
     def convert(self, obj: JsonObject, version: str, using: ConversionFunction | None = None) -> JsonObject:
-        """The object as a server shows it in another version, which need not be served; ``version`` may have the group before it.
+        """Return the object in ``version`` (``v1`` or ``group/v1``), which need not be served.
 
-        ``using`` does what the definition's webhook does, and is held to the same rules: it gets an object, which it may change, and the
-        apiVersion wanted, and returns the object. Raises `ConversionFailed` where that goes wrong, `NeedsWebhook` where it is missing, and
-        `ValueError` for an object or version that is none of the definition's.
+        ``using(obj, api_version)`` replaces the conversion webhook and returns the converted object, which is
+        validated like a webhook response. Raises `ConversionFailed` if it fails, `NeedsWebhook` if it is required
+        but missing, and `ValueError` if the object or version does not belong to this CRD.
         """
         if using is not None:
             converter: Converter = FunctionConverter(using, kube=self.kube_version)
@@ -208,15 +216,15 @@ class Definition:
         return converting.at_once(converting.convert(self.stored, deep_copy(obj), version, converter))
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
-        """The object without the fields that its schema does not name."""
+        """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""
         result: JsonObject = deep_copy(obj)
-        self._known_resource(result, version).served.compiled.prune(result)
+        self._require_resource(result, version).served.compiled.prune(result)
         return result
 
     def default(self, obj: JsonObject, version: str | None = None) -> JsonObject:
-        """The object with its defaults filled in."""
+        """Return a copy of the object with defaults applied. Raises `ValueError` if the version is not served."""
         result: JsonObject = deep_copy(obj)
-        compiled = self._known_resource(result, version).served.compiled
+        compiled = self._require_resource(result, version).served.compiled
         compiled.drop_nulls(result)
         compiled.apply_defaults(result)
         return result
@@ -226,15 +234,15 @@ class Definition:
         return version if group == self.group else ""
 
     def _resource(self, version: str) -> CustomResource | None:
-        found = self._resources.get(version)
-        if found is None:
-            wanted = self.stored.version(version)
-            if wanted is None or not wanted.served:
+        resource = self._resources.get(version)
+        if resource is None:
+            crd_version = self.stored.version(version)
+            if crd_version is None or not crd_version.served:
                 return None
-            found = self._resources[version] = CustomResource(wanted, lambda _: self.stored)
-        return found
+            resource = self._resources[version] = CustomResource(crd_version, lambda _: self.stored)
+        return resource
 
-    def _known_resource(self, obj: JsonObject, version: str | None) -> CustomResource:
+    def _require_resource(self, obj: JsonObject, version: str | None) -> CustomResource:
         name = version or self._version_of(obj) or (self.versions[0] if len(self.versions) == 1 else "")
         resource = self._resource(name)
         if resource is None:
@@ -251,13 +259,13 @@ class Definition:
         return endpoint
 
     def _not_served(self, obj: JsonObject, version: str) -> Verdict:
-        """In the words of clients, who look before they ask."""
+        """Return the error that kubectl reports when discovery does not list a version."""
         api_version = f"{self.group}/{version}" if version else obj.get("apiVersion") or ""
-        text = f'no matches for kind "{obj.get("kind") or ""}" in version "{api_version}"'
-        return Verdict(404, None, [Problem("apiVersion", text, "NotFound")], message=text)
+        message = f'no matches for kind "{obj.get("kind") or ""}" in version "{api_version}"'
+        return Verdict(404, None, [Problem("apiVersion", message, "NotFound")], message=message)
 
     def _as_stored(self, old: JsonObject, resource: CustomResource) -> JsonObject:
-        """An older object in the form in which an update meets it, in place."""
+        """Prune, default and convert an update's old object in place, as reading it from storage would."""
         name = self._version_of(old)
         version = self.stored.version(name)
         if version is None:
@@ -281,15 +289,15 @@ class Definition:
 def judge_definition(
     raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None, strict: bool = False
 ) -> Verdict:
-    """A server's answer to a definition: to its creation, or to its change of an older one, which has been accepted (`Verdict.object`)."""
+    """Return the server's response to creating a CRD, or to updating the stored CRD ``old`` to it."""
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    judging = Judging(CRDResource(kube).main, deep_copy(raw), validation)
-    verdict = judging.create() if old is None else judging.update(deep_copy(old))
+    write = Judging(CRDResource(kube).main, deep_copy(raw), validation)
+    verdict = write.create() if old is None else write.update(deep_copy(old))
     return verdict if verdict.object is None else replace(verdict, object=decoding.normalize(verdict.object, kube=kube))
 
 
-def _settled(raw: JsonObject, kube: KubeVersion) -> JsonObject:
-    """A new definition once its names are accepted and it is established, alone in its group."""
-    while (after := status.next_status(raw, [raw], time.now(), kube)) is not None:
-        raw = after
+def _established(raw: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Return a new CRD with the status that the controllers give it when no names conflict."""
+    while (updated := status.next_status(raw, [raw], time.now(), kube)) is not None:
+        raw = updated
     return raw

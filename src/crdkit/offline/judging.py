@@ -1,4 +1,4 @@
-"""The phases of a write, as the server's registry goes through them, for an object that is stored nowhere."""
+"""Runs an object through the server's write pipeline without storing it."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ from crdkit.registry.resource import Endpoint
 
 DEFAULT_NAMESPACE: Final = "default"
 _GENERATED_SUFFIX: Final = "xxxxx"
-"""Stands for the five letters that a server makes up."""
-_UNKNOWN: Final = "unknown field "
-_SOME_REVISION: Final = "1"
+"""Replaces the random suffix of a generated name, so that results are reproducible."""
+_UNKNOWN_FIELD_PREFIX: Final = "unknown field "
+_PLACEHOLDER_RESOURCE_VERSION: Final = "1"
 
 
 class FieldValidation(enum.StrEnum):
-    """What becomes of unknown fields: refused, warned of, or silently dropped."""
+    """How unknown and duplicate fields are handled: the values of the fieldValidation query parameter."""
 
     STRICT = STRICT
     WARN = WARN
@@ -39,7 +39,7 @@ class FieldValidation(enum.StrEnum):
 
 @record(frozen=False)
 class Judging:
-    """One object on its way through an endpoint. The object is the judge's own, and changed."""
+    """One create or update at an endpoint. ``obj`` is modified in place."""
 
     endpoint: Endpoint
     obj: JsonObject
@@ -57,7 +57,7 @@ class Judging:
     def update(self, old: JsonObject) -> Verdict:
         """Return a server's response to replacing ``old``, which is in its stored form, with the object."""
         resource_version = old["metadata"].get("resourceVersion")
-        old["metadata"]["resourceVersion"] = _SOME_REVISION
+        old["metadata"]["resourceVersion"] = _PLACEHOLDER_RESOURCE_VERSION
         verdict = self._run_pipeline(old)
         if verdict.object is not None and resource_version:
             verdict.object["metadata"]["resourceVersion"] = resource_version
@@ -70,7 +70,7 @@ class Judging:
         try:
             obj = converting.at_once(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
-            return Verdict(error.code, None, self._problems(error), self.warnings, self.unknown_fields, str(error))
+            return Verdict(error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error))
         for name in ("managedFields", "resourceVersion", *(["name"] if ctx.generated_name else [])):
             obj["metadata"].pop(name, None)
         return Verdict(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
@@ -82,7 +82,7 @@ class Judging:
         metadata.ensure_namespace(meta, ctx.info, meta.get("namespace") or DEFAULT_NAMESPACE)
         metadata.dedupe_owner_references(meta, self.warnings)
         if old is not None:
-            meta["resourceVersion"] = _SOME_REVISION
+            meta["resourceVersion"] = _PLACEHOLDER_RESOURCE_VERSION
             return self.obj
         metadata.wipe_system_fields(meta)
         if meta.get("generateName") and not meta.get("name"):
@@ -102,16 +102,16 @@ class Judging:
             ctx.request.body = json.encode(self.obj, sort=True)
             raise bodies.status_error(bodies.BodyError(error), ctx.request, codec.kind) from error
         if self.validation is not FieldValidation.IGNORE:
-            self.unknown_fields += [error.removeprefix(_UNKNOWN).strip('"') for error in strict_errors]
+            self.unknown_fields += [error.removeprefix(_UNKNOWN_FIELD_PREFIX).strip('"') for error in strict_errors]
         if message := apply_field_validation(strict_errors, ctx.request, ctx.options):
             raise bodies.cannot_be_handled(self.obj["kind"], api_version, codec.kind, message)
         if api_version != codec.api_version:
             raise bodies.wrong_version(api_version, codec.api_version)
 
-    def _problems(self, refusal: StatusError) -> list[Problem]:
-        if causes := refusal.status.get("details", {}).get("causes") if refusal.code == 422 else None:
+    def _causes(self, error: StatusError) -> list[Problem]:
+        if causes := error.status.get("details", {}).get("causes") if error.code == 422 else None:
             return list(dict.fromkeys(Problem(cause["field"], cause["message"], cause["reason"]) for cause in causes))
-        reason = refusal.status.get("reason", "")
+        reason = error.status.get("reason", "")
         if self.validation is FieldValidation.STRICT and self.unknown_fields:
             return [Problem(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]
-        return [Problem("", refusal.status["message"], reason)]
+        return [Problem("", error.status["message"], reason)]

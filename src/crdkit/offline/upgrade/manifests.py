@@ -18,7 +18,7 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import documents
 from crdkit.offline.definition import judge_definition
 from crdkit.offline.documents import Malformed
-from crdkit.offline.upgrade import definition as definitions
+from crdkit.offline.upgrade import definition
 from crdkit.offline.upgrade.notes import Note, Notes
 from crdkit.offline.upgrade.trees import fields
 
@@ -81,12 +81,12 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
     except YAMLError as error:
         msg = f"the document at line {line} cannot be read: {str(error).splitlines()[-1].strip()}"
         raise NotUpgradable(msg) from error
-    crds = [crd for crd in _objects(document) if definitions.is_old(crd)]
+    crds = [crd for crd in _objects(document) if definition.is_old(crd)]
     if not crds:
         return data
     for crd in crds:
         notes = Notes()
-        definitions.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
+        definition.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
         _validate(crd, notes, kube)
         name = str(fields(crd.get("metadata")).get("name"))
         rewritten.append(Rewritten(name, line + crd.lc.line, notes.notes))
@@ -100,9 +100,9 @@ def _objects(document: Any) -> list[Any]:
     return list(items) if isinstance(items, list) else [document]
 
 
-def _validate(definition: Any, notes: Notes, kube: KubeVersion) -> None:
+def _validate(crd: Any, notes: Notes, kube: KubeVersion) -> None:
     """Validate the upgraded CRD, and add a note for each error and unknown field."""
-    value = yaml.decode(_dump(YAML(), definition))[0]
+    value = yaml.decode(_dump(YAML(), crd))[0]
     verdict = judge_definition(value, kube)
     for error in verdict.errors:
         notes.ask(str(error))

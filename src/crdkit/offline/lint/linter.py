@@ -1,0 +1,74 @@
+"""Runs the server's CRD validation, then the lint rules on each valid CRD."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, Final, TypeVar
+
+from crdkit.crd.model import CRD
+from crdkit.offline.checking import Accepted, Input, Run, Settings
+from crdkit.offline.findings import Finding, Report, Severity
+from crdkit.offline.lint import nodes, versions, wholes
+from crdkit.offline.lint.rules import Rule, root
+from crdkit.offline.lint.wholes import Neighbours
+
+RULES: Final[tuple[Rule[Any], ...]] = (*wholes.RULES, *wholes.NEIGHBOUR_RULES, *versions.RULES, *nodes.RULES)
+_UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
+_Target = TypeVar("_Looked")
+
+
+def lint(
+    inputs: Iterable[Input],
+    settings: Settings,
+    *,
+    without: Iterable[str] = (),
+    errors_only: bool = False,
+    advance: Callable[[], None] = lambda: None,
+) -> Report:
+    """Lint the CRDs in the input. ``without`` lists the rule IDs to disable; ``errors_only`` disables all warnings.
+
+    ``advance`` is called after each document.
+    """
+    validator = Run(settings)
+    for item in inputs:
+        if validator.take(item) is not None:
+            validator.report.skipped["not a definition"] += 1
+        advance()
+    report = validator.report
+    if errors_only:
+        report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
+        return report
+    report.findings = [
+        finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
+    ]
+    disabled = frozenset(without)
+    previous: list[CRD] = []
+    for accepted in validator.accepted:
+        definition = accepted.stored
+        report.findings += _findings(accepted, _violations(definition, previous, disabled))
+        previous.append(definition)
+    return report
+
+
+def _findings(accepted: Accepted, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+    for rule, path, detail in violations:
+        line = accepted.document.line(path)
+        yield Finding(accepted.subject, line, Severity.WARNING, path, detail, rule.id, rule.why, rule.fix)
+
+
+def _violations(definition: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+    yield from _apply(wholes.RULES, definition, "", without)
+    yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, previous), "", without)
+    for index, version in enumerate(definition.versions):
+        path = f"spec.versions[{index}]."
+        yield from _apply(versions.RULES, version, path, without)
+        for node in root(version).all():
+            yield from _apply(nodes.RULES, node, path, without)
+
+
+def _apply(
+    rules: Iterable[Rule[_Target]], target: _Target, path: str, without: frozenset[str]
+) -> Iterator[tuple[Rule[Any], str, str]]:
+    for rule in rules:
+        if rule.id not in without:
+            yield from ((rule, path + violation.at, violation.detail) for violation in rule.check(target))
