@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, Final
 if TYPE_CHECKING:
     from crdkit.conversion.converter import ConversionFailed
     from crdkit.meta.version import KubeVersion
-    from crdkit.offline.definition import Definition, DefinitionRefused, NeedsWebhook, load
-    from crdkit.offline.verdict import Problem, Verdict
+    from crdkit.offline.dry_run.crd import Definition, DefinitionRefused, NeedsWebhook, load
+    from crdkit.offline.dry_run.result import Problem, Verdict
 
 __all__ = [
     "ConversionFailed",
@@ -27,13 +27,13 @@ __all__ = [
 
 _MODULES: Final = {
     "ConversionFailed": "crdkit.conversion.converter",
-    "Definition": "crdkit.offline.definition",
-    "DefinitionRefused": "crdkit.offline.definition",
+    "Definition": "crdkit.offline.dry_run.crd",
+    "DefinitionRefused": "crdkit.offline.dry_run.crd",
     "KubeVersion": "crdkit.meta.version",
-    "NeedsWebhook": "crdkit.offline.definition",
-    "Problem": "crdkit.offline.verdict",
-    "Verdict": "crdkit.offline.verdict",
-    "load": "crdkit.offline.definition",
+    "NeedsWebhook": "crdkit.offline.dry_run.crd",
+    "Problem": "crdkit.offline.dry_run.result",
+    "Verdict": "crdkit.offline.dry_run.result",
+    "load": "crdkit.offline.dry_run.crd",
 }
 
 

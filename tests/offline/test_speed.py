@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from crdkit.offline import documents
-from crdkit.offline.checking import Input, Settings, check
+from crdkit.offline.manifests import documents
+from crdkit.offline.validate.validator import Input, Settings, check
 from tests.offline.crontabs import definition, schema, version
 
 COUNT, LIMIT = 1000, 3.0

@@ -10,18 +10,18 @@ import click
 from crdkit.meta import codegen
 
 COMMANDS: Final = {
-    "backup": "crdkit.cli.backup",
-    "cel": "crdkit.cli.cel",
-    "convert": "crdkit.cli.convert",
-    "cost": "crdkit.cli.cost",
-    "lint": "crdkit.cli.lint",
-    "migrate": "crdkit.cli.migrate",
-    "repair": "crdkit.cli.repair",
-    "restore": "crdkit.cli.restore",
-    "serve": "crdkit.cli.serve",
-    "upgrade": "crdkit.cli.upgrade",
-    "validate": "crdkit.cli.validate",
-    "versions": "crdkit.cli.versions",
+    "backup": "crdkit.cli.commands.backup",
+    "cel": "crdkit.cli.commands.cel",
+    "convert": "crdkit.cli.commands.convert",
+    "cost": "crdkit.cli.commands.cost",
+    "lint": "crdkit.cli.commands.lint",
+    "migrate": "crdkit.cli.commands.migrate",
+    "repair": "crdkit.cli.commands.repair",
+    "restore": "crdkit.cli.commands.restore",
+    "serve": "crdkit.cli.commands.serve",
+    "upgrade": "crdkit.cli.commands.upgrade",
+    "validate": "crdkit.cli.commands.validate",
+    "versions": "crdkit.cli.commands.versions",
 }
 
 

@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 import click
 
-from crdkit.offline import documents, reports
-from crdkit.offline.checking import Input
-from crdkit.offline.findings import Report
+from crdkit.offline.manifests import documents
+from crdkit.offline.report import formats
+from crdkit.offline.report.findings import Report
+from crdkit.offline.validate.validator import Input
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -94,8 +95,8 @@ def read(paths: Sequence[str], bar: Progress) -> list[Input]:
 
 def finish(report: Report, output: str, *, failed: bool) -> NoReturn:
     """Print the report and exit with 1 if ``failed``, otherwise 0."""
-    if rendered := reports.render(report, reports.Output(output)):
+    if rendered := formats.render(report, formats.Output(output)):
         click.echo(rendered)
     if output == "text":
-        click.echo(reports.summary(report), err=True)
+        click.echo(formats.summary(report), err=True)
     sys.exit(1 if failed else 0)

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from crdkit.offline import documents
-from crdkit.offline.checking import Input, Settings
-from crdkit.offline.findings import Report
 from crdkit.offline.lint.linter import RULES, lint
+from crdkit.offline.manifests import documents
+from crdkit.offline.report.findings import Report
+from crdkit.offline.validate.validator import Input, Settings
 from tests.offline.crontabs import definition, schema, version
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"

@@ -6,13 +6,18 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, TypeVar
 
 from crdkit.crd.model import CRD
-from crdkit.offline.checking import Accepted, Input, Run, Settings
-from crdkit.offline.findings import Finding, Report, Severity
-from crdkit.offline.lint import nodes, versions, wholes
+from crdkit.offline.lint import crd_rules, node_rules, version_rules
+from crdkit.offline.lint.crd_rules import Neighbours
 from crdkit.offline.lint.rules import Rule, root
-from crdkit.offline.lint.wholes import Neighbours
+from crdkit.offline.report.findings import Finding, Report, Severity
+from crdkit.offline.validate.validator import Accepted, Input, Run, Settings
 
-RULES: Final[tuple[Rule[Any], ...]] = (*wholes.RULES, *wholes.NEIGHBOUR_RULES, *versions.RULES, *nodes.RULES)
+RULES: Final[tuple[Rule[Any], ...]] = (
+    *crd_rules.RULES,
+    *crd_rules.NEIGHBOUR_RULES,
+    *version_rules.RULES,
+    *node_rules.RULES,
+)
 _UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
 _Target = TypeVar("_Looked")
 
@@ -57,13 +62,13 @@ def _findings(accepted: Accepted, violations: Iterable[tuple[Rule[Any], str, str
 
 
 def _violations(definition: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
-    yield from _apply(wholes.RULES, definition, "", without)
-    yield from _apply(wholes.NEIGHBOUR_RULES, Neighbours(definition, previous), "", without)
+    yield from _apply(crd_rules.RULES, definition, "", without)
+    yield from _apply(crd_rules.NEIGHBOUR_RULES, Neighbours(definition, previous), "", without)
     for index, version in enumerate(definition.versions):
         path = f"spec.versions[{index}]."
-        yield from _apply(versions.RULES, version, path, without)
+        yield from _apply(version_rules.RULES, version, path, without)
         for node in root(version).all():
-            yield from _apply(nodes.RULES, node, path, without)
+            yield from _apply(node_rules.RULES, node, path, without)
 
 
 def _apply(

@@ -15,10 +15,10 @@ from ruamel.yaml.representer import RoundTripRepresenter
 from crdkit.gocompat import yaml
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline import documents
-from crdkit.offline.definition import judge_definition
-from crdkit.offline.documents import Malformed
-from crdkit.offline.upgrade import definition
+from crdkit.offline.dry_run.crd import judge_definition
+from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Malformed
+from crdkit.offline.upgrade import v1beta1
 from crdkit.offline.upgrade.notes import Note, Notes
 from crdkit.offline.upgrade.trees import fields
 
@@ -81,12 +81,12 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
     except YAMLError as error:
         msg = f"the document at line {line} cannot be read: {str(error).splitlines()[-1].strip()}"
         raise NotUpgradable(msg) from error
-    crds = [crd for crd in _objects(document) if definition.is_old(crd)]
+    crds = [crd for crd in _objects(document) if v1beta1.is_old(crd)]
     if not crds:
         return data
     for crd in crds:
         notes = Notes()
-        definition.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
+        v1beta1.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
         _validate(crd, notes, kube)
         name = str(fields(crd.get("metadata")).get("name"))
         rewritten.append(Rewritten(name, line + crd.lc.line, notes.notes))

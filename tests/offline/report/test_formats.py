@@ -8,9 +8,9 @@ from collections import Counter
 
 import pytest
 
-from crdkit.offline import reports
-from crdkit.offline.findings import Finding, Report, Severity, Subject
-from crdkit.offline.reports import Output
+from crdkit.offline.report import formats
+from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+from crdkit.offline.report.formats import Output
 
 GOOD, BAD, FILE = (
     Subject("a.yaml", 1, "CronTab default/good"),
@@ -30,7 +30,7 @@ def report() -> Report:
 
 
 def test_text_is_sorted_by_file_and_line(report: Report) -> None:
-    assert reports.render(report, Output.TEXT).split("\n") == [
+    assert formats.render(report, Output.TEXT).split("\n") == [
         "a.yaml:7: error: CronTab default/bad: <nil>: Invalid value: <b> & c",
         "a.yaml:9: warning: CronTab default/bad: spec.b: 50% odd",
         "really [some-rule]",
@@ -38,11 +38,11 @@ def test_text_is_sorted_by_file_and_line(report: Report) -> None:
         "    fix: do that",
         "b,c.yaml:4: error: yaml: line 4: broken\x07",
     ]
-    assert reports.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no definition of Pod: 2)"
+    assert formats.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no definition of Pod: 2)"
 
 
 def test_json_includes_every_attribute(report: Report) -> None:
-    decoded = json.loads(reports.render(report, Output.JSON))
+    decoded = json.loads(formats.render(report, Output.JSON))
     assert (decoded["checked"], decoded["skipped"]) == (2, {"no definition of Pod": 2})
     assert decoded["findings"][1] == {
         "file": "a.yaml",
@@ -59,7 +59,7 @@ def test_json_includes_every_attribute(report: Report) -> None:
 
 
 def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Report) -> None:
-    suites = ET.fromstring(reports.render(report, Output.JUNIT).split("\n", 1)[1])
+    suites = ET.fromstring(formats.render(report, Output.JUNIT).split("\n", 1)[1])
     assert suites.attrib == {"tests": "3", "failures": "2"}
     first, second = suites
     assert first.attrib == {"name": "a.yaml", "tests": "2", "failures": "1"}
@@ -71,7 +71,7 @@ def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Repo
 
 
 def test_github_annotations_are_escaped(report: Report) -> None:
-    assert reports.render(report, Output.GITHUB).split("\n") == [
+    assert formats.render(report, Output.GITHUB).split("\n") == [
         "::error file=a.yaml,line=7,title=CronTab default/bad::<nil>: Invalid value: <b> & c",
         "::warning file=a.yaml,line=9,title=CronTab default/bad::spec.b: 50%25 odd%0Areally [some-rule]%0Abecause%0Ado that",
         "::error file=b%2Cc.yaml,line=4,title=crdkit::yaml: line 4: broken\x07",
@@ -79,5 +79,5 @@ def test_github_annotations_are_escaped(report: Report) -> None:
 
 
 def test_text_is_empty_without_findings() -> None:
-    assert reports.render(Report(checked=[GOOD]), Output.TEXT) == ""
-    assert reports.summary(Report(checked=[GOOD])) == "1 object checked, 0 errors, 0 warnings"
+    assert formats.render(Report(checked=[GOOD]), Output.TEXT) == ""
+    assert formats.summary(Report(checked=[GOOD])) == "1 object checked, 0 errors, 0 warnings"

@@ -12,7 +12,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
-    from crdkit.offline.expressions import Place
+    from crdkit.offline.rules.expressions import Place
 
 _HINTS: Final = {
     "no such attribute(s): self": " (--self names a file with its value)",
@@ -60,7 +60,7 @@ def cel(
     from crdkit.cel.errors import CelError  # noqa: PLC0415 (--help loads no language)
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import json  # noqa: PLC0415
-    from crdkit.offline import expressions  # noqa: PLC0415
+    from crdkit.offline.rules import expressions  # noqa: PLC0415
 
     place, kind = (None, "") if schema is None else _read_field(schema, version)
     new, old = _read_value(self_file, place, kind), _read_value(old_file, place, kind)
@@ -84,8 +84,9 @@ def cel(
 def _read_field(schema: tuple[str, str], version: str | None) -> tuple[Place, str]:
     """Return the schema field selected by --schema, and the kind that the CRD defines."""
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.offline import documents, expressions  # noqa: PLC0415
-    from crdkit.offline.definition import is_definition  # noqa: PLC0415
+    from crdkit.offline.dry_run.crd import is_definition  # noqa: PLC0415
+    from crdkit.offline.manifests import documents  # noqa: PLC0415
+    from crdkit.offline.rules import expressions  # noqa: PLC0415
 
     file, path = schema
     try:
@@ -106,8 +107,8 @@ def _read_value(file: str | None, place: Place | None, kind: str) -> Json:
     """Read a value from a file. If it is a complete custom resource, return only ``field``."""
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import yaml  # noqa: PLC0415
-    from crdkit.offline import documents  # noqa: PLC0415
-    from crdkit.offline.expressions import NoSuchPlace, part_of  # noqa: PLC0415
+    from crdkit.offline.manifests import documents  # noqa: PLC0415
+    from crdkit.offline.rules.expressions import NoSuchPlace, part_of  # noqa: PLC0415
 
     if file is None:
         return None

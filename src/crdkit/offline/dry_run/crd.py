@@ -17,9 +17,10 @@ from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline import converting, documents
-from crdkit.offline.judging import FieldValidation, Judging
-from crdkit.offline.verdict import Problem, Verdict
+from crdkit.offline.dry_run import conversion
+from crdkit.offline.dry_run.result import Problem, Verdict
+from crdkit.offline.dry_run.write import FieldValidation, Judging
+from crdkit.offline.manifests import documents
 from crdkit.registry.metadata import metadata_of
 from crdkit.registry.resource import Endpoint
 from crdkit.resources.apiextensions.crd_resource import CRDResource
@@ -209,11 +210,11 @@ class Definition:
         """
         if using is not None:
             converter: Converter = FunctionConverter(using, kube=self.kube_version)
-        elif self.uses_webhook and converting.version_of(self.stored, version).api_version != obj.get("apiVersion"):
+        elif self.uses_webhook and conversion.version_of(self.stored, version).api_version != obj.get("apiVersion"):
             raise NeedsWebhook(f"{self.name} converts by a webhook")
         else:
             converter = NoneConverter()
-        return converting.at_once(converting.convert(self.stored, deep_copy(obj), version, converter))
+        return conversion.at_once(conversion.convert(self.stored, deep_copy(obj), version, converter))
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""

@@ -8,7 +8,7 @@ from typing import Final
 from xml.sax.saxutils import escape, quoteattr
 
 from crdkit.gocompat import json
-from crdkit.offline.findings import Finding, Report, Severity, Subject
+from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 
 class Output(enum.StrEnum):

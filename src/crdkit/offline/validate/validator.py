@@ -10,12 +10,12 @@ from crdkit.crd.model import CRD as StoredDefinition
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline import lines
-from crdkit.offline.definition import Definition, NeedsWebhook, is_definition, judge_definition
-from crdkit.offline.documents import Document, Found, Unreadable
-from crdkit.offline.findings import Finding, Report, Severity, Subject
-from crdkit.offline.judging import DEFAULT_NAMESPACE, FieldValidation
-from crdkit.offline.verdict import Verdict
+from crdkit.offline.dry_run.crd import Definition, NeedsWebhook, is_definition, judge_definition
+from crdkit.offline.dry_run.result import Verdict
+from crdkit.offline.dry_run.write import DEFAULT_NAMESPACE, FieldValidation
+from crdkit.offline.manifests import lines
+from crdkit.offline.manifests.documents import Document, Found, Unreadable
+from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 API_VERSION: Final = "apiextensions.k8s.io/v1"
 _V1BETA1: Final = "apiextensions.k8s.io/v1beta1"

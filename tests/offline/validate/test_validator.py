@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from crdkit.offline import documents
-from crdkit.offline.checking import Input, Settings, check
-from crdkit.offline.findings import Report
-from crdkit.offline.judging import FieldValidation
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.manifests import documents
+from crdkit.offline.report.findings import Report
+from crdkit.offline.validate.validator import Input, Settings, check
 from tests.offline.crontabs import crontab, definition, version
 
 

@@ -16,7 +16,7 @@ from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
-from crdkit.offline import lines
+from crdkit.offline.manifests import lines
 
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 STDIN: Final = "-"

@@ -10,8 +10,8 @@ from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
-from crdkit.offline import converting
-from crdkit.offline.verdict import Problem, Verdict
+from crdkit.offline.dry_run import conversion
+from crdkit.offline.dry_run.result import Problem, Verdict
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import WriteContext
@@ -68,7 +68,7 @@ class Judging:
         request = Request("update" if old else "create", info.group, info.version, info.plural, warnings=self.warnings)
         ctx = WriteContext(info, request, WriteOptions(field_validation=self.validation))
         try:
-            obj = converting.at_once(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
+            obj = conversion.at_once(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
             return Verdict(error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error))
         for name in ("managedFields", "resourceVersion", *(["name"] if ctx.generated_name else [])):

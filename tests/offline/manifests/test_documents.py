@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.offline import documents
-from crdkit.offline.documents import Document, NoInput, Unreadable
+from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Document, NoInput, Unreadable
 
 
 def scanned(text: str, file: str = "a.yaml") -> list[Document]:

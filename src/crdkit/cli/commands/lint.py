@@ -34,7 +34,7 @@ def lint(
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
     from crdkit.offline.lint import linter  # noqa: PLC0415
-    from crdkit.offline.checking import Settings  # noqa: PLC0415
+    from crdkit.offline.validate.validator import Settings  # noqa: PLC0415
 
     known = {rule.id: rule for rule in linter.RULES}
     if list_rules:

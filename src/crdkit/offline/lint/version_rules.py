@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.crd.model import CRDVersion
-from crdkit.offline.lint import schemapaths
+from crdkit.offline.lint import schema_paths
 from crdkit.offline.lint.rules import Concern, VersionRule, root, rule
-from crdkit.offline.lint.schemapaths import Outcome
+from crdkit.offline.lint.schema_paths import Outcome
 from crdkit.schema.formats.recognized import is_recognized
 
 _COLUMN_TYPES: Final = {
@@ -40,7 +40,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Concern]:
 def column_path(version: CRDVersion) -> Iterator[Concern]:
     """Report printer columns whose field is not in the schema."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
-        if schemapaths.find(version.schema, column.get("jsonPath", "")) is Outcome.NOWHERE:
+        if schema_paths.find(version.schema, column.get("jsonPath", "")) is Outcome.NOWHERE:
             detail = f"the column {column.get('name')}: {column.get('jsonPath')} {Outcome.NOWHERE.value}"
             yield Concern(f"additionalPrinterColumns[{index}].jsonPath", detail)
 
@@ -53,7 +53,7 @@ def column_path(version: CRDVersion) -> Iterator[Concern]:
 def column_type(version: CRDVersion) -> Iterator[Concern]:
     """Report printer columns that cannot display their field's type."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
-        node = schemapaths.find(version.schema, column.get("jsonPath", ""))
+        node = schema_paths.find(version.schema, column.get("jsonPath", ""))
         expected = _COLUMN_TYPES.get(column.get("type", ""))
         if isinstance(node, Outcome) or expected is None or not node.get("type") or node["type"] in expected:
             continue
@@ -78,7 +78,7 @@ def scale_path(version: CRDVersion) -> Iterator[Concern]:
         strict=True,
     )
     for name, path, expected in paths:
-        node = schemapaths.find(version.schema, path) if path else Outcome.ANYTHING
+        node = schema_paths.find(version.schema, path) if path else Outcome.ANYTHING
         if node is Outcome.NOWHERE:
             yield Concern(f"subresources.scale.{name}", f"{path} {Outcome.NOWHERE.value}")
         elif isinstance(node, dict) and node.get("type") not in (expected, None):

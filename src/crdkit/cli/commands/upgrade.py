@@ -44,7 +44,7 @@ def upgrade(
     upgrading), and 2 if a file could not be read, rewritten or written.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline import documents  # noqa: PLC0415
+    from crdkit.offline.manifests import documents  # noqa: PLC0415
     from crdkit.offline.upgrade import manifests  # noqa: PLC0415
 
     if not (paths or filenames):

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.version import SUPPORTED, KubeVersion
-from tests.offline import verdicts
+from tests.offline import public_crds
 
-AVAILABLE = verdicts.FOLDER.is_dir()
+AVAILABLE = public_crds.FOLDER.is_dir()
 PROJECTS = (
     "cert-manager",
     "contour",
@@ -20,7 +20,7 @@ PROJECTS = (
     "tekton",
     "zalando-postgres",
 )
-"""A small sample. ``python -m tests.offline.verdicts`` compares all projects."""
+"""A small sample. ``python -m tests.offline.public_crds`` compares all projects."""
 
 
 @pytest.mark.skipif(
@@ -28,12 +28,12 @@ PROJECTS = (
 )
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
-    tally = verdicts.Tally()
-    record = verdicts.recorded(kube)
+    tally = public_crds.Tally()
+    record = public_crds.recorded(kube)
     different = [
         str(difference)
         for project in PROJECTS
-        for difference in verdicts.compare(project, record[project], kube, tally)
+        for difference in public_crds.compare(project, record[project], kube, tally)
     ]
     assert different == []
     assert tally.objects > 100

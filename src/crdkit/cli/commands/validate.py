@@ -45,15 +45,15 @@ def validate(
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if validation could not run.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline import checking  # noqa: PLC0415
-    from crdkit.offline.judging import FieldValidation  # noqa: PLC0415
+    from crdkit.offline.dry_run.write import FieldValidation  # noqa: PLC0415
+    from crdkit.offline.validate import validator  # noqa: PLC0415
 
     if not (paths or filenames):
         reporting.fail("no files given")
-    settings = checking.Settings(kube_version, FieldValidation(FIELD_VALIDATIONS[field_validation]), strict_kinds)
+    settings = validator.Settings(kube_version, FieldValidation(FIELD_VALIDATIONS[field_validation]), strict_kinds)
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         existing = reporting.read(against, progress) if against else []
         progress.begin("Checking", len(inputs))
-        report = checking.check(inputs, settings, against=existing, advance=progress.advance)
+        report = validator.check(inputs, settings, against=existing, advance=progress.advance)
     reporting.finish(report, output, failed=report.has_errors)

@@ -9,10 +9,10 @@ from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.offline import converting
-from crdkit.offline.checking import Input
-from crdkit.offline.definition import Definition, DefinitionRefused, is_definition
-from crdkit.offline.documents import Document, Unreadable
+from crdkit.offline.dry_run import conversion
+from crdkit.offline.dry_run.crd import Definition, DefinitionRefused, is_definition
+from crdkit.offline.manifests.documents import Document, Unreadable
+from crdkit.offline.validate.validator import Input
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
 
@@ -70,6 +70,6 @@ async def _convert_document(
         else FunctionConverter(function, kube=stored.kube)
     )
     try:
-        return await converting.convert(stored, obj, version, converter)
+        return await conversion.convert(stored, obj, version, converter)
     except (ConversionFailed, ValueError) as error:
         return f"{document.file}:{document.line()}: {error}"

@@ -46,7 +46,7 @@ def convert(
 
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import yaml_writer  # noqa: PLC0415
-    from crdkit.offline.conversions import Unusable, convert_all  # noqa: PLC0415
+    from crdkit.offline.convert import Unusable, convert_all  # noqa: PLC0415
     from crdkit.webhooks.services import ServiceResolver  # noqa: PLC0415
 
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)

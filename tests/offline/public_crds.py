@@ -1,6 +1,6 @@
 """Compares offline validation with kube-apiserver's recorded responses for public CRDs and objects.
 
-``python -m tests.offline.verdicts`` prints the differences. The responses were recorded with dryRun=All and
+``python -m tests.offline.public_crds`` prints the differences. The responses were recorded with dryRun=All and
 fieldValidation=Warn.
 """
 
@@ -18,8 +18,8 @@ from typing import Any
 from crdkit.crd import decoding
 from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.definition import Definition, judge_definition
-from crdkit.offline.verdict import Verdict
+from crdkit.offline.dry_run.crd import Definition, judge_definition
+from crdkit.offline.dry_run.result import Verdict
 
 FOLDER = Path(os.environ.get("SHARED", Path(__file__).parents[3] / "shared")) / "crds"
 

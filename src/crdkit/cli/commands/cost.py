@@ -34,7 +34,7 @@ def cost(
     or contains no CRD.
     """
     from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline import costs  # noqa: PLC0415
+    from crdkit.offline.rules import costs  # noqa: PLC0415
 
     if not (paths or filenames):
         reporting.fail("no files given")

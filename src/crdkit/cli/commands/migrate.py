@@ -53,7 +53,7 @@ def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | N
 def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.offline.reports import counted  # noqa: PLC0415
+    from crdkit.offline.report.formats import counted  # noqa: PLC0415
     from crdkit.remote import migration  # noqa: PLC0415
     from crdkit.remote.client import ApiError  # noqa: PLC0415
 

@@ -15,10 +15,10 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.checking import Input
-from crdkit.offline.definition import is_definition
-from crdkit.offline.documents import Document, Unreadable
-from crdkit.offline.reports import counted
+from crdkit.offline.dry_run.crd import is_definition
+from crdkit.offline.manifests.documents import Document, Unreadable
+from crdkit.offline.report.formats import counted
+from crdkit.offline.validate.validator import Input
 from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
