@@ -11,12 +11,12 @@ import crdkit
 
 NAMES = [
     "ConversionFailed",
-    "Definition",
-    "DefinitionRefused",
+    "CRD",
+    "InvalidCRD",
     "KubeVersion",
     "NeedsWebhook",
-    "Problem",
-    "Verdict",
+    "ValidationError",
+    "ValidationResult",
     "load",
 ]
 

@@ -11,28 +11,28 @@ from typing import TYPE_CHECKING, Any, Final
 if TYPE_CHECKING:
     from crdkit.conversion.converter import ConversionFailed
     from crdkit.meta.version import KubeVersion
-    from crdkit.offline.dry_run.crd import Definition, DefinitionRefused, NeedsWebhook, load
-    from crdkit.offline.dry_run.result import Problem, Verdict
+    from crdkit.offline.dry_run.crd import CRD, InvalidCRD, NeedsWebhook, load
+    from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 
 __all__ = [
     "ConversionFailed",
-    "Definition",
-    "DefinitionRefused",
+    "CRD",
+    "InvalidCRD",
     "KubeVersion",
     "NeedsWebhook",
-    "Problem",
-    "Verdict",
+    "ValidationError",
+    "ValidationResult",
     "load",
 ]
 
 _MODULES: Final = {
     "ConversionFailed": "crdkit.conversion.converter",
-    "Definition": "crdkit.offline.dry_run.crd",
-    "DefinitionRefused": "crdkit.offline.dry_run.crd",
+    "CRD": "crdkit.offline.dry_run.crd",
+    "InvalidCRD": "crdkit.offline.dry_run.crd",
     "KubeVersion": "crdkit.meta.version",
     "NeedsWebhook": "crdkit.offline.dry_run.crd",
-    "Problem": "crdkit.offline.dry_run.result",
-    "Verdict": "crdkit.offline.dry_run.result",
+    "ValidationError": "crdkit.offline.dry_run.result",
+    "ValidationResult": "crdkit.offline.dry_run.result",
     "load": "crdkit.offline.dry_run.crd",
 }
 

@@ -39,11 +39,11 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         assert namespaces(one) == namespaces(two) != []
         code, message = crdkit("backup", str(tmp_path / "backup"), *etcd_flags)
         assert code == 0
-        assert message.endswith(f" objects are in {tmp_path / 'backup'}.\n")
+        assert message.endswith(f" objects written to {tmp_path / 'backup'}.\n")
         code, message = crdkit("restore", str(tmp_path / "backup"), *etcd_flags)
         assert code == 1
         assert message.startswith("Error: the store already contains ")
-        assert message.endswith(" objects: --replace lets them go\n")
+        assert message.endswith(" objects: use --replace to delete them\n")
         assert crdkit("restore", str(tmp_path / "backup"), "--replace", *etcd_flags)[0] == 0
         assert namespaces(one) == namespaces(two)
     # Restore the etcd backup to a data directory.
@@ -64,7 +64,7 @@ def test_conflicting_options() -> None:
         (("--memory", *etcd_flags), "--memory and --etcd-endpoints are mutually exclusive"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
-        (("--etcd-certfile", __file__, *etcd_flags), "--etcd-certfile and --etcd-keyfile belong together"),
+        (("--etcd-certfile", __file__, *etcd_flags), "--etcd-certfile and --etcd-keyfile must be used together"),
     ):
         code, output = crdkit("serve", *arguments)
         assert code == 2

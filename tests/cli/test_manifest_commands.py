@@ -11,7 +11,7 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli import reporting
 from crdkit.cli.main import main
-from tests.offline.crontabs import crontab, definition, version
+from tests.offline.crontabs import crontab, make_crd, version
 from tests.offline.upgrade.test_manifests import NEW, OLD
 
 TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
@@ -28,7 +28,7 @@ def write(file: Path, objects: Sequence[object]) -> Path:
 
 @pytest.fixture
 def crds(tmp_path: Path) -> Path:
-    return write(tmp_path / "crd.yaml", [definition()])
+    return write(tmp_path / "crd.yaml", [make_crd()])
 
 
 @pytest.fixture
@@ -99,12 +99,12 @@ def test_lint_prints_rationale_and_fix(crds: Path) -> None:
 def test_lint_lists_rules_and_rejects_unknown_ones(crds: Path) -> None:
     assert "pattern-unanchored\n    why: " in crdkit("lint", "--list-rules").stdout
     wrong = crdkit("lint", crds, "--without", "no-such")
-    assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: no rule is called no-such; --list-rules shows them\n")
+    assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: unknown rule no-such; see --list-rules\n")
 
 
 def test_lint_exits_with_1_for_an_invalid_crd(tmp_path: Path) -> None:
-    refused = write(tmp_path / "refused.yaml", [definition(version(), version())])
-    result = crdkit("lint", refused, "--errors-only")
+    rejected = write(tmp_path / "rejected.yaml", [make_crd(version(), version())])
+    result = crdkit("lint", rejected, "--errors-only")
     assert result.exit_code == 1
     assert "must contain unique version names" in result.stdout
 
@@ -134,7 +134,7 @@ def test_upgrade_check_changes_nothing(old: Path) -> None:
     result = crdkit("upgrade", "--check", old)
     assert (result.exit_code, result.stdout) == (
         1,
-        f"{old}:7: crontabs.example.com is of apiextensions.k8s.io/v1beta1\n",
+        f"{old}:7: crontabs.example.com uses apiextensions.k8s.io/v1beta1\n",
     )
     assert old.read_text() == OLD
 
@@ -146,7 +146,7 @@ def test_upgrade_reports_required_actions(old: Path) -> None:
     path = "spec.validation.openAPIV3Schema.properties[spec].properties[schedule].type"
     assert (
         result.stderr
-        == f"{old}: crontabs.example.com: undecided: {path}: Required value: must not be empty for specified object fields\n"
+        == f"{old}: crontabs.example.com: action required: {path}: Required value: must not be empty for specified object fields\n"
     )
 
 
@@ -192,7 +192,7 @@ def test_progress_bar_appears_on_a_terminal_after_a_delay(monkeypatch: pytest.Mo
     monkeypatch.setattr("sys.stderr", terminal)
     monkeypatch.setenv("TERM", "xterm")
     for delay, shows in ((60.0, False), (-1.0, True)):
-        monkeypatch.setattr(reporting, "PATIENCE", delay)
+        monkeypatch.setattr(reporting, "PROGRESS_DELAY_SECONDS", delay)
         with reporting.progress() as progress:
             progress.begin("Checking", 3)
             for _ in range(3):

@@ -18,7 +18,7 @@ def crdkit(*arguments: str | Path, stdin: str | None = None) -> Result:
     return CliRunner().invoke(main, [str(argument) for argument in arguments], input=stdin, catch_exceptions=False)
 
 
-def definition(**fields: Json) -> Json:
+def make_crd(**fields: Json) -> Json:
     schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -51,7 +51,7 @@ STEPS = {
 
 @pytest.fixture
 def jobs(tmp_path: Path) -> Path:
-    return write(tmp_path / "jobs.json", definition(steps=STEPS))
+    return write(tmp_path / "jobs.json", make_crd(steps=STEPS))
 
 
 class TestCost:
@@ -59,20 +59,20 @@ class TestCost:
         result = crdkit("cost", jobs)
         assert result.exit_code == 1
         assert result.stdout == (
-            f"{jobs}: jobs.example.com v1: 1 expression, 43.0% of the budget of the schema (refused)\n"
+            f"{jobs}: jobs.example.com v1: 1 expression, 43.0% of the schema budget (rejected)\n"
             "  line 1: spec.steps[*].name rule 1: self.contains('xyz')\n"
-            "    41 x 1,048,576 times = 42,991,616: 429.9% of the budget of a rule, 43.0% of that of the schema\n"
-            "    would fit with 243,902 as maxItems of spec.steps (none yet)\n"
+            "    41 x 1,048,576 evaluations = 42,991,616: 429.9% of the per-rule budget, 43.0% of the schema budget\n"
+            "    to fit, set maxItems of spec.steps (unset) to at most 243,902\n"
         )
 
     def test_cheap_rules_exit_with_0(self, tmp_path: Path) -> None:
-        file = write(tmp_path / "jobs.json", definition(steps={**STEPS, "maxItems": 10}))
+        file = write(tmp_path / "jobs.json", make_crd(steps={**STEPS, "maxItems": 10}))
         result = crdkit("cost", file)
         assert (result.exit_code, result.stdout) == (
             0,
             (
-                f"{file}: jobs.example.com v1: 1 expression, 0.0% of the budget of the schema\n"
-                "  1 expression of less than 1% each cost 0.0% of the budget together\n"
+                f"{file}: jobs.example.com v1: 1 expression, 0.0% of the schema budget\n"
+                "  1 cheap expression not shown (use --all)\n"
             ),
         )
         assert "spec.steps[*].name rule 1: self.contains('xyz')" in crdkit("cost", file, "--all").stdout
@@ -80,7 +80,7 @@ class TestCost:
     def test_json_output(self, jobs: Path) -> None:
         ((version),) = json.loads(crdkit("cost", jobs, "-o", "json").stdout)
         (expression,) = version["expressions"]
-        assert (version["refused"], expression["cost"], expression["remedies"][0]["enough"]) == (
+        assert (version["rejected"], expression["cost"], expression["suggestions"][0]["maxValue"]) == (
             True,
             42_991_616,
             243_902,
@@ -88,7 +88,7 @@ class TestCost:
 
     def test_reports_compile_errors(self, tmp_path: Path) -> None:
         file = write(
-            tmp_path / "jobs.json", definition(name={"type": "string", "x-kubernetes-validations": [{"rule": "self"}]})
+            tmp_path / "jobs.json", make_crd(name={"type": "string", "x-kubernetes-validations": [{"rule": "self"}]})
         )
         result = crdkit("cost", file)
         assert result.exit_code == 1

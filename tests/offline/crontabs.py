@@ -25,7 +25,7 @@ def version(name: str = "v1", openapi: dict[str, Any] | None = None, **overrides
     return {**base, "subresources": {"status": {}}, **overrides}
 
 
-def definition(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
+def make_crd(*versions: dict[str, Any], names: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",

@@ -18,8 +18,8 @@ from typing import Any
 from crdkit.crd import decoding
 from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.dry_run.crd import Definition, judge_definition
-from crdkit.offline.dry_run.result import Verdict
+from crdkit.offline.dry_run.crd import CRD, validate_crd
+from crdkit.offline.dry_run.result import ValidationResult
 
 FOLDER = Path(os.environ.get("SHARED", Path(__file__).parents[3] / "shared")) / "crds"
 
@@ -36,7 +36,7 @@ class Difference:
 
 @dataclass
 class Tally:
-    definitions: int = 0
+    crds: int = 0
     objects: int = 0
     same_code: int = 0
 
@@ -47,29 +47,29 @@ def recorded(kube: KubeVersion = DEFAULT) -> dict[str, Any]:
 
 
 def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tally) -> Iterator[Difference]:
-    definitions: dict[tuple[str, str], Definition] = {}
+    crds: dict[tuple[str, str], CRD] = {}
     for name, expected in record["definitions"].items():
-        verdict = judge_definition(yaml.decode((FOLDER / project / "crds" / name).read_bytes())[0], kube)
-        tally.definitions += 1
-        yield from _differences(f"{project}/{name}", expected, verdict, tally)
-        if verdict.object is not None:
-            spec = _digest(decoding.normalize(verdict.object, kube=kube)["spec"])
+        result = validate_crd(yaml.decode((FOLDER / project / "crds" / name).read_bytes())[0], kube)
+        tally.crds += 1
+        yield from _differences(f"{project}/{name}", expected, result, tally)
+        if result.object is not None:
+            spec = _digest(decoding.normalize(result.object, kube=kube)["spec"])
             if spec != expected.get("spec"):
                 yield Difference(f"{project}/{name}: stored spec", expected.get("spec"), spec)
-            loaded = Definition.accepted(verdict, kube)
-            definitions[loaded.group, loaded.kind] = loaded
+            loaded = CRD.from_result(result, kube)
+            crds[loaded.group, loaded.kind] = loaded
     for name, expected in record["objects"].items():
         if expected["code"] == 0:
             continue
         obj = _as_sent(yaml.decode((FOLDER / project / "objects" / name).read_bytes())[0])
         tally.objects += 1
-        definition = definitions.get((obj["apiVersion"].rpartition("/")[0], obj["kind"]))
-        if definition is None:
-            yield Difference(f"{project}/{name}", expected, "no definition")
+        crd = crds.get((obj["apiVersion"].rpartition("/")[0], obj["kind"]))
+        if crd is None:
+            yield Difference(f"{project}/{name}", expected, "no CRD")
             continue
-        if definition.namespaced:
+        if crd.namespaced:
             obj["metadata"]["namespace"] = f"crds-{project}"
-        yield from _differences(f"{project}/{name}", expected, definition.admit(obj), tally)
+        yield from _differences(f"{project}/{name}", expected, crd.admit(obj), tally)
 
 
 def _digest(value: Any) -> str:
@@ -87,11 +87,11 @@ def _as_sent(value: Any) -> Any:
     return int(value) if isinstance(value, float) and value.is_integer() and abs(value) < 1e15 else value
 
 
-def _differences(where: str, expected: dict[str, Any], verdict: Verdict, tally: Tally) -> Iterator[Difference]:
+def _differences(where: str, expected: dict[str, Any], result: ValidationResult, tally: Tally) -> Iterator[Difference]:
     if expected["code"] == 500 and "conversion webhook" in expected["message"]:
         return  # the webhook was not running during the recording
-    tally.same_code += expected["code"] == verdict.code
-    real, ours = _summarize_recording(expected), _summarize_result(verdict)
+    tally.same_code += expected["code"] == result.code
+    real, ours = _summarize_recording(expected), _summarize_result(result)
     yield from (Difference(f"{where}: {key}", real[key], ours[key]) for key in real if real[key] != ours[key])
 
 
@@ -108,20 +108,20 @@ def _summarize_recording(expected: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def _summarize_result(verdict: Verdict) -> dict[str, Any]:
+def _summarize_result(result: ValidationResult) -> dict[str, Any]:
     causes = [
         f"{error.path}: {error.message} ({error.reason})"
-        for error in verdict.errors
-        if error.path and verdict.code != 404
+        for error in result.errors
+        if error.path and result.code != 404
     ]
     return {
-        "code": verdict.code,
+        "code": result.code,
         "causes": sorted(set(causes)),
-        "message": "" if causes or verdict.code == 404 else verdict.message,
-        "warnings": sorted(verdict.warnings),
+        "message": "" if causes or result.code == 404 else result.message,
+        "warnings": sorted(result.warnings),
         "object": None
-        if verdict.object is None or verdict.object["kind"] == "CustomResourceDefinition"
-        else _without_generated_name(verdict.object),
+        if result.object is None or result.object["kind"] == "CustomResourceDefinition"
+        else _without_generated_name(result.object),
     }
 
 

@@ -25,7 +25,7 @@ def version(name: str, *fields: str, storage: bool = False) -> Json:
     return {"name": name, "served": name != "v1alpha1", "storage": storage, "schema": schema}
 
 
-def definition(**spec: Json) -> Json:
+def make_crd(**spec: Json) -> Json:
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -45,8 +45,8 @@ def definition(**spec: Json) -> Json:
 
 
 @pytest.fixture
-def webhook_crd() -> crdkit.Definition:
-    return crdkit.load(definition(conversion=conversion()))
+def webhook_crd() -> crdkit.CRD:
+    return crdkit.load(make_crd(conversion=conversion()))
 
 
 def test_function_replaces_the_webhook(webhook_crd):
@@ -59,7 +59,7 @@ def test_function_replaces_the_webhook(webhook_crd):
 
 
 def test_none_strategy_prunes_fields():
-    loaded = crdkit.load(definition())
+    loaded = crdkit.load(make_crd())
     assert loaded.convert(ferry(hostPort="a:1"), "v1")["spec"] == {"class": "of v1beta1"}
     assert loaded.convert(ferry(hostPort="a:1"), "v1alpha1")["apiVersion"] == "example.com/v1alpha1"
 
@@ -75,7 +75,7 @@ def test_function_result_is_validated_like_a_webhook_response(webhook_crd):
 
 
 def test_a_webhook_is_not_called(webhook_crd):
-    with pytest.raises(crdkit.NeedsWebhook, match=r"ferries\.example\.com converts by a webhook"):
+    with pytest.raises(crdkit.NeedsWebhook, match=r"ferries\.example\.com converts with a webhook"):
         webhook_crd.convert(ferry(), "v1")
     assert webhook_crd.convert(ferry(hostPort="a:1"), "v1beta1")["spec"]["hostPort"] == "a:1"
 
@@ -91,7 +91,7 @@ def test_a_webhook_is_not_called(webhook_crd):
 )
 def test_rejects_an_unknown_version_or_kind(obj, to, message):
     with pytest.raises(ValueError) as raised:  # noqa: PT011 (the whole text is compared)
-        crdkit.load(definition()).convert(obj, to)
+        crdkit.load(make_crd()).convert(obj, to)
     assert str(raised.value) == message
 
 
@@ -110,7 +110,7 @@ def test_command_prints_converted_objects(tmp_path, monkeypatch):
     (tmp_path / "hostports.py").write_text("from tests.conversion.doubles import hostport\n")
     monkeypatch.syspath_prepend(tmp_path)
     files = [
-        write(tmp_path, "crd.yaml", definition(conversion=conversion())),
+        write(tmp_path, "crd.yaml", make_crd(conversion=conversion())),
         write(tmp_path, "a.yaml", ferry(hostPort="a:1")),
     ]
     code, out, err = run(*files, "--to", "v1", "--using", "hostports:hostport")
@@ -121,12 +121,12 @@ def test_command_prints_converted_objects(tmp_path, monkeypatch):
 def test_the_command_calls_the_webhook(tmp_path):
     conversion_ = conversion(url="https://127.0.0.1:1/convert")
     files = [
-        write(tmp_path, "all.yaml", definition(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
+        write(tmp_path, "all.yaml", make_crd(conversion=conversion_), ferry(hostPort="a:1"), ferry("b", version=V1))
     ]
     code, out, err = run("-f", files[0], "--to", "v1")
     assert code == 1
     assert out.startswith("apiVersion: example.com/v1\n")
-    cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'
+    cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection rejected'
     assert err == f"{files[0]}:3: conversion webhook for example.com/v1beta1, Kind=Ferry failed: {cause}\n"
 
 
@@ -136,7 +136,7 @@ def test_command_reports_invalid_input(tmp_path):
     assert run(objects, "--to", "v1") == (
         1,
         "",
-        f"{objects}:1: no definition of Ferry.example.com is among the files\n",
+        f"{objects}:1: no CRD for Ferry.example.com in the input\n",
     )
     for unnamed in ("json", "json:", ":loads"):
         assert run(objects, "--to", "v1", "--using", unnamed) == (
@@ -144,7 +144,7 @@ def test_command_reports_invalid_input(tmp_path):
             "",
             f"crdkit: --using {unnamed}: not of the form MODULE:FUNCTION\n",
         )
-    assert run(write(tmp_path, "alone.yaml", definition()), "--to", "v1") == (
+    assert run(write(tmp_path, "alone.yaml", make_crd()), "--to", "v1") == (
         0,
         "",
         "crdkit: no objects found to convert\n",
@@ -158,7 +158,7 @@ def test_command_reports_invalid_input(tmp_path):
         2,
         "Error: Invalid value for --service-resolver: 'x' is not of the form name.namespace=host:port",
     )
-    bad = write(tmp_path, "crd.yaml", definition(scope="Galactic"))
+    bad = write(tmp_path, "crd.yaml", make_crd(scope="Galactic"))
     code, _, err = run(bad, objects, "--to", "v1")
     assert (code, 'Unsupported value: "Galactic"' in err) == (2, True)
 
@@ -166,7 +166,7 @@ def test_command_reports_invalid_input(tmp_path):
 @pytest.mark.parametrize(
     ("source", "message"),
     [
-        ("def f(:", "SyntaxError: invalid syntax (unsound.py, line 1)"),
+        ("def f(:", "SyntaxError: invalid syntax (broken.py, line 1)"),
         ("{}['nope']", "KeyError: 'nope'"),
         ("raise RuntimeError('a\\n b')", "RuntimeError: a b"),
         ("raise SystemExit", "SystemExit"),
@@ -174,7 +174,7 @@ def test_command_reports_invalid_input(tmp_path):
     ],
 )
 def test_import_error_is_reported_in_one_line(tmp_path, monkeypatch, source, message):
-    (tmp_path / "unsound.py").write_text(source)
+    (tmp_path / "broken.py").write_text(source)
     monkeypatch.syspath_prepend(tmp_path)
     objects = write(tmp_path, "a.yaml", ferry())
-    assert run(objects, "--to", "v1", "--using", "unsound:f") == (2, "", f"crdkit: --using unsound:f: {message}\n")
+    assert run(objects, "--to", "v1", "--using", "broken:f") == (2, "", f"crdkit: --using broken:f: {message}\n")

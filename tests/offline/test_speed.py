@@ -1,4 +1,4 @@
-"""How long a check of a thousand objects takes. The limit is for machines that are slow or busy; a quiet one needs less than half a second."""
+"""How long a validate of a thousand objects takes. The limit is for machines that are slow or busy; a quiet one needs less than half a second."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import time
 import pytest
 
 from crdkit.offline.manifests import documents
-from crdkit.offline.validate.validator import Input, Settings, check
-from tests.offline.crontabs import definition, schema, version
+from crdkit.offline.validate.validator import Input, Settings, validate
+from tests.offline.crontabs import make_crd, schema, version
 
 COUNT, LIMIT = 1000, 3.0
 PORT = {
@@ -51,8 +51,8 @@ def crds() -> Input:
         "nodes": nodes,
         "ports": PORTS,
     }
-    raw = definition(version(openapi=schema({"type": "object", "properties": fields})))
-    (found,) = documents.scan_text(json.dumps(raw).encode(), "crd.json")
+    raw = make_crd(version(openapi=schema({"type": "object", "properties": fields})))
+    (found,) = documents.scan_bytes(json.dumps(raw).encode(), "crd.json")
     return Input("crd.json", found)
 
 
@@ -62,12 +62,12 @@ def test_a_thousand_objects_are_checked_within_a_moment(form: str, crds: Input) 
     data = "---\n".join(texts)
     if form == "json":
         values = [
-            found.value for found in documents.scan_text(data.encode(), "") if isinstance(found, documents.Document)
+            found.value for found in documents.scan_bytes(data.encode(), "") if isinstance(found, documents.Document)
         ]
         data = json.dumps({"kind": "List", "apiVersion": "v1", "items": values})
     gc.disable()
     begun = time.process_time()
-    report = check([crds, *(Input("a", found) for found in documents.scan_text(data.encode(), "a"))], Settings())
+    report = validate([crds, *(Input("a", found) for found in documents.scan_bytes(data.encode(), "a"))], Settings())
     took = time.process_time() - begun
     gc.enable()
     print(f"{COUNT} objects of {form}: {took:.3f} s")

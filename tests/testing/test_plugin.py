@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.testing.test_server import DEFINITION
+from tests.testing.test_server import MANIFEST
 
 INI = """
 [pytest]
-crdkit_definitions = kites.yaml
+crdkit_crds = kites.yaml
 crdkit_kube_version = 1.33
 """
 TESTS = """
@@ -34,7 +34,7 @@ def test_server_is_shared_by_the_session(crdkit_server, crdkit):
 
 
 def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
-    (tmp_path / "kites.yaml").write_text(DEFINITION)
+    (tmp_path / "kites.yaml").write_text(MANIFEST)
     (tmp_path / "pytest.ini").write_text(INI)
     (tmp_path / "test_kites.py").write_text(TESTS)
     process = subprocess.run(
@@ -65,7 +65,7 @@ def test_server_is_not_imported_unless_used(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("line", "message"),
     [
-        ("crdkit_definitions = kits.yaml", "crdkit_definitions: there is no {here}/kits.yaml"),
+        ("crdkit_crds = kits.yaml", "crdkit_crds: {here}/kits.yaml does not exist"),
         (
             "crdkit_kube_version = 1.2",
             "crdkit_kube_version: unsupported Kubernetes version '1.2': supported versions are 1.36, 1.33",
@@ -92,5 +92,5 @@ def test_rejection_traceback_shows_only_the_test(tmp_path: Path) -> None:
         text=True,
         check=False,
     )
-    assert "test_refused.py:2: Refused" in process.stdout
+    assert "test_refused.py:2: Rejected" in process.stdout
     assert ".py:" not in process.stdout.replace("test_refused.py:", "")

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
-from crdkit.testing.server import Refused
+from crdkit.testing.server import Rejected
 
-DEFINITION = """
+MANIFEST = """
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: kites.example.com}
@@ -37,7 +37,7 @@ KITE = "/apis/example.com/v1/namespaces/default/kites/a"
 @pytest.fixture
 def manifest(tmp_path: Path) -> Path:
     path = tmp_path / "kites.yaml"
-    path.write_text(DEFINITION)
+    path.write_text(MANIFEST)
     return path
 
 
@@ -53,10 +53,10 @@ def test_applying_again_replaces(crdkit: Server, manifest: Path) -> None:
 
 
 def test_crds_and_namespaces_are_applied_first(crdkit: Server, tmp_path: Path) -> None:
-    definition, _, kite = DEFINITION.split("---")
+    crd, _, kite = MANIFEST.split("---")
     (tmp_path / "a.yaml").write_text(kite.replace("name: a", "name: a, namespace: sky"))
     (tmp_path / "b.yaml").write_text("{apiVersion: v1, kind: Namespace, metadata: {name: sky}}")
-    (tmp_path / "c.yaml").write_text(definition)
+    (tmp_path / "c.yaml").write_text(crd)
     assert [obj["kind"] for obj in crdkit.apply(tmp_path)] == ["CustomResourceDefinition", "Namespace", "Kite"]
 
 
@@ -72,7 +72,7 @@ def test_each_test_starts_empty(crdkit: Server) -> None:
 
 def test_rejection_has_the_server_message(crdkit: Server, manifest: Path) -> None:
     crdkit.apply(manifest)
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(Rejected) as raised:
         crdkit.apply(
             {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}, "spec": {"lines": "many"}}
         )
@@ -82,13 +82,13 @@ def test_rejection_has_the_server_message(crdkit: Server, manifest: Path) -> Non
 
 
 def test_rejects_a_kind_without_a_crd(crdkit: Server) -> None:
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(Rejected) as raised:
         crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}})
     assert (
         str(raised.value)
-        == 'no matches for kind "Kite" in version "example.com/v1": no definition of it has been applied'
+        == 'no matches for kind "Kite" in version "example.com/v1": apply its CRD first'
     )
-    with pytest.raises(Refused, match=r"^Object 'Kind' is missing$"):
+    with pytest.raises(Rejected, match=r"^Object 'Kind' is missing$"):
         crdkit.apply({"apiVersion": "example.com/v1", "metadata": {"name": "b"}})
 
 

@@ -1,0 +1,1 @@
+"""The ``crdkit`` command line."""

@@ -16,14 +16,14 @@ _OPTIONS: Final = (
     click.option(
         "--etcd-endpoints",
         metavar="URL,URL",
-        help="The etcd that objects are kept in: https://host:2379, or several of its members.",
+        help="Use etcd for storage: comma-separated URLs such as https://host:2379.",
     ),
-    click.option("--etcd-prefix", default=ROOT, show_default=True, help="Where objects stand in etcd."),
-    click.option("--etcd-cafile", type=_FILE, help="Certificates of the authorities that etcd's is of."),
-    click.option("--etcd-certfile", type=_FILE, help="This server's certificate for etcd."),
-    click.option("--etcd-keyfile", type=_FILE, help="The key of that certificate."),
-    click.option("--etcd-username", default="", help="The user of etcd to be, if it asks for one."),
-    click.option("--etcd-password-file", type=_FILE, help="A file with that user's password."),
+    click.option("--etcd-prefix", default=ROOT, show_default=True, help="Prefix of all etcd keys."),
+    click.option("--etcd-cafile", type=_FILE, help="CA bundle used to verify etcd's server certificate."),
+    click.option("--etcd-certfile", type=_FILE, help="Client certificate for etcd."),
+    click.option("--etcd-keyfile", type=_FILE, help="Private key for --etcd-certfile."),
+    click.option("--etcd-username", default="", help="User name for etcd authentication."),
+    click.option("--etcd-password-file", type=_FILE, help="File containing the password for --etcd-username."),
 )
 
 
@@ -54,7 +54,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 password=etcd_password_file.read_text().rstrip("\r\n") if etcd_password_file else "",
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
-            raise click.UsageError("--etcd-certfile and --etcd-keyfile belong together")
+            raise click.UsageError("--etcd-certfile and --etcd-keyfile must be used together")
         return command(etcd=etcd, **kwargs)
 
     for option in reversed(_OPTIONS):

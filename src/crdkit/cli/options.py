@@ -29,7 +29,7 @@ class _Version(click.ParamType[KubeVersion]):
 
 def kube_version(command: _Command) -> _Command:
     """Add ``--kube-version`` to a command."""
-    description = f"Behave as {' or '.join(map(str, SUPPORTED))}."
+    description = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}."
     return click.option("--kube-version", type=_Version(), default=str(DEFAULT), show_default=True, help=description)(
         command
     )
@@ -50,7 +50,7 @@ def store_directory(data_dir: Path | None) -> Path:
 
 def services(command: _Command) -> _Command:
     """Add ``--service-resolver`` to a command."""
-    description = "Where a service really listens that a webhook is named by. May be given several times."
+    description = "Address of a Service that a webhook's clientConfig refers to. Repeatable."
     return click.option(
         "--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=description
     )(command)
@@ -67,12 +67,12 @@ def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Seque
 def output(command: _Command) -> _Command:
     """Add ``--output`` with the report formats to a command."""
     return click.option(
-        "-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="The form of the report."
+        "-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="Output format."
     )(command)
 
 
 def inputs(command: _Command) -> _Command:
     """Add PATH arguments and the equivalent kubectl-style ``-f`` option to a command."""
     command = click.argument("paths", nargs=-1, metavar="PATH...")(command)
-    description = "The same, as kubectl has it; - is standard input. May be given several times."
+    description = "File or directory to read; - for standard input. Repeatable."
     return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=description)(command)

@@ -21,13 +21,13 @@ if TYPE_CHECKING:
 
 PROGRESS_DELAY_SECONDS: Final = 1.0
 """How long a command runs before its progress bar appears."""
-COULD_NOT_RUN: Final = 2
+EXIT_CANNOT_RUN: Final = 2
 
 
 def fail(message: str) -> NoReturn:
     """Print an error and exit with status 2."""
     click.echo(f"crdkit: {message}", err=True)
-    sys.exit(COULD_NOT_RUN)
+    sys.exit(EXIT_CANNOT_RUN)
 
 
 class Progress:
@@ -81,7 +81,7 @@ def read(paths: Sequence[str], bar: Progress) -> list[Input]:
     bar.begin("Reading")
     inputs = []
     try:
-        for file in documents.files(paths):
+        for file in documents.expand_paths(paths):
             name = "<stdin>" if file == documents.STDIN else file
             for document in documents.scan(file):
                 inputs.append(Input(name, document))

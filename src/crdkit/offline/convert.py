@@ -10,14 +10,14 @@ from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
-from crdkit.offline.dry_run.crd import Definition, DefinitionRefused, is_definition
-from crdkit.offline.manifests.documents import Document, Unreadable
+from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.offline.manifests.documents import Document, DocumentError
 from crdkit.offline.validate.validator import Input
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
 
 
-class Unusable(Exception):
+class InvalidInput(Exception):
     """A malformed document or an invalid CRD prevents the whole conversion."""
 
 
@@ -30,40 +30,40 @@ async def convert_all(
     services: ServiceResolver,
 ) -> list[JsonObject | str]:
     """Return each custom resource in ``version``, or an error message in its place. Raises `InvalidInput`."""
-    definitions: dict[tuple[str, str], Definition] = {}
+    crds: dict[tuple[str, str], CRD] = {}
     objects: list[Document] = []
-    for file, found in inputs:
-        if isinstance(found, Unreadable):
-            raise Unusable(f"{file}:{found.line}: {found}")
-        if not is_definition(found.value):
-            objects.append(found)
+    for file, document in inputs:
+        if isinstance(document, DocumentError):
+            raise InvalidInput(f"{file}:{document.line}: {document}")
+        if not is_crd(document.value):
+            objects.append(document)
             continue
         try:
-            definition = Definition.of(found.value, kube)
-        except DefinitionRefused as error:
-            raise Unusable(f"{file}:{found.line()}: {error}") from error
-        definitions[definition.group, definition.kind] = definition
+            crd = CRD.from_manifest(document.value, kube)
+        except InvalidCRD as error:
+            raise InvalidInput(f"{file}:{document.line()}: {error}") from error
+        crds[crd.group, crd.kind] = crd
     caller = HttpCaller(services)
     try:
         factory = ConverterFactory(caller)
-        return [await _convert_document(document, definitions, version, function, factory) for document in objects]
+        return [await _convert_document(document, crds, version, function, factory) for document in objects]
     finally:
         await caller.close()
 
 
 async def _convert_document(
     document: Document,
-    definitions: dict[tuple[str, str], Definition],
+    crds: dict[tuple[str, str], CRD],
     version: str,
     function: ConversionFunction | None,
     factory: ConverterFactory,
 ) -> JsonObject | str:
     obj = document.value
     group, kind = str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")
-    definition = definitions.get((group, kind))
-    if definition is None:
-        return f"{document.file}:{document.line()}: no definition of {kind}.{group} is among the files"
-    stored = definition.stored
+    crd = crds.get((group, kind))
+    if crd is None:
+        return f"{document.file}:{document.line()}: no CRD for {kind}.{group} in the input"
+    stored = crd.stored
     converter: Converter = (
         factory.converter(stored.name, stored.conversion, stored.kube)
         if function is None

@@ -6,9 +6,9 @@ import importlib
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from crdkit.testing.server import Refused, Server
+    from crdkit.testing.server import Rejected, Server
 
-__all__ = ["Refused", "Server"]
+__all__ = ["Rejected", "Server"]
 
 
 def __getattr__(name: str) -> Any:

@@ -27,7 +27,7 @@ def read(manifest: Manifest) -> Iterator[Mapping[str, Any]]:
             yield from read(entry)
 
 
-def in_order(objects: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+def in_apply_order(objects: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
     """Sort CRDs first and namespaces second, keeping the order of all other objects."""
     return sorted(
         objects,

@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the ini options."""
-    parser.addini("crdkit_kube_version", "the Kubernetes version that the server of the fixtures behaves as")
+    parser.addini("crdkit_kube_version", "Kubernetes version that the crdkit fixtures emulate")
     parser.addini(
-        "crdkit_definitions",
-        "files or folders that are applied before each test that uses `crdkit`",
+        "crdkit_crds",
+        "files or directories to apply before each test that uses `crdkit`",
         type="paths",
         default=[],
     )
@@ -33,16 +33,16 @@ def pytest_configure(config: pytest.Config) -> None:
         except ValueError as error:
             msg = f"crdkit_kube_version: {error}"
             raise pytest.UsageError(msg) from error
-    for path in config.getini("crdkit_definitions"):
+    for path in config.getini("crdkit_crds"):
         if not path.exists():
-            msg = f"crdkit_definitions: there is no {path}"
+            msg = f"crdkit_crds: {path} does not exist"
             raise pytest.UsageError(msg)
 
 
 @pytest.fixture(scope="session")
 def crdkit_server(pytestconfig: pytest.Config) -> Iterator[Server]:
     """Provide a server shared by the whole session. Use `crdkit` to isolate tests from each other."""
-    from crdkit.testing import Server  # noqa: PLC0415 (loaded by tests that use it alone)
+    from crdkit.testing import Server  # noqa: PLC0415 (keeps pytest's start-up fast)
 
     version = pytestconfig.getini("crdkit_kube_version")
     with Server(**({"kube_version": version} if version else {})) as server:
@@ -53,5 +53,5 @@ def crdkit_server(pytestconfig: pytest.Config) -> Iterator[Server]:
 def crdkit(crdkit_server: Server, pytestconfig: pytest.Config) -> Server:
     """Provide a freshly reset server with the manifests of the ini option `crdkit_crds` applied."""
     crdkit_server.reset()
-    crdkit_server.apply(pytestconfig.getini("crdkit_definitions"))
+    crdkit_server.apply(pytestconfig.getini("crdkit_crds"))
     return crdkit_server

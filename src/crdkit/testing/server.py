@@ -33,14 +33,14 @@ from crdkit.testing.manifests import Manifest
 T = TypeVar("T")
 
 TIMEOUT_SECONDS: Final = 30.0
-GOODBYE_SECONDS: Final = 0.2
+SHUTDOWN_SECONDS: Final = 0.2
 ESTABLISH_TIMEOUT_SECONDS: Final = 5.0
 CONFLICT: Final = 409
 FIELD_MANAGER: Final = "crdkit-testing"
 CRD_API_VERSION: Final = "apiextensions.k8s.io/v1"
 
 
-class Refused(AssertionError):
+class Rejected(AssertionError):
     """The server rejected an object. The message is that of the server's response."""
 
 
@@ -151,8 +151,8 @@ class Server:
         """
         __tracebackhide__ = True
         try:
-            return [self._call(self._apply(obj)) for obj in manifests.in_order(manifests.read(manifest))]
-        except Refused as error:
+            return [self._call(self._apply(obj)) for obj in manifests.in_apply_order(manifests.read(manifest))]
+        except Rejected as error:
             raise error.with_traceback(None) from None  # show only the caller's frames
 
     def _run(self, started: Future[Address]) -> None:
@@ -174,12 +174,12 @@ class Server:
         self._server = _Server(settings)
         try:
             address = await self._server.start()
-        except Exception as error:  # noqa: BLE001 (told to the thread that waits)
+        except Exception as error:  # noqa: BLE001 (re-raised by start)
             started.set_exception(error)
             return
         started.set_result(address)
         await self._stop.wait()
-        await self._server.stop(seconds=GOODBYE_SECONDS)
+        await self._server.stop(seconds=SHUTDOWN_SECONDS)
 
     def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(TIMEOUT_SECONDS)
@@ -197,7 +197,7 @@ class Server:
         body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
         if not isinstance(body, bytes):
             await body.aclose()
-            msg = f"{path} is a watch: open it by a client"
+            msg = f"{path} is a watch: use a Kubernetes client to open it"
             raise ValueError(msg)  # noqa: TRY004 (the path is at fault, not a type)
         is_json = response.content_type.startswith("application/json")
         return Response(response.code, json.decode(body) if is_json else body.decode())
@@ -209,7 +209,7 @@ class Server:
             response = await self._replace(f"{collection}/{name}", obj)
         if response.code not in (200, 201):
             message = response.body.get("message") if isinstance(response.body, dict) else response.body
-            raise Refused(message)
+            raise Rejected(message)
         if obj["apiVersion"] == CRD_API_VERSION:
             await self._wait_until_established(f"{collection}/{name}")
         applied: JsonObject = response.body
@@ -226,9 +226,9 @@ class Server:
         """Wait until a CRD is established or its names are rejected."""
         async with asyncio.timeout(ESTABLISH_TIMEOUT_SECONDS):
             while True:
-                definition = (await self._request("GET", path, None, "")).body
+                crd = (await self._request("GET", path, None, "")).body
                 conditions = {
-                    item["type"]: item["status"] for item in definition.get("status", {}).get("conditions", ())
+                    item["type"]: item["status"] for item in crd.get("status", {}).get("conditions", ())
                 }
                 if conditions.get("Established") == "True" or conditions.get("NamesAccepted") == "False":
                     return
@@ -247,13 +247,13 @@ class Server:
         for builtin in kinds(self._kube):
             if (builtin.group, builtin.version, builtin.kind) == (group, version, kind):
                 return builtin.plural, builtin.namespaced
-        for definition in self._server.registry.crds.all():
-            if definition.group == group and definition.names.kind == kind:
-                return definition.names.plural, definition.namespaced
+        for crd in self._server.registry.crds.all():
+            if crd.group == group and crd.names.kind == kind:
+                return crd.names.plural, crd.namespaced
         if not kind:
-            raise Refused("Object 'Kind' is missing")
-        msg = f'no matches for kind "{kind}" in version "{f"{group}/" if group else ""}{version}": no definition of it has been applied'
-        raise Refused(msg)
+            raise Rejected("Object 'Kind' is missing")
+        msg = f'no matches for kind "{kind}" in version "{f"{group}/" if group else ""}{version}": apply its CRD first'
+        raise Rejected(msg)
 
 
 def _certificate_directory(directory: Path) -> Path:

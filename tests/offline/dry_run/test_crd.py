@@ -9,16 +9,16 @@ from pathlib import Path
 import pytest
 
 import crdkit
-from tests.offline.crontabs import SPEC, crontab, definition, schema, version
+from tests.offline.crontabs import SPEC, crontab, make_crd, schema, version
 
 
 @pytest.fixture
-def crontabs() -> crdkit.Definition:
-    return crdkit.load(definition())
+def crontabs() -> crdkit.CRD:
+    return crdkit.load(make_crd())
 
 
 def test_load_does_not_modify_its_argument() -> None:
-    raw = definition()
+    raw = make_crd()
     before = copy.deepcopy(raw)
     loaded = crdkit.load(raw)
     assert (loaded.name, loaded.group, loaded.kind, loaded.namespaced, loaded.versions) == (
@@ -33,7 +33,7 @@ def test_load_does_not_modify_its_argument() -> None:
 
 def test_load_ignores_other_objects_in_the_file(tmp_path: Path) -> None:
     file = tmp_path / "all.yaml"
-    file.write_text(f"kind: Namespace\napiVersion: v1\nmetadata: {{name: a}}\n---\n{json.dumps(definition())}\n")
+    file.write_text(f"kind: Namespace\napiVersion: v1\nmetadata: {{name: a}}\n---\n{json.dumps(make_crd())}\n")
     assert crdkit.load(file).kind == "CronTab"
     assert crdkit.load(str(file)).kind == "CronTab"
 
@@ -41,11 +41,11 @@ def test_load_ignores_other_objects_in_the_file(tmp_path: Path) -> None:
 def test_load_requires_exactly_one_crd(tmp_path: Path) -> None:
     file = tmp_path / "none.yaml"
     file.write_text("kind: Namespace\napiVersion: v1\n")
-    with pytest.raises(ValueError, match=r"none.yaml holds no definition"):
+    with pytest.raises(ValueError, match=r"none.yaml contains no CRD"):
         crdkit.load(file)
-    file.write_text(f"{json.dumps(definition())}\n---\n{json.dumps(definition())}\n")
+    file.write_text(f"{json.dumps(make_crd())}\n---\n{json.dumps(make_crd())}\n")
     with pytest.raises(
-        ValueError, match=r"holds 2 definitions \(crontabs.example.com, crontabs.example.com\), not one"
+        ValueError, match=r"contains 2 CRDs \(crontabs.example.com, crontabs.example.com\), expected one"
     ):
         crdkit.load(file)
     file.write_text("kind: A\n---\nkind: A\n  b: c\n")
@@ -54,8 +54,8 @@ def test_load_requires_exactly_one_crd(tmp_path: Path) -> None:
 
 
 def test_invalid_crd_raises_the_server_message() -> None:
-    with pytest.raises(crdkit.DefinitionRefused) as raised:
-        crdkit.load(definition(scope="Planetary"))
+    with pytest.raises(crdkit.InvalidCRD) as raised:
+        crdkit.load(make_crd(scope="Planetary"))
     detail = 'Unsupported value: "Planetary": supported values: "Cluster", "Namespaced"'
     assert [str(error) for error in raised.value.errors] == [f"spec.scope: {detail}"]
     message = f'CustomResourceDefinition.apiextensions.k8s.io "crontabs.example.com" is invalid: spec.scope: {detail}'
@@ -63,25 +63,25 @@ def test_invalid_crd_raises_the_server_message() -> None:
 
 
 def test_rejects_a_v1beta1_crd() -> None:
-    with pytest.raises(crdkit.DefinitionRefused, match=r"no kind \"CustomResourceDefinition\" is registered"):
-        crdkit.load({**definition(), "apiVersion": "apiextensions.k8s.io/v1beta1"})
+    with pytest.raises(crdkit.InvalidCRD, match=r"no kind \"CustomResourceDefinition\" is registered"):
+        crdkit.load({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"})
 
 
 def test_rejects_an_unsupported_kube_version() -> None:
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.5': supported versions are 1.36, 1.33"):
-        crdkit.load(definition(), kube_version="1.5")
+        crdkit.load(make_crd(), kube_version="1.5")
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.30': supported versions are 1.36, 1.33"):
-        crdkit.load(definition(), kube_version=crdkit.KubeVersion(1, 30))
+        crdkit.load(make_crd(), kube_version=crdkit.KubeVersion(1, 30))
 
 
-def test_valid_object_has_no_errors_and_is_not_modified(crontabs: crdkit.Definition) -> None:
+def test_valid_object_has_no_errors_and_is_not_modified(crontabs: crdkit.CRD) -> None:
     obj = crontab(unknown=True)
     before = copy.deepcopy(obj)
     assert crontabs.validate(obj) == []
     assert obj == before
 
 
-def test_errors_have_path_message_and_reason(crontabs: crdkit.Definition) -> None:
+def test_errors_have_path_message_and_reason(crontabs: crdkit.CRD) -> None:
     errors = crontabs.validate(crontab(replicas="two", tags=["a", "a"]))
     assert [(error.path, error.message, error.reason) for error in errors] == [
         (
@@ -93,7 +93,7 @@ def test_errors_have_path_message_and_reason(crontabs: crdkit.Definition) -> Non
     ]
 
 
-def test_validates_metadata(crontabs: crdkit.Definition) -> None:
+def test_validates_metadata(crontabs: crdkit.CRD) -> None:
     errors = crontabs.validate({**crontab(), "metadata": {"labels": {"a": "b c"}}})
     assert [error.path for error in errors] == ["metadata.name", "metadata.labels"]
     assert errors[0].message == "Required value: name or generateName is required"
@@ -101,11 +101,11 @@ def test_validates_metadata(crontabs: crdkit.Definition) -> None:
 
 def test_messages_follow_the_kube_version() -> None:
     long = crontab(schedule="*" * 30, tags=[{}])
-    messages = {kube: crdkit.load(definition(), kube).validate(long)[0].message for kube in ("1.36", "1.33")}
+    messages = {kube: crdkit.load(make_crd(), kube).validate(long)[0].message for kube in ("1.36", "1.33")}
     assert messages == dict.fromkeys(messages, "Too long: may not be more than 20 bytes")
     with_map_list = version(openapi=schema({**SPEC, "properties": {**SPEC["properties"], "tags": MAP_LIST}}))
     messages = {
-        kube: crdkit.load(definition(with_map_list), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message
+        kube: crdkit.load(make_crd(with_map_list), kube).validate(crontab(tags=[{"k": "a"}, {"k": "a"}]))[0].message
         for kube in messages
     }
     assert messages == {
@@ -122,74 +122,74 @@ MAP_LIST = {
 }
 
 
-def test_create_returns_the_stored_object(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit(crontab(unknown=True, status={"ready": 1}))
-    assert verdict.accepted
-    assert verdict.code == 201
-    assert verdict.object == {
+def test_create_returns_the_stored_object(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab(unknown=True, status={"ready": 1}))
+    assert result.accepted
+    assert result.code == 201
+    assert result.object == {
         "apiVersion": "example.com/v1",
         "kind": "CronTab",
         "metadata": {"name": "a", "namespace": "default", "generation": 1},
         "spec": {"schedule": "* *", "replicas": 1},
     }
-    assert verdict.warnings == ['unknown field "spec.unknown"']
-    assert verdict.unknown_fields == ["spec.unknown"]
+    assert result.warnings == ['unknown field "spec.unknown"']
+    assert result.unknown_fields == ["spec.unknown"]
 
 
-def test_rejection_has_the_server_message(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit(crontab(replicas=0))
-    assert (verdict.accepted, verdict.code, verdict.object) == (False, 422, None)
+def test_rejection_has_the_server_message(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab(replicas=0))
+    assert (result.accepted, result.code, result.object) == (False, 422, None)
     message = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
-    assert verdict.message == f'CronTab.example.com "a" is invalid: {message}'
-    assert [str(error) for error in verdict.errors] == [message]
+    assert result.message == f'CronTab.example.com "a" is invalid: {message}'
+    assert [str(error) for error in result.errors] == [message]
 
 
-def test_strict_validation_rejects_unknown_fields(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit(crontab(unknown=1), field_validation="Strict")
-    assert verdict.code == 400
-    assert [(error.path, error.message) for error in verdict.errors] == [
+def test_strict_validation_rejects_unknown_fields(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab(unknown=1), field_validation="Strict")
+    assert result.code == 400
+    assert [(error.path, error.message) for error in result.errors] == [
         ("spec.unknown", 'unknown field "spec.unknown"')
     ]
-    assert verdict.message == (
+    assert result.message == (
         'CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.unknown"'
     )
     assert crontabs.admit(crontab(unknown=1), field_validation="Ignore").warnings == []
 
 
-def test_mistyped_metadata_is_a_decode_error(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit({**crontab(), "metadata": {"name": "a", "annotations": {"a": 1}}})
+def test_mistyped_metadata_is_a_decode_error(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit({**crontab(), "metadata": {"name": "a", "annotations": {"a": 1}}})
     message = "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string"
-    assert verdict.message == f'CronTab in version "v1" cannot be handled as a CronTab: {message}'
-    assert [str(error) for error in verdict.errors] == [verdict.message]
+    assert result.message == f'CronTab in version "v1" cannot be handled as a CronTab: {message}'
+    assert [str(error) for error in result.errors] == [result.message]
 
 
-def test_rejects_an_object_without_kind(crontabs: crdkit.Definition) -> None:
+def test_rejects_an_object_without_kind(crontabs: crdkit.CRD) -> None:
     obj = crontab()
     del obj["kind"]
     assert "Object 'Kind' is missing in" in crontabs.validate(obj)[0].message
 
 
-def test_rejects_another_kind(crontabs: crdkit.Definition) -> None:
+def test_rejects_another_kind(crontabs: crdkit.CRD) -> None:
     assert [str(error) for error in crontabs.validate({**crontab(), "kind": "Crontab"})] == [
         'kind: Invalid value: "Crontab": must be CronTab'
     ]
 
 
-def test_a_version_that_is_not_served_has_no_match(crontabs: crdkit.Definition) -> None:
+def test_a_version_that_is_not_served_has_no_match(crontabs: crdkit.CRD) -> None:
     assert [str(error) for error in crontabs.validate(crontab(api="example.com/v7"))] == [
         'apiVersion: no matches for kind "CronTab" in version "example.com/v7"'
     ]
 
 
-def test_the_version_of_the_url_can_be_given(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit(crontab(api="example.com/v7"), version="v1")
+def test_the_version_of_the_url_can_be_given(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab(api="example.com/v7"), version="v1")
     assert (
-        verdict.message
+        result.message
         == "the API version in the data (example.com/v7) does not match the expected API version (example.com/v1)"
     )
 
 
-def test_a_name_may_be_generated(crontabs: crdkit.Definition) -> None:
+def test_a_name_may_be_generated(crontabs: crdkit.CRD) -> None:
     stored = crontabs.admit({**crontab(), "metadata": {"generateName": "job-"}}).object
     assert stored is not None
     assert stored["metadata"] == {"generateName": "job-", "namespace": "default", "generation": 1}
@@ -197,26 +197,26 @@ def test_a_name_may_be_generated(crontabs: crdkit.Definition) -> None:
 
 def test_a_deprecated_version_warns() -> None:
     old = version("v1", deprecated=True, storage=False)
-    loaded = crdkit.load(definition(old, version("v2")))
+    loaded = crdkit.load(make_crd(old, version("v2")))
     assert loaded.admit(crontab()).warnings == ["example.com/v1 CronTab is deprecated; use example.com/v2 CronTab"]
 
 
-def test_update_ratchets_unchanged_errors(crontabs: crdkit.Definition) -> None:
+def test_update_ratchets_unchanged_errors(crontabs: crdkit.CRD) -> None:
     old, new = crontab(replicas=0), crontab(replicas=0, schedule="* * *")
     assert crontabs.validate(new, old) == []
     assert [error.path for error in crontabs.validate(crontab(replicas=-1), old)] == ["spec.replicas"]
 
 
-def test_update_keeps_status_and_increments_generation(crontabs: crdkit.Definition) -> None:
+def test_update_keeps_status_and_increments_generation(crontabs: crdkit.CRD) -> None:
     old = {
         **crontab(status={"ready": 1}),
         "metadata": {"name": "a", "uid": "u", "resourceVersion": "7", "generation": 4},
     }
-    verdict = crontabs.admit(crontab(schedule="*", status={"ready": 2}), old)
-    assert verdict.code == 200
-    assert verdict.object is not None
-    assert verdict.object["status"] == {"ready": 1}
-    assert verdict.object["metadata"] == {
+    result = crontabs.admit(crontab(schedule="*", status={"ready": 2}), old)
+    assert result.code == 200
+    assert result.object is not None
+    assert result.object["status"] == {"ready": 1}
+    assert result.object["metadata"] == {
         "name": "a",
         "namespace": "default",
         "uid": "u",
@@ -231,7 +231,7 @@ def test_transition_rules_run_only_on_update() -> None:
         {"rule": "self.replicas < 9", "message": "too many"},
         {"rule": "self.replicas >= oldSelf.replicas", "message": "never fewer"},
     ]
-    loaded = crdkit.load(definition(version(openapi=schema({**SPEC, "x-kubernetes-validations": rules}))))
+    loaded = crdkit.load(make_crd(version(openapi=schema({**SPEC, "x-kubernetes-validations": rules}))))
     assert [str(error) for error in loaded.validate(crontab(replicas=9))] == ["spec: Invalid value: too many"]
     assert loaded.validate(crontab(replicas=2)) == []
     assert [str(error) for error in loaded.validate(crontab(replicas=2), crontab(replicas=3))] == [
@@ -240,50 +240,50 @@ def test_transition_rules_run_only_on_update() -> None:
 
 
 def test_rejects_a_crd_whose_rule_does_not_compile() -> None:
-    with pytest.raises(crdkit.DefinitionRefused, match="undefined field 'gone'"):
-        crdkit.load(definition(version(openapi=schema({**SPEC, "x-kubernetes-validations": [{"rule": "self.gone"}]}))))
+    with pytest.raises(crdkit.InvalidCRD, match="undefined field 'gone'"):
+        crdkit.load(make_crd(version(openapi=schema({**SPEC, "x-kubernetes-validations": [{"rule": "self.gone"}]}))))
 
 
-def test_a_name_cannot_be_changed(crontabs: crdkit.Definition) -> None:
+def test_a_name_cannot_be_changed(crontabs: crdkit.CRD) -> None:
     messages = {str(error) for error in crontabs.validate(crontab("b"), crontab("a"))}
     assert messages == {'metadata.name: Invalid value: "b": field is immutable'}
 
 
-def test_status_subresource_writes_only_status(crontabs: crdkit.Definition) -> None:
-    verdict = crontabs.admit(crontab(schedule="other", status={"ready": 3}), crontab(), subresource="status")
-    assert verdict.object is not None
-    assert (verdict.object["spec"]["schedule"], verdict.object["status"]) == ("* *", {"ready": 3})
-    refused = crontabs.admit(crontab(status={"ready": "x"}), crontab(), subresource="status")
-    assert [error.path for error in refused.errors] == ["status.ready"]
+def test_status_subresource_writes_only_status(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab(schedule="other", status={"ready": 3}), crontab(), subresource="status")
+    assert result.object is not None
+    assert (result.object["spec"]["schedule"], result.object["status"]) == ("* *", {"ready": 3})
+    rejected = crontabs.admit(crontab(status={"ready": "x"}), crontab(), subresource="status")
+    assert [error.path for error in rejected.errors] == ["status.ready"]
     with pytest.raises(ValueError, match=r"example.com/v1 CronTab has no subresource 'scale'"):
         crontabs.admit(crontab(), crontab(), subresource="scale")
 
 
 def test_storage_version_prunes_fields() -> None:
     storage = version("v2", schema({"type": "object", "properties": {"schedule": {"type": "string"}}}))
-    loaded = crdkit.load(definition(version("v1", storage=False), storage))
+    loaded = crdkit.load(make_crd(version("v1", storage=False), storage))
     stored = loaded.admit(crontab(replicas=3)).object
     assert stored is not None
     assert stored["spec"] == {"schedule": "* *"}
 
 
 def test_converts_the_old_object_before_an_update() -> None:
-    loaded = crdkit.load(definition(version("v1", storage=False), version("v2")))
+    loaded = crdkit.load(make_crd(version("v1", storage=False), version("v2")))
     assert loaded.validate(crontab(api="example.com/v2", replicas=0), crontab(replicas=0)) == []
 
 
 def test_webhook_conversion_raises_needs_webhook() -> None:
     hook = {"clientConfig": {"url": "https://localhost"}, "conversionReviewVersions": ["v1"]}
-    converted = definition(
+    converted = make_crd(
         version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook}
     )
     loaded = crdkit.load(converted)
-    with pytest.raises(crdkit.NeedsWebhook, match=r"crontabs.example.com converts v1 to v2 by a webhook"):
+    with pytest.raises(crdkit.NeedsWebhook, match=r"crontabs.example.com converts v1 to v2 with a webhook"):
         loaded.validate(crontab(api="example.com/v2"), crontab())
     assert loaded.validate(crontab()) == []
 
 
-def test_pruning_and_defaulting_give_new_objects(crontabs: crdkit.Definition) -> None:
+def test_pruning_and_defaulting_give_new_objects(crontabs: crdkit.CRD) -> None:
     obj = crontab(unknown=1)
     assert crontabs.prune(obj) == crontab()
     assert crontabs.default(obj) == crontab(unknown=1, replicas=1)
@@ -293,7 +293,7 @@ def test_pruning_and_defaulting_give_new_objects(crontabs: crdkit.Definition) ->
 
 
 def test_a_cluster_scoped_object_has_no_namespace() -> None:
-    loaded = crdkit.load(definition(scope="Cluster"))
+    loaded = crdkit.load(make_crd(scope="Cluster"))
     stored = loaded.admit({**crontab(), "metadata": {"name": "a", "namespace": "b"}}).object
     assert stored is not None
     assert stored["metadata"] == {"name": "a", "generation": 1}

@@ -24,7 +24,7 @@ PROJECTS = (
 
 
 @pytest.mark.skipif(
-    not AVAILABLE, reason="the public definitions are kept beside the repository, in shared/crds, and are not here"
+    not AVAILABLE, reason="the public CRDs in ../shared/crds are not available"
 )
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 def test_results_match_kube_apiserver(kube: KubeVersion) -> None:

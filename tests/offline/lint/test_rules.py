@@ -11,7 +11,7 @@ from crdkit.offline.lint.linter import RULES, lint
 from crdkit.offline.manifests import documents
 from crdkit.offline.report.findings import Report
 from crdkit.offline.validate.validator import Input, Settings
-from tests.offline.crontabs import definition, schema, version
+from tests.offline.crontabs import make_crd, schema, version
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"
@@ -19,7 +19,7 @@ SPEC = f"{ROOT}.properties[spec]"
 
 def linted(*definitions: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
     text = "\n".join(json.dumps(item) for item in definitions)
-    inputs = [Input("a.json", document) for document in documents.scan_text(text.encode(), "a.json")]
+    inputs = [Input("a.json", document) for document in documents.scan_bytes(text.encode(), "a.json")]
     return lint(inputs, Settings(), without=without, errors_only=errors_only)
 
 
@@ -29,7 +29,7 @@ def violations(rule: str, *definitions: dict[str, Any]) -> list[tuple[str, str]]
 
 def field(**node: Any) -> dict[str, Any]:
     """Return a CRD with the single field spec.a."""
-    return definition(version(openapi=schema({"type": "object", "properties": {"a": node}})))
+    return make_crd(version(openapi=schema({"type": "object", "properties": {"a": node}})))
 
 
 def version_with(field_name: str, name: str = "v1", *, storage: bool = True) -> dict[str, Any]:
@@ -51,18 +51,18 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         field(**STRING, **RULE),
     ),
     "preserve-unknown-root": (
-        definition(version(openapi=schema(**{"x-kubernetes-preserve-unknown-fields": True}))),
-        [(f"{ROOT}.x-kubernetes-preserve-unknown-fields", "unknown fields are kept at the root")],
+        make_crd(version(openapi=schema(**{"x-kubernetes-preserve-unknown-fields": True}))),
+        [(f"{ROOT}.x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root")],
         field(type="object", **{"x-kubernetes-preserve-unknown-fields": True}),
     ),
     "default-under-nullable": (
         field(type="string", nullable=True, default="x"),
-        [(f"{SPEC}.properties[a].default", "null is allowed at .spec.a, and is not replaced by its default")],
+        [(f"{SPEC}.properties[a].default", "null is allowed at .spec.a and is not replaced by the default")],
         field(type="string", default="x"),
     ),
     "object-without-fields": (
         field(type="object"),
-        [(f"{SPEC}.properties[a]", "nothing within .spec.a is stored")],
+        [(f"{SPEC}.properties[a]", "all fields of .spec.a are pruned")],
         field(type="object", additionalProperties={"type": "string"}),
     ),
     "list-without-type": (
@@ -72,53 +72,53 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "int-or-string-without-pattern": (
         field(**{"x-kubernetes-int-or-string": True}),
-        [(f"{SPEC}.properties[a]", ".spec.a takes any text")],
+        [(f"{SPEC}.properties[a]", ".spec.a accepts any string")],
         field(**{"x-kubernetes-int-or-string": True}, pattern="^[0-9]+%$"),
     ),
-    "enum-with-empty-text": (
+    "enum-with-empty-string": (
         field(type="string", enum=["", "a"]),
         [(f"{SPEC}.properties[a].enum", '.spec.a may be ""')],
         field(type="string", enum=["a"]),
     ),
     "required-but-undefined": (
         field(type="object", required=["b"], properties={"c": {"type": "string"}}),
-        [(f"{SPEC}.properties[a].required", ".spec.a.b is required, but not among the properties")],
+        [(f"{SPEC}.properties[a].required", ".spec.a.b is required but missing from properties")],
         field(type="object", required=["b"], additionalProperties={"type": "string"}),
     ),
     "pattern-unanchored": (
         field(type="string", pattern="[a-z]+"),
-        [(f"{SPEC}.properties[a].pattern", "the pattern '[a-z]+' of .spec.a need only match a part of the text")],
+        [(f"{SPEC}.properties[a].pattern", "the pattern '[a-z]+' of .spec.a is not anchored")],
         field(type="string", pattern="^[a-z]+$"),
     ),
     "status-without-subresource": (
-        definition(version(subresources={})),
-        [(f"{ROOT}.properties[status]", "there is a status, but no status subresource")],
-        definition(),
+        make_crd(version(subresources={})),
+        [(f"{ROOT}.properties[status]", "status is declared without the status subresource")],
+        make_crd(),
     ),
     "column-path": (
-        definition(version(additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": ".spec.gone"}])),
+        make_crd(version(additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": ".spec.gone"}])),
         [
             (
                 "spec.versions[0].additionalPrinterColumns[0].jsonPath",
-                "the column A: .spec.gone leads to no field of the schema",
+                "column A: .spec.gone is not in the schema",
             )
         ],
-        definition(
+        make_crd(
             version(additionalPrinterColumns=[{"name": "A", "type": "date", "jsonPath": ".metadata.creationTimestamp"}])
         ),
     ),
     "column-type": (
-        definition(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.schedule"}])),
+        make_crd(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.schedule"}])),
         [
             (
                 "spec.versions[0].additionalPrinterColumns[0].type",
-                "the column A is of type integer, its field of type string",
+                "column A is of type integer, but its field is of type string",
             )
         ],
-        definition(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.replicas"}])),
+        make_crd(version(additionalPrinterColumns=[{"name": "A", "type": "integer", "jsonPath": ".spec.replicas"}])),
     ),
     "scale-path": (
-        definition(
+        make_crd(
             version(
                 subresources={"scale": {"specReplicasPath": ".spec.schedule", "statusReplicasPath": ".status.gone"}}
             )
@@ -126,25 +126,25 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         [
             (
                 "spec.versions[0].subresources.scale.specReplicasPath",
-                ".spec.schedule leads to a field of type string, not integer",
+                ".spec.schedule has type string, not integer",
             ),
-            ("spec.versions[0].subresources.scale.statusReplicasPath", ".status.gone leads to no field of the schema"),
+            ("spec.versions[0].subresources.scale.statusReplicasPath", ".status.gone is not in the schema"),
         ],
-        definition(
+        make_crd(
             version(
                 subresources={"scale": {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.ready"}}
             )
         ),
     ),
     "deprecated-without-replacement": (
-        definition(version(deprecated=True)),
-        [("spec.versions[0].deprecated", "v1 is deprecated, and nothing newer is served")],
-        definition(version(deprecated=True, deprecationWarning="go elsewhere")),
+        make_crd(version(deprecated=True)),
+        [("spec.versions[0].deprecated", "v1 is deprecated and no newer version is served")],
+        make_crd(version(deprecated=True, deprecationWarning="go elsewhere")),
     ),
     "no-description": (
         field(type="string", description="What it is."),
-        [(ROOT, "4 of 5 nodes of v1 have no description, the root among them")],
-        definition(version(openapi={"type": "object", "description": "All of it."})),
+        [(ROOT, "4 of 5 fields of v1 have no description, including the root")],
+        make_crd(version(openapi={"type": "object", "description": "All of it."})),
     ),
     "unknown-format": (
         field(type="string", format="ip"),
@@ -152,17 +152,17 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         field(type="string", format="ipv4"),
     ),
     "conversion-loses-fields": (
-        definition(version_with("a"), version_with("b", "v2", storage=False)),
+        make_crd(version_with("a"), version_with("b", "v2", storage=False)),
         [
-            ("spec.versions[1].schema", "fields of v2 are not stored, since v1 does not have them: .spec.b"),
-            ("spec.versions[1].schema", "who writes v2 drops fields that only v1 has: .spec.a"),
+            ("spec.versions[1].schema", "storing as v1 drops these v2 fields: .spec.b"),
+            ("spec.versions[1].schema", "writing through v2 drops these v1 fields: .spec.a"),
         ],
-        definition(version_with("a"), version_with("a", "v2", storage=False)),
+        make_crd(version_with("a"), version_with("a", "v2", storage=False)),
     ),
     "short-name-taken": (
-        definition(names={"shortNames": ["po", "ct"]}),
-        [("spec.names.shortNames[0]", "the short name po is that of a kind which every cluster has")],
-        definition(names={"shortNames": ["ct"]}),
+        make_crd(names={"shortNames": ["po", "ct"]}),
+        [("spec.names.shortNames[0]", 'short name "po" is also used by a built-in resource')],
+        make_crd(names={"shortNames": ["ct"]}),
     ),
 }
 
@@ -184,10 +184,10 @@ def test_accepts_a_conforming_crd(rule: str) -> None:
 
 
 def test_reports_a_short_name_used_by_another_crd() -> None:
-    other = definition(names={"plural": "cutters", "kind": "Cutter", "shortNames": ["ct"]})
+    other = make_crd(names={"plural": "cutters", "kind": "Cutter", "shortNames": ["ct"]})
     other["metadata"]["name"] = "cutters.example.com"
-    first = definition(names={"shortNames": ["ct"]})
-    expected = [("spec.names.shortNames[0]", "the short name ct is one of crontabs.example.com too")]
+    first = make_crd(names={"shortNames": ["ct"]})
+    expected = [("spec.names.shortNames[0]", 'short name "ct" is also used by crontabs.example.com')]
     assert violations("short-name-taken", first, other) == expected
     assert violations("short-name-taken", first, first) == []
 
@@ -218,7 +218,7 @@ def test_accepts_valid_column_paths(path: str) -> None:
     assert (
         violations(
             "column-path",
-            definition(
+            make_crd(
                 version(openapi=root, additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": path}])
             ),
         )
@@ -235,7 +235,7 @@ def test_reports_a_default_under_a_nullable_parent() -> None:
 
 
 def test_invalid_crd_gets_only_server_errors() -> None:
-    report = linted(definition(version(openapi={"type": "string"})))
+    report = linted(make_crd(version(openapi={"type": "string"})))
     assert {finding.rule for finding in report.findings} == {""}
     assert report.has_errors
 
@@ -256,4 +256,4 @@ def test_unknown_format_is_reported_once() -> None:
 
 
 def test_objects_are_skipped() -> None:
-    assert linted({"kind": "Pod", "apiVersion": "v1"}).skipped == {"not a definition": 1}
+    assert linted({"kind": "Pod", "apiVersion": "v1"}).skipped == {"not a CRD": 1}

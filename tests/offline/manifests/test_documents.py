@@ -7,17 +7,17 @@ from pathlib import Path
 import pytest
 
 from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Document, NoInput, Unreadable
+from crdkit.offline.manifests.documents import Document, NoInput, DocumentError
 
 
 def scanned(text: str, file: str = "a.yaml") -> list[Document]:
-    found = list(documents.scan_text(text.encode(), file))
+    found = list(documents.scan_bytes(text.encode(), file))
     assert all(isinstance(item, Document) for item in found), found
     return [item for item in found if isinstance(item, Document)]
 
 
 def errors(text: str, file: str = "a.yaml") -> list[tuple[str, int]]:
-    return [(str(item), item.line) for item in documents.scan_text(text.encode(), file) if isinstance(item, Unreadable)]
+    return [(str(item), item.line) for item in documents.scan_bytes(text.encode(), file) if isinstance(item, DocumentError)]
 
 
 def test_yaml_line_numbers() -> None:
@@ -67,7 +67,7 @@ def test_yaml_that_begins_like_json_is_yaml() -> None:
 
 def test_continues_after_a_malformed_document() -> None:
     text = "kind: A\n---\nkind: [\n---\nkind: B\n---\n- a\n"
-    assert [item.value for item in documents.scan_text(text.encode(), "a") if isinstance(item, Document)] == [
+    assert [item.value for item in documents.scan_bytes(text.encode(), "a") if isinstance(item, Document)] == [
         {"kind": "A"},
         {"kind": "B"},
     ]
@@ -84,9 +84,9 @@ def test_reports_malformed_json() -> None:
 
 def test_reports_duplicate_keys_with_their_line() -> None:
     (in_yaml,) = scanned("kind: A\nspec:\n  a: 1\n  a: 2\n")
-    assert [(duplicate.text, duplicate.line) for duplicate in in_yaml.twice] == [('key "a" already set in map', 4)]
+    assert [(duplicate.message, duplicate.line) for duplicate in in_yaml.duplicates] == [('key "a" already set in map', 4)]
     (in_json,) = scanned('{"spec": {\n"a": 1,\n"a": 2}}', "a.json")
-    assert [duplicate.text for duplicate in in_json.twice] == ['duplicate field "spec.a"']
+    assert [duplicate.message for duplicate in in_json.duplicates] == ['duplicate field "spec.a"']
 
 
 @pytest.fixture
@@ -99,23 +99,23 @@ def directory(tmp_path: Path) -> Path:
 
 
 def test_expands_directories_recursively(directory: Path) -> None:
-    assert documents.files([str(directory)]) == [str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")]
+    assert documents.expand_paths([str(directory)]) == [str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")]
 
 
 def test_expands_glob_patterns(directory: Path) -> None:
-    assert documents.files([f"{directory}/**/*.json", f"{directory}/*.yaml"]) == [
+    assert documents.expand_paths([f"{directory}/**/*.json", f"{directory}/*.yaml"]) == [
         str(directory / "sub/c.json"),
         str(directory / "b.yaml"),
     ]
 
 
 def test_a_file_named_twice_is_read_once(directory: Path) -> None:
-    assert documents.files([f"{directory}/b.yaml", f"{directory}/b.yaml"]) == [str(directory / "b.yaml")]
+    assert documents.expand_paths([f"{directory}/b.yaml", f"{directory}/b.yaml"]) == [str(directory / "b.yaml")]
 
 
 def test_rejects_missing_paths_and_empty_directories(directory: Path) -> None:
     with pytest.raises(NoInput, match=r"the path .*gone.yaml does not exist"):
-        documents.files([f"{directory}/gone.yaml"])
+        documents.expand_paths([f"{directory}/gone.yaml"])
     (directory / "empty").mkdir()
     with pytest.raises(NoInput, match=r"no YAML or JSON files in .*empty"):
-        documents.files([f"{directory}/empty"])
+        documents.expand_paths([f"{directory}/empty"])

@@ -54,7 +54,7 @@ def test_empty_document_maps_to_the_first_line() -> None:
         ("spec.a", "Required value", "spec.a"),
         (
             "<nil>",
-            'Invalid value: "": "spec.addresses[0]" must validate one and only one schema (oneOf). Found none valid',
+            'Invalid value: "": "spec.addresses[0]" must validate one and only one schema (oneOf). ScanResult none valid',
             "spec.addresses[0]",
         ),
         (
@@ -66,4 +66,4 @@ def test_empty_document_maps_to_the_first_line() -> None:
     ],
 )
 def test_extracts_the_path_from_root_errors(path: str, message: str, expected: str) -> None:
-    assert lines.path_told(path, message) == expected
+    assert lines.error_path(path, message) == expected

@@ -26,7 +26,7 @@ def report() -> Report:
         Finding(BAD, 9, Severity.WARNING, "spec.b", "50% odd\nreally", "some-rule", "because", "do that"),
         Finding(BAD, 7, Severity.ERROR, "<nil>", "Invalid value: <b> & c"),
     ]
-    return Report(findings, [GOOD, BAD], Counter({"no definition of Pod": 2}))
+    return Report(findings, [GOOD, BAD], Counter({"no CRD for Pod": 2}))
 
 
 def test_text_is_sorted_by_file_and_line(report: Report) -> None:
@@ -38,12 +38,12 @@ def test_text_is_sorted_by_file_and_line(report: Report) -> None:
         "    fix: do that",
         "b,c.yaml:4: error: yaml: line 4: broken\x07",
     ]
-    assert formats.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no definition of Pod: 2)"
+    assert formats.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no CRD for Pod: 2)"
 
 
 def test_json_includes_every_attribute(report: Report) -> None:
     decoded = json.loads(formats.render(report, Output.JSON))
-    assert (decoded["checked"], decoded["skipped"]) == (2, {"no definition of Pod": 2})
+    assert (decoded["checked"], decoded["skipped"]) == (2, {"no CRD for Pod": 2})
     assert decoded["findings"][1] == {
         "file": "a.yaml",
         "line": 9,

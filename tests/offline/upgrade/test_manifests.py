@@ -117,8 +117,8 @@ def upgraded(**spec: Any) -> tuple[dict[str, Any], list[str], list[str]]:
     notes = result.rewritten[0].notes
     return (
         json.loads(result.data)["spec"],
-        [note.text for note in notes if not note.is_open],
-        [note.text for note in notes if note.is_open],
+        [note.message for note in notes if not note.needs_action],
+        [note.message for note in notes if note.needs_action],
     )
 
 
@@ -179,7 +179,7 @@ def test_moves_the_webhook_and_sets_review_versions() -> None:
         "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]},
     }
     assert notes == [
-        "conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"
+        "set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it"
     ]
     assert actions == []
     given = {"strategy": "Webhook", "webhookClientConfig": client, "conversionReviewVersions": ["v1"]}
@@ -208,8 +208,8 @@ def test_keeps_preserving_unknown_fields() -> None:
     }
     assert "preserveUnknownFields" not in spec
     assert notes == [
-        "preserveUnknownFields was not set, which meant true",
-        "unknown fields were kept, and still are by x-kubernetes-preserve-unknown-fields (--prune lets them be dropped), at the root, .spec",
+        "preserveUnknownFields was not set and defaults to true in v1beta1",
+        "kept unknown fields with x-kubernetes-preserve-unknown-fields (use --prune to drop them) at the root, .spec",
     ]
     assert actions == []
 
@@ -232,7 +232,7 @@ def test_infers_missing_types() -> None:
         "properties": {"spec": {"type": "object", "properties": {**inner, "any": any_value}}},
     }
     assert notes == [
-        "v1 asks for types, and without one others passed too: type is set, as what is below implies, at the root, .spec, .spec.list"
+        "inferred the type that v1 requires (other types are now rejected) at the root, .spec, .spec.list"
     ]
     assert actions == []
 
@@ -248,14 +248,14 @@ def test_uses_the_int_or_string_extension(junctor: str) -> None:
 def test_adds_a_permissive_schema() -> None:
     spec, notes, actions = upgraded(version="v1")
     assert schema_of(spec) == {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    assert notes == ["v1 had no schema: the one it has now takes anything"]
+    assert notes == ["v1 had no schema: added one that accepts any object"]
     assert actions == []
 
 
 def test_sets_the_default_scope() -> None:
     spec, notes, _ = upgraded(**schema({"type": "object"}), scope=None)
     assert spec["scope"] == "Namespaced"
-    assert notes == ["scope: Namespaced was the default, and is written out"]
+    assert notes == ["set scope to Namespaced, the v1beta1 default"]
 
 
 def test_remaining_errors_need_action() -> None:
@@ -268,7 +268,7 @@ def test_remaining_errors_need_action() -> None:
 def test_conflicting_version_fields_need_action() -> None:
     version = {"name": "v2", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
     _, _, actions = upgraded(version="v1", versions=[version])
-    assert actions == ["spec.version is v1, but the first of spec.versions is v2: v1 was dropped"]
+    assert actions == ["spec.version is v1, but spec.versions[0] is v2: v1 was dropped"]
 
 
 def test_raises_if_a_document_cannot_be_rewritten() -> None:

@@ -8,13 +8,13 @@ from typing import Any
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import documents
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Input, Settings, check
-from tests.offline.crontabs import crontab, definition, version
+from crdkit.offline.validate.validator import Input, Settings, validate
+from tests.offline.crontabs import crontab, make_crd, version
 
 
 def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:
     text = "---\n".join(value if isinstance(value, str) else json.dumps(value, indent=1) + "\n" for value in values)
-    return [Input(file, found) for found in documents.scan_text(text.encode(), file)]
+    return [Input(file, found) for found in documents.scan_bytes(text.encode(), file)]
 
 
 def messages(report: Report) -> list[tuple[str, str]]:
@@ -32,7 +32,7 @@ spec:
 
 
 def test_error_has_file_line_object_field_and_message() -> None:
-    report = check([*inputs(OBJECT, file="b.yaml"), *inputs(definition())], Settings())
+    report = validate([*inputs(OBJECT, file="b.yaml"), *inputs(make_crd())], Settings())
     found = [
         (finding.file, finding.line, finding.subject.name, finding.field, finding.message)
         for finding in report.ordered()
@@ -52,35 +52,35 @@ TOO_LOW = "Invalid value: 0: spec.replicas in body should be greater than or equ
 
 def test_field_validation_sets_the_severity_of_unknown_fields() -> None:
     for validation, severity in (("Strict", "error"), ("Warn", "warning"), ("Ignore", None)):
-        report = check(inputs(definition(), crontab(color=1)), Settings(validation=FieldValidation(validation)))
+        report = validate(inputs(make_crd(), crontab(color=1)), Settings(validation=FieldValidation(validation)))
         assert messages(report) == ([(severity, 'spec.color: unknown field "spec.color"')] if severity else [])
 
 
 def test_duplicate_field_is_an_error() -> None:
     text = OBJECT.replace("  replicas: 0\n  color: red\n", '  schedule: "*"\n')
-    report = check(inputs(definition(), text), Settings())
+    report = validate(inputs(make_crd(), text), Settings())
     assert messages(report) == [("error", 'key "schedule" already set in map')]
 
 
 def test_unknown_kinds_are_skipped_and_counted() -> None:
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "a"}}
-    report = check(inputs(definition(), pod, job, job), Settings())
+    report = validate(inputs(make_crd(), pod, job, job), Settings())
     assert report.findings == []
-    assert report.skipped == {"no definition of Pod": 1, "no definition of Job.batch": 2}
-    report = check(inputs(pod), Settings(strict_kinds=True))
+    assert report.skipped == {"no CRD for Pod": 1, "no CRD for Job.batch": 2}
+    report = validate(inputs(pod), Settings(strict_kinds=True))
     assert messages(report) == [("error", 'apiVersion: no matches for kind "Pod" in version "v1"')]
 
 
 def test_an_object_without_kind_or_version_is_an_error() -> None:
-    report = check(inputs({"apiVersion": "v1"}, {"kind": "A"}), Settings())
+    report = validate(inputs({"apiVersion": "v1"}, {"kind": "A"}), Settings())
     assert messages(report) == [("error", "Object 'Kind' is missing"), ("error", "Object 'apiVersion' is missing")]
     assert [subject.name for subject in report.checked] == ["", "A *"]
 
 
 def test_crd_errors_point_to_their_line() -> None:
-    raw = json.dumps(definition(version(openapi={"type": "object", "properties": {"spec": {"minimum": 1}}})), indent=1)
-    report = check(inputs(raw + "\n", crontab()), Settings())
+    raw = json.dumps(make_crd(version(openapi={"type": "object", "properties": {"spec": {"minimum": 1}}})), indent=1)
+    report = validate(inputs(raw + "\n", crontab()), Settings())
     assert messages(report) == [
         (
             "error",
@@ -88,47 +88,47 @@ def test_crd_errors_point_to_their_line() -> None:
         )
     ]
     assert raw.splitlines()[report.findings[0].line - 1].strip() == '"spec": {'
-    assert report.skipped == {"the definition of CronTab.example.com is refused": 1}
+    assert report.skipped == {"the CRD for CronTab.example.com is invalid": 1}
 
 
 def test_v1beta1_crd_is_an_error() -> None:
-    report = check(inputs({**definition(), "apiVersion": "apiextensions.k8s.io/v1beta1"}, crontab()), Settings())
-    message = 'no matches for kind "CustomResourceDefinition" in version "apiextensions.k8s.io/v1beta1" (crdkit upgrade rewrites it)'
+    report = validate(inputs({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"}, crontab()), Settings())
+    message = 'no matches for kind "CustomResourceDefinition" in version "apiextensions.k8s.io/v1beta1" (run crdkit upgrade to convert it to v1)'
     assert messages(report) == [("error", f"apiVersion: {message}")]
-    assert report.skipped == {"the definition of CronTab.example.com is of an API that is gone": 1}
+    assert report.skipped == {"the CRD for CronTab.example.com has an unsupported apiVersion": 1}
 
 
 def test_against_validates_object_updates() -> None:
-    report = check(
-        inputs(definition(), crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0))
+    report = validate(
+        inputs(make_crd(), crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0))
     )
     assert report.findings == []
-    report = check(
-        inputs(definition(), crontab(replicas=0)), Settings(), against=inputs(crontab(replicas=0), crontab("b"))
+    report = validate(
+        inputs(make_crd(), crontab(replicas=0)), Settings(), against=inputs(crontab(replicas=0), crontab("b"))
     )
     assert report.findings == []
-    report = check(inputs(definition(), crontab("b", replicas=0)), Settings(), against=inputs(crontab(replicas=0)))
+    report = validate(inputs(make_crd(), crontab("b", replicas=0)), Settings(), against=inputs(crontab(replicas=0)))
     assert messages(report) == [("error", f"spec.replicas: {TOO_LOW}")]
 
 
 def test_against_validates_crd_updates() -> None:
-    report = check(inputs(definition(scope="Cluster")), Settings(), against=inputs(definition()))
+    report = validate(inputs(make_crd(scope="Cluster")), Settings(), against=inputs(make_crd()))
     assert messages(report) == [("error", 'spec.scope: Invalid value: "Cluster": field is immutable')]
-    report = check(inputs(crontab(replicas=0)), Settings(), against=inputs(definition()))
+    report = validate(inputs(crontab(replicas=0)), Settings(), against=inputs(make_crd()))
     assert messages(report) == [("error", f"spec.replicas: {TOO_LOW}")]
 
 
 def test_update_that_needs_a_webhook_is_validated_as_a_create() -> None:
     hook = {"clientConfig": {"url": "https://localhost"}, "conversionReviewVersions": ["v1"]}
-    raw = definition(version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook})
-    report = check(inputs(raw, crontab(api="example.com/v2")), Settings(), against=inputs(crontab()))
+    raw = make_crd(version("v1", storage=False), version("v2"), conversion={"strategy": "Webhook", "webhook": hook})
+    report = validate(inputs(raw, crontab(api="example.com/v2")), Settings(), against=inputs(crontab()))
     assert messages(report) == [
-        ("warning", "not compared with its older state: crontabs.example.com converts v1 to v2 by a webhook")
+        ("warning", "validated as a create, not an update: crontabs.example.com converts v1 to v2 with a webhook")
     ]
 
 
 def test_reports_server_warnings() -> None:
-    report = check(inputs(definition(), {**crontab(), "metadata": {"name": "a", "finalizers": ["x"]}}), Settings())
+    report = validate(inputs(make_crd(), {**crontab(), "metadata": {"name": "a", "finalizers": ["x"]}}), Settings())
     warning = "prefer a domain-qualified finalizer name to avoid accidental conflicts with other finalizer writers"
     assert messages(report) == [("warning", f'metadata.finalizers: "x": {warning}')]
     assert not report.has_errors
@@ -136,5 +136,5 @@ def test_reports_server_warnings() -> None:
 
 def test_each_document_is_counted() -> None:
     steps: list[None] = []
-    check(inputs(definition(), crontab("a"), crontab("b")), Settings(), advance=lambda: steps.append(None))
+    validate(inputs(make_crd(), crontab("a"), crontab("b")), Settings(), advance=lambda: steps.append(None))
     assert len(steps) == 3

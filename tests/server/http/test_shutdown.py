@@ -21,7 +21,7 @@ LARGE = 700 * 1024
 @pytest.fixture(params=[True, False], ids=["tls", "plain"])
 def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
     """A server with the production grace period."""
-    monkeypatch.setattr(testing, "GOODBYE_SECONDS", 30.0)
+    monkeypatch.setattr(testing, "SHUTDOWN_SECONDS", 30.0)
     with Server(tls=request.param) as server:
         yield server
 

@@ -185,7 +185,7 @@ def test_versions_command_reports_invalid_lines(tmp_path: Path, capsys: pytest.C
     main(["versions", "ferries.example.com", "--audit-log-path", str(path)], standalone_mode=False)
     assert capsys.readouterr().err.splitlines() == [
         f"{path}: 1 line could not be read.",
-        f"{path} tells of nobody who asked for ferries.example.com.",
+        f"{path} contains no requests for ferries.example.com.",
     ]
 
 
@@ -196,4 +196,4 @@ def test_versions_command_fails_without_audit_events(
     (tmp_path / "page").write_bytes(content)
     with pytest.raises(SystemExit) as ended:
         main(["versions", "ferries.example.com", "--audit-log-path", str(tmp_path / "page")], standalone_mode=False)
-    assert (ended.value.code, capsys.readouterr().err) == (2, f"crdkit: {tmp_path}/page holds no audit events\n")
+    assert (ended.value.code, capsys.readouterr().err) == (2, f"crdkit: {tmp_path}/page contains no audit events\n")

@@ -37,7 +37,7 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
         )
     except StorageError as error:
         raise click.ClickException(str(error)) from error
-    click.echo(f"{count} objects are in {file}.")
+    click.echo(f"{count} objects written to {file}.")
 
 
 async def _back_up_etcd(etcd: EtcdSettings, file: Path, kube: KubeVersion) -> int:

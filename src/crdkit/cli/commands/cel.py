@@ -12,25 +12,25 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
-    from crdkit.offline.rules.expressions import Place
+    from crdkit.offline.rules.expressions import SchemaField
 
 _HINTS: Final = {
-    "no such attribute(s): self": " (--self names a file with its value)",
-    "no such attribute(s): oldSelf": " (--old names a file with its value)",
+    "no such attribute(s): self": " (set it with --self FILE)",
+    "no such attribute(s): oldSelf": " (set it with --old FILE)",
 }
 
 
 @click.command(short_help="Evaluate an expression as a rule of a schema.")
 @click.argument("expression", metavar="EXPR")
-@click.option("--self", "self_file", metavar="FILE", help="What self is: a YAML or JSON file; - is standard input.")
-@click.option("--old", "old_file", metavar="FILE", help="What oldSelf is.")
+@click.option("--self", "self_file", metavar="FILE", help="YAML or JSON file with the value of self; - for stdin.")
+@click.option("--old", "old_file", metavar="FILE", help="YAML or JSON file with the value of oldSelf.")
 @click.option(
     "--schema",
     nargs=2,
     metavar="FILE PATH",
-    help="The definition, and the field (spec.jobs[*]), that the types are taken from.",
+    help="CRD file and field path (such as spec.jobs[*]) that define the type of self.",
 )
-@click.option("--version", help="The version of the definition; by default the one that is stored.")
+@click.option("--version", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @click.option(
     "-o",
@@ -38,7 +38,7 @@ _HINTS: Final = {
     type=click.Choice(("text", "json")),
     default="text",
     show_default=True,
-    help="The form of the answer.",
+    help="Output format.",
 )
 def cel(
     *,
@@ -62,18 +62,18 @@ def cel(
     from crdkit.gocompat import json  # noqa: PLC0415
     from crdkit.offline.rules import expressions  # noqa: PLC0415
 
-    place, kind = (None, "") if schema is None else _read_field(schema, version)
-    new, old = _read_value(self_file, place, kind), _read_value(old_file, place, kind)
-    variables = expressions.Given(new, old, has_new=self_file is not None, has_old=old_file is not None, place=place)
+    field, kind = (None, "") if schema is None else _read_field(schema, version)
+    new, old = _read_value(self_file, field, kind), _read_value(old_file, field, kind)
+    variables = expressions.Variables(new, old, has_new=self_file is not None, has_old=old_file is not None, field=field)
     try:
-        compiled = expressions.Asked(expression, variables, kube_version)
+        compiled = expressions.CompiledExpression(expression, variables, kube_version)
         value, cost = compiled.evaluate()
-    except expressions.NoSuchPlace as error:
+    except expressions.FieldPathError as error:
         reporting.fail(str(error))
     except CelError as error:
         click.echo(f"{error}{_HINTS.get(str(error), '')}", err=True)
         sys.exit(1)
-    result = {"value": expressions.printed(value), "type": compiled.type, "cost": cost, "estimate": compiled.estimate}
+    result = {"value": expressions.format_value(value), "type": compiled.type, "cost": cost, "estimate": compiled.estimate}
     if output == "json":
         click.echo(json.encode(result))
         return
@@ -81,34 +81,34 @@ def cel(
     click.echo(f"value: {result['value']}\ntype:  {result['type']}\ncost:  {cost:,}{estimate}")
 
 
-def _read_field(schema: tuple[str, str], version: str | None) -> tuple[Place, str]:
+def _read_field(schema: tuple[str, str], version: str | None) -> tuple[SchemaField, str]:
     """Return the schema field selected by --schema, and the kind that the CRD defines."""
     from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.offline.dry_run.crd import is_definition  # noqa: PLC0415
+    from crdkit.offline.dry_run.crd import is_crd  # noqa: PLC0415
     from crdkit.offline.manifests import documents  # noqa: PLC0415
     from crdkit.offline.rules import expressions  # noqa: PLC0415
 
     file, path = schema
     try:
-        crds = [document.value for document in documents.read_file(file) if is_definition(document.value)]
+        crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
     except OSError as error:
         reporting.fail(f"cannot read {file}: {error.strerror}")
-    except documents.Unreadable as error:
+    except documents.DocumentError as error:
         reporting.fail(str(error))
     if len(crds) != 1:
-        reporting.fail(f"{file} holds {len(crds)} definitions, not one")
+        reporting.fail(f"{file} contains {len(crds)} CRDs, expected one")
     try:
-        return expressions.place_in(crds[0], path, version), crds[0]["spec"]["names"]["kind"]
-    except expressions.NoSuchPlace as error:
+        return expressions.find_field(crds[0], path, version), crds[0]["spec"]["names"]["kind"]
+    except expressions.FieldPathError as error:
         reporting.fail(f"{file}: {error}")
 
 
-def _read_value(file: str | None, place: Place | None, kind: str) -> Json:
+def _read_value(file: str | None, field: SchemaField | None, kind: str) -> Json:
     """Read a value from a file. If it is a complete custom resource, return only ``field``."""
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import yaml  # noqa: PLC0415
     from crdkit.offline.manifests import documents  # noqa: PLC0415
-    from crdkit.offline.rules.expressions import NoSuchPlace, part_of  # noqa: PLC0415
+    from crdkit.offline.rules.expressions import FieldPathError, field_value  # noqa: PLC0415
 
     if file is None:
         return None
@@ -118,11 +118,11 @@ def _read_value(file: str | None, place: Place | None, kind: str) -> Json:
         reporting.fail(f"cannot read {file}: {error.strerror}")
     except yaml.YamlError as error:
         reporting.fail(f"cannot read {file}: {error}")
-    if place is None or not _is_object(value, kind):
+    if field is None or not _is_object(value, kind):
         return value
     try:
-        return part_of(value, place)
-    except NoSuchPlace as error:
+        return field_value(value, field)
+    except FieldPathError as error:
         reporting.fail(f"{file}: {error}")
 
 

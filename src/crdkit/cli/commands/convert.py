@@ -17,12 +17,12 @@ if TYPE_CHECKING:
 @click.command(short_help="Convert objects in files to another version.")
 @options.inputs
 @click.option(
-    "--to", "version", required=True, metavar="VERSION", help="The version wanted, such as v1 or example.com/v1."
+    "--to", "version", required=True, metavar="VERSION", help="Target version, such as v1 or example.com/v1."
 )
 @click.option(
     "--using",
     metavar="MODULE:FUNCTION",
-    help="A Python function in place of the webhook: it gets an object and an apiVersion.",
+    help="Python function to call instead of the webhook, with the object and the target apiVersion.",
 )
 @options.services
 @options.kube_version
@@ -46,7 +46,7 @@ def convert(
 
     from crdkit.cli import reporting  # noqa: PLC0415
     from crdkit.gocompat import yaml_writer  # noqa: PLC0415
-    from crdkit.offline.convert import Unusable, convert_all  # noqa: PLC0415
+    from crdkit.offline.convert import InvalidInput, convert_all  # noqa: PLC0415
     from crdkit.webhooks.services import ServiceResolver  # noqa: PLC0415
 
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
@@ -57,7 +57,7 @@ def convert(
     try:
         function = _import_function(using) if using else None
         results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
-    except Unusable as error:
+    except InvalidInput as error:
         reporting.fail(str(error))
     if not results:
         click.echo("crdkit: no objects found to convert", err=True)

@@ -10,9 +10,9 @@ from crdkit.cli import options
 from crdkit.meta.version import KubeVersion
 
 
-@click.command(short_help="Estimate what the rules of definitions may cost.")
+@click.command(short_help="Estimate what the rules of crds may cost.")
 @options.inputs
-@click.option("--all", "all_rules", is_flag=True, help="Show cheap rules too.")
+@click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version
 @click.option(
     "-o",
@@ -20,7 +20,7 @@ from crdkit.meta.version import KubeVersion
     type=click.Choice(("text", "json")),
     default="text",
     show_default=True,
-    help="The form of the report.",
+    help="Output format.",
 )
 def cost(
     *, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str
@@ -41,10 +41,10 @@ def cost(
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         progress.begin("Estimating", len(inputs))
-        report = costs.price(inputs, kube_version, advance=progress.advance)
-    for error in report.unreadable:
+        report = costs.estimate_costs(inputs, kube_version, advance=progress.advance)
+    for error in report.parse_errors:
         click.echo(f"crdkit: {error}", err=True)
     if not report.versions:
-        reporting.fail("no definitions found")
+        reporting.fail("no CRDs found")
     click.echo(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))
-    sys.exit(reporting.COULD_NOT_RUN if report.unreadable else 1 if report.is_refused else 0)
+    sys.exit(reporting.EXIT_CANNOT_RUN if report.parse_errors else 1 if report.is_rejected else 0)

@@ -8,11 +8,11 @@ from crdkit.cli import options
 from crdkit.meta.version import KubeVersion
 
 
-@click.command(short_help="Check definitions, and tell what may surprise.")
+@click.command(short_help="Check crds, and tell what may surprise.")
 @options.inputs
-@click.option("--without", multiple=True, metavar="RULE", help="Leave a rule out. May be given several times.")
-@click.option("--errors-only", is_flag=True, help="Tell only what a server would refuse.")
-@click.option("--list-rules", is_flag=True, help="Print the rules, with the reason for each and what to do, and end.")
+@click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
+@click.option("--errors-only", is_flag=True, help="Report only errors for which the API server would reject a CRD.")
+@click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
 @options.output
 def lint(
@@ -43,7 +43,7 @@ def lint(
     if not (paths or filenames):
         reporting.fail("no files given")
     if unknown := [name for name in without if name not in known]:
-        reporting.fail(f"no rule is called {unknown[0]}; --list-rules shows them")
+        reporting.fail(f"unknown rule {unknown[0]}; see --list-rules")
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         progress.begin("Checking", len(inputs))

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 @options.data_dir
 @etcd_options
 @options.kube_version
-@click.option("--replace", is_flag=True, help="Let the objects go that are there.")
+@click.option("--replace", is_flag=True, help="Replace all existing objects.")
 def restore(
     *, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion, replace: bool
 ) -> None:
@@ -39,11 +39,11 @@ def restore(
         else:
             count = restore_directory(file, options.store_directory(data_dir), replace=replace)
     except NotEmpty as error:
-        msg = f"{error}: --replace lets them go"
+        msg = f"{error}: use --replace to delete them"
         raise click.ClickException(msg) from error
     except StorageError as error:
         raise click.ClickException(str(error)) from error
-    click.echo(f"{count} objects are restored.")
+    click.echo(f"{count} objects restored.")
 
 
 async def _restore_etcd(file: Path, etcd: EtcdSettings, kube: KubeVersion, *, replace: bool) -> int:

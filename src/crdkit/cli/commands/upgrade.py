@@ -15,16 +15,16 @@ if TYPE_CHECKING:
     from crdkit.offline.upgrade.manifests import Upgraded
 
 
-@click.command(short_help="Rewrite definitions of v1beta1 to v1.")
+@click.command(short_help="Rewrite crds of v1beta1 to v1.")
 @options.inputs
-@click.option("--in-place", is_flag=True, help="Write the files instead of printing them.")
+@click.option("--in-place", is_flag=True, help="Modify the files instead of printing the result.")
 @click.option(
     "--check",
     "check_only",
     is_flag=True,
-    help="Only tell which files hold definitions to rewrite; exit with 1 if any does.",
+    help="Only list the v1beta1 CRDs, and exit with 1 if there are any.",
 )
-@click.option("--prune", is_flag=True, help="Let unknown fields be dropped where v1beta1 kept them.")
+@click.option("--prune", is_flag=True, help="Prune the unknown fields that v1beta1 preserved.")
 @options.kube_version
 def upgrade(
     *,
@@ -51,7 +51,7 @@ def upgrade(
         reporting.fail("no files given")
     failed, is_first = False, True
     try:
-        for file in documents.files([*paths, *filenames]):
+        for file in documents.expand_paths([*paths, *filenames]):
             data = documents.read_bytes(file)
             result = manifests.upgrade(data, kube=kube_version, prune=prune)
             failed = _report_syntax_errors(file, result) or failed
@@ -83,16 +83,16 @@ def _report_syntax_errors(file: str, result: Upgraded) -> bool:
 
 def _report_v1beta1(file: str, result: Upgraded) -> None:
     for crd in result.rewritten:
-        click.echo(f"{file}:{crd.line}: {crd.name} is of apiextensions.k8s.io/v1beta1")
+        click.echo(f"{file}:{crd.line}: {crd.name} uses apiextensions.k8s.io/v1beta1")
 
 
 def _report_notes(file: str, result: Upgraded) -> bool:
     """Print a file's notes and return whether any requires action."""
     for crd in result.rewritten:
         for note in crd.notes:
-            label = "undecided" if note.is_open else "note"
-            click.echo(f"{file}: {crd.name}: {label}: {note.text}", err=True)
-    return any(note.is_open for crd in result.rewritten for note in crd.notes)
+            label = "action required" if note.needs_action else "note"
+            click.echo(f"{file}: {crd.name}: {label}: {note.message}", err=True)
+    return any(note.needs_action for crd in result.rewritten for note in crd.notes)
 
 
 def _print(data: bytes, *, is_first: bool) -> None:

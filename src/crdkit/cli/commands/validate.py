@@ -12,19 +12,19 @@ from crdkit.meta.version import KubeVersion
 FIELD_VALIDATIONS: Final = {"strict": "Strict", "warn": "Warn", "ignore": "Ignore"}
 
 
-@click.command(short_help="Check objects and definitions in files.")
+@click.command(short_help="Check objects and crds in files.")
 @options.inputs
 @click.option(
-    "--against", multiple=True, metavar="PATH", help="Older objects: those found here are checked as updates of these."
+    "--against", multiple=True, metavar="PATH", help="Existing objects. Matching inputs are validated as updates. Repeatable."
 )
 @click.option(
     "--field-validation",
     type=click.Choice(tuple(FIELD_VALIDATIONS)),
     default="strict",
     show_default=True,
-    help="Whether unknown and repeated fields are errors, warnings, or nothing.",
+    help="How to handle unknown and duplicate fields.",
 )
-@click.option("--strict-kinds", is_flag=True, help="Objects of kinds without a definition are errors, not skipped.")
+@click.option("--strict-kinds", is_flag=True, help="Report objects without a CRD as errors instead of skipping them.")
 @options.kube_version
 @options.output
 def validate(
@@ -55,5 +55,5 @@ def validate(
         inputs = reporting.read([*paths, *filenames], progress)
         existing = reporting.read(against, progress) if against else []
         progress.begin("Checking", len(inputs))
-        report = validator.check(inputs, settings, against=existing, advance=progress.advance)
+        report = validator.validate(inputs, settings, against=existing, advance=progress.advance)
     reporting.finish(report, output, failed=report.has_errors)

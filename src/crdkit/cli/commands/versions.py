@@ -21,7 +21,7 @@ _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
     "log",
     required=True,
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="The log that `crdkit serve --audit-log-path` writes.",
+    help="Audit log written by `crdkit serve --audit-log-path`.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print a list of JSON objects.")
 def versions(*, name: str, log: Path, as_json: bool) -> None:
@@ -35,11 +35,11 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
 
     plural, dot, group = name.partition(".")
     if not dot:
-        msg = f"{name} is no name of a definition: that is its plural and its group, as in crontabs.example.com"
+        msg = f'expected PLURAL.GROUP, got "{name}"'
         raise click.BadParameter(msg, param_hint="NAME")
     usages, events, unreadable = summarize_usage(read_audit_log(log), group, plural)
     if not events:
-        reporting.fail(f"{log} holds no audit events")
+        reporting.fail(f"{log} contains no audit events")
     if unreadable:
         click.echo(f"{log}: {unreadable} {'line' if unreadable == 1 else 'lines'} could not be read.", err=True)
     if as_json:
@@ -47,7 +47,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     elif usages:
         click.echo(_table(usages))
     else:
-        click.echo(f"{log} tells of nobody who asked for {name}.", err=True)
+        click.echo(f"{log} contains no requests for {name}.", err=True)
 
 
 def _table(usages: list[VersionUsage]) -> str:

@@ -13,25 +13,25 @@ from crdkit.registry.metadata import metadata_of
 T = TypeVar("T")
 
 
-def version_of(definition: CRD, api_version: str) -> CRDVersion:
+def version_of(crd: CRD, api_version: str) -> CRDVersion:
     """Return the version named ``v1`` or ``group/v1``, even if it is not served. Raises `ValueError`."""
     group, _, name = api_version.rpartition("/")
-    found = definition.version(name) if group in ("", definition.group) else None
+    found = crd.version(name) if group in ("", crd.group) else None
     if found is None:
-        known = ", ".join(version.name for version in definition.versions)
-        msg = f"{definition.name} has the versions {known}, not {api_version!r}"
+        known = ", ".join(version.name for version in crd.versions)
+        msg = f"{crd.name} has the versions {known}, not {api_version!r}"
         raise ValueError(msg)
     return found
 
 
-async def convert(definition: CRD, obj: JsonObject, version: str, converter: Converter) -> JsonObject:
+async def convert(crd: CRD, obj: JsonObject, version: str, converter: Converter) -> JsonObject:
     """Prune and default ``obj`` in place, convert it to ``version``, and return the pruned result.
 
     Raises `ConversionFailed`, or `ValueError` if the object does not belong to the CRD.
     """
-    source, target = version_of(definition, str(obj.get("apiVersion") or "")), version_of(definition, version)
-    if obj.get("kind") != definition.names.kind:
-        msg = f"{definition.name} defines {definition.names.kind}, not {obj.get('kind')!r}"
+    source, target = version_of(crd, str(obj.get("apiVersion") or "")), version_of(crd, version)
+    if obj.get("kind") != crd.names.kind:
+        msg = f"{crd.name} defines {crd.names.kind}, not {obj.get('kind')!r}"
         raise ValueError(msg)
     metadata_of(obj)
     source.compiled.coerce(obj)
@@ -46,7 +46,7 @@ async def convert(definition: CRD, obj: JsonObject, version: str, converter: Con
     return converted
 
 
-def at_once(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine that never suspends, without an event loop, and return its result."""
     try:
         coroutine.send(None)

@@ -12,14 +12,14 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.conversion.none import NoneConverter
 from crdkit.crd import decoding, status
-from crdkit.crd.model import CRD as StoredDefinition
+from crdkit.crd.model import CRD as StoredCRD
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run import conversion
-from crdkit.offline.dry_run.result import Problem, Verdict
-from crdkit.offline.dry_run.write import FieldValidation, Judging
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+from crdkit.offline.dry_run.write import FieldValidation, DryRunWrite
 from crdkit.offline.manifests import documents
 from crdkit.registry.metadata import metadata_of
 from crdkit.registry.resource import Endpoint
@@ -30,19 +30,19 @@ KIND = "CustomResourceDefinition"
 GROUP = "apiextensions.k8s.io"
 
 
-class DefinitionRefused(ValueError):
+class InvalidCRD(ValueError):
     """The API server would reject the CRD. ``str()`` is the server's message, and ``errors`` lists its causes."""
 
-    def __init__(self, verdict: Verdict) -> None:
-        super().__init__(verdict.message)
-        self.errors = verdict.errors
+    def __init__(self, result: ValidationResult) -> None:
+        super().__init__(result.message)
+        self.errors = result.errors
 
 
 class NeedsWebhook(Exception):
     """The operation requires the CRD's conversion webhook, which the library does not call."""
 
 
-def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> Definition:
+def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> CRD:
     """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
 
     ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is the newest. Raises
@@ -51,7 +51,7 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     """
     kube = kube_of(kube_version)
     raw = dict(source) if isinstance(source, Mapping) else _read_single_crd(Path(source))
-    return Definition.of(raw, kube)
+    return CRD.from_manifest(raw, kube)
 
 
 def kube_of(version: str | KubeVersion | None) -> KubeVersion:
@@ -60,27 +60,27 @@ def kube_of(version: str | KubeVersion | None) -> KubeVersion:
 
 
 def _read_single_crd(path: Path) -> JsonObject:
-    crds = [document.value for document in documents.read_file(path) if is_definition(document.value)]
+    crds = [document.value for document in documents.read_file(path) if is_crd(document.value)]
     if len(crds) != 1:
         names = ", ".join(str(metadata_of(crd).get("name")) for crd in crds)
-        msg = f"{path} holds {len(crds)} definitions ({names}), not one" if crds else f"{path} holds no definition"
+        msg = f"{path} contains {len(crds)} CRDs ({names}), expected one" if crds else f"{path} contains no CRD"
         raise ValueError(msg)
     return crds[0]
 
 
-def is_definition(value: JsonObject) -> bool:
+def is_crd(value: JsonObject) -> bool:
     """Return whether an object is a CRD, in any version of apiextensions.k8s.io."""
     return value.get("kind") == KIND and str(value.get("apiVersion")).startswith(f"{GROUP}/")
 
 
-class Definition:
+class CRD:
     """A valid CRD, as returned by `load`.
 
     Methods do not modify their arguments unless their name says so. An optional ``version`` stands for the version
     in the request URL, and defaults to that of the object's apiVersion.
     """
 
-    def __init__(self, stored: StoredDefinition, warnings: list[str]) -> None:
+    def __init__(self, stored: StoredCRD, warnings: list[str]) -> None:
         self.stored = stored
         """The server's internal representation. Not part of the public API."""
         self.warnings = warnings
@@ -88,21 +88,21 @@ class Definition:
         self._resources: dict[str, CustomResource] = {}
 
     @classmethod
-    def of(cls, raw: JsonObject, kube: KubeVersion) -> Definition:
+    def from_manifest(cls, raw: JsonObject, kube: KubeVersion) -> CRD:
         """Validate a CRD manifest and return the established CRD. Raises `InvalidCRD`."""
-        verdict = judge_definition(raw, kube)
-        if verdict.object is None:
-            raise DefinitionRefused(verdict)
-        return cls.accepted(verdict, kube)
+        result = validate_crd(raw, kube)
+        if result.object is None:
+            raise InvalidCRD(result)
+        return cls.from_result(result, kube)
 
     @classmethod
-    def accepted(cls, verdict: Verdict, kube: KubeVersion) -> Definition:
+    def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
         """Return the established CRD for a successful result of `validate_crd`."""
-        assert verdict.object is not None
-        return cls(StoredDefinition(_established(verdict.object, kube), 0, kube), verdict.warnings)
+        assert result.object is not None
+        return cls(StoredCRD(_established(result.object, kube), 0, kube), result.warnings)
 
     def __repr__(self) -> str:
-        return f"<Definition {self.name} {', '.join(self.versions)}>"
+        return f"<CRD {self.name} {', '.join(self.versions)}>"
 
     @property
     def name(self) -> str:
@@ -139,7 +139,7 @@ class Definition:
         """Whether the conversion strategy is Webhook."""
         return self.stored.conversion.get("strategy") == "Webhook"
 
-    def validate(self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None) -> list[Problem]:
+    def validate(self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None) -> list[ValidationError]:
         """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are not errors."""
         return self.admit(obj, old, version=version).errors
 
@@ -151,7 +151,7 @@ class Definition:
         version: str | None = None,
         subresource: str = "",
         field_validation: str = FieldValidation.WARN,
-    ) -> Verdict:
+    ) -> ValidationResult:
         """Return the server's response to creating ``obj``, or to updating ``old`` to it.
 
         ``old`` may be a manifest or a stored object. ``subresource="status"`` updates its status.
@@ -160,7 +160,7 @@ class Definition:
         Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for an unknown
         subresource.
         """
-        return self.judge(
+        return self.admit_in_place(
             deep_copy(obj),
             None if old is None else deep_copy(old),
             version=version,
@@ -168,7 +168,7 @@ class Definition:
             field_validation=FieldValidation(field_validation),
         )
 
-    def judge(
+    def admit_in_place(
         self,
         obj: JsonObject,
         old: JsonObject | None = None,
@@ -176,18 +176,18 @@ class Definition:
         version: str | None = None,
         subresource: str = "",
         field_validation: FieldValidation = FieldValidation.WARN,
-    ) -> Verdict:
+    ) -> ValidationResult:
         """Run `admit` without copying ``obj`` and ``old``, which are modified."""
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)
         if resource is None:
             return self._not_served(obj, name)
         warnings = [resource.served.deprecation_warning] if resource.served.deprecation_warning is not None else []
-        write = Judging(self._endpoint(resource, subresource), obj, field_validation, warnings)
-        verdict = write.create() if old is None else write.update(self._as_stored(old, resource))
-        if verdict.object is not None:
-            self._round_trip_storage(verdict.object, resource)
-        return verdict
+        write = DryRunWrite(self._endpoint(resource, subresource), obj, field_validation, warnings)
+        result = write.create() if old is None else write.update(self._as_stored(old, resource))
+        if result.object is not None:
+            self._round_trip_storage(result.object, resource)
+        return result
 
     def _round_trip_storage(self, obj: JsonObject, resource: CustomResource) -> None:
         """Change an object in place as writing it in the storage version and reading it back would."""
@@ -211,10 +211,10 @@ class Definition:
         if using is not None:
             converter: Converter = FunctionConverter(using, kube=self.kube_version)
         elif self.uses_webhook and conversion.version_of(self.stored, version).api_version != obj.get("apiVersion"):
-            raise NeedsWebhook(f"{self.name} converts by a webhook")
+            raise NeedsWebhook(f"{self.name} converts with a webhook")
         else:
             converter = NoneConverter()
-        return conversion.at_once(conversion.convert(self.stored, deep_copy(obj), version, converter))
+        return conversion.run_sync(conversion.convert(self.stored, deep_copy(obj), version, converter))
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""
@@ -259,18 +259,18 @@ class Definition:
             raise ValueError(msg)
         return endpoint
 
-    def _not_served(self, obj: JsonObject, version: str) -> Verdict:
+    def _not_served(self, obj: JsonObject, version: str) -> ValidationResult:
         """Return the error that kubectl reports when discovery does not list a version."""
         api_version = f"{self.group}/{version}" if version else obj.get("apiVersion") or ""
         message = f'no matches for kind "{obj.get("kind") or ""}" in version "{api_version}"'
-        return Verdict(404, None, [Problem("apiVersion", message, "NotFound")], message=message)
+        return ValidationResult(404, None, [ValidationError("apiVersion", message, "NotFound")], message=message)
 
     def _as_stored(self, old: JsonObject, resource: CustomResource) -> JsonObject:
         """Prune, default and convert an update's old object in place, as reading it from storage would."""
         name = self._version_of(old)
         version = self.stored.version(name)
         if version is None:
-            msg = f"the older object's apiVersion {old.get('apiVersion')!r} is none of {self.name}"
+            msg = f"the old object's apiVersion {old.get('apiVersion')!r} is not a version of {self.name}"
             raise ValueError(msg)
         metadata_of(old)
         version.compiled.coerce(old, drop_invalid=True)
@@ -280,21 +280,21 @@ class Definition:
             old["metadata"].setdefault("namespace", "default")
         if name != resource.info.version:
             if self.uses_webhook:
-                msg = f"{self.name} converts {name} to {resource.info.version} by a webhook"
+                msg = f"{self.name} converts {name} to {resource.info.version} with a webhook"
                 raise NeedsWebhook(msg)
             old["apiVersion"] = resource.info.api_version
             resource.served.compiled.coerce(old)
         return old
 
 
-def judge_definition(
+def validate_crd(
     raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None, strict: bool = False
-) -> Verdict:
+) -> ValidationResult:
     """Return the server's response to creating a CRD, or to updating the stored CRD ``old`` to it."""
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    write = Judging(CRDResource(kube).main, deep_copy(raw), validation)
-    verdict = write.create() if old is None else write.update(deep_copy(old))
-    return verdict if verdict.object is None else replace(verdict, object=decoding.normalize(verdict.object, kube=kube))
+    write = DryRunWrite(CRDResource(kube).main, deep_copy(raw), validation)
+    result = write.create() if old is None else write.update(deep_copy(old))
+    return result if result.object is None else replace(result, object=decoding.normalize(result.object, kube=kube))
 
 
 def _established(raw: JsonObject, kube: KubeVersion) -> JsonObject:

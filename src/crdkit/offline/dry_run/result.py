@@ -12,7 +12,7 @@ from crdkit.meta.version import KubeVersion
 
 
 @record
-class Problem:
+class ValidationError:
     """One cause of a rejected write. ``str()`` gives the server's wording: ``spec.replicas: Invalid value: ...``.
 
     ``path`` is the field path, ``<nil>`` for the whole object, or empty if the object could not be decoded.
@@ -29,7 +29,7 @@ class Problem:
 
 
 @record
-class Verdict:
+class ValidationResult:
     """The API server's response to a write.
 
     ``code`` is the HTTP status. ``object`` is what would be stored, without a generated uid, timestamps or
@@ -39,7 +39,7 @@ class Verdict:
 
     code: int
     object: JsonObject | None = None
-    errors: list[Problem] = field(default_factory=list)
+    errors: list[ValidationError] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     unknown_fields: list[str] = field(default_factory=list)
     message: str = ""
@@ -50,6 +50,6 @@ class Verdict:
         return self.object is not None
 
 
-def problems_of(errors: Sequence[FieldError], kube: KubeVersion) -> list[Problem]:
+def problems_of(errors: Sequence[FieldError], kube: KubeVersion) -> list[ValidationError]:
     """The causes of a refusal, each told once."""
-    return list(dict.fromkeys(Problem(error.path, error.body(kube), error.kind.reason) for error in errors))
+    return list(dict.fromkeys(ValidationError(error.path, error.body(kube), error.kind.reason) for error in errors))

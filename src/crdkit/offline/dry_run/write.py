@@ -11,7 +11,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.offline.dry_run import conversion
-from crdkit.offline.dry_run.result import Problem, Verdict
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import WriteContext
@@ -38,7 +38,7 @@ class FieldValidation(enum.StrEnum):
 
 
 @record(frozen=False)
-class Judging:
+class DryRunWrite:
     """One create or update at an endpoint. ``obj`` is modified in place."""
 
     endpoint: Endpoint
@@ -47,33 +47,33 @@ class Judging:
     warnings: list[str] = field(default_factory=list)
     unknown_fields: list[str] = field(default_factory=list)
 
-    def create(self) -> Verdict:
+    def create(self) -> ValidationResult:
         """Return a server's response to creating the object."""
-        verdict = self._run_pipeline(None)
-        if verdict.object is not None:
-            metadata.wipe_system_fields(verdict.object["metadata"])
-        return verdict
+        result = self._run_pipeline(None)
+        if result.object is not None:
+            metadata.wipe_system_fields(result.object["metadata"])
+        return result
 
-    def update(self, old: JsonObject) -> Verdict:
+    def update(self, old: JsonObject) -> ValidationResult:
         """Return a server's response to replacing ``old``, which is in its stored form, with the object."""
         resource_version = old["metadata"].get("resourceVersion")
         old["metadata"]["resourceVersion"] = _PLACEHOLDER_RESOURCE_VERSION
-        verdict = self._run_pipeline(old)
-        if verdict.object is not None and resource_version:
-            verdict.object["metadata"]["resourceVersion"] = resource_version
-        return verdict
+        result = self._run_pipeline(old)
+        if result.object is not None and resource_version:
+            result.object["metadata"]["resourceVersion"] = resource_version
+        return result
 
-    def _run_pipeline(self, old: JsonObject | None) -> Verdict:
+    def _run_pipeline(self, old: JsonObject | None) -> ValidationResult:
         info = self.endpoint.resource.info
         request = Request("update" if old else "create", info.group, info.version, info.plural, warnings=self.warnings)
         ctx = WriteContext(info, request, WriteOptions(field_validation=self.validation))
         try:
-            obj = conversion.at_once(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
+            obj = conversion.run_sync(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
-            return Verdict(error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error))
+            return ValidationResult(error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error))
         for name in ("managedFields", "resourceVersion", *(["name"] if ctx.generated_name else [])):
             obj["metadata"].pop(name, None)
-        return Verdict(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
+        return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         """Decode the object, and supply the metadata that a client would take from its context."""
@@ -108,10 +108,10 @@ class Judging:
         if api_version != codec.api_version:
             raise bodies.wrong_version(api_version, codec.api_version)
 
-    def _causes(self, error: StatusError) -> list[Problem]:
+    def _causes(self, error: StatusError) -> list[ValidationError]:
         if causes := error.status.get("details", {}).get("causes") if error.code == 422 else None:
-            return list(dict.fromkeys(Problem(cause["field"], cause["message"], cause["reason"]) for cause in causes))
+            return list(dict.fromkeys(ValidationError(cause["field"], cause["message"], cause["reason"]) for cause in causes))
         reason = error.status.get("reason", "")
         if self.validation is FieldValidation.STRICT and self.unknown_fields:
-            return [Problem(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]
-        return [Problem("", error.status["message"], reason)]
+            return [ValidationError(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]
+        return [ValidationError("", error.status["message"], reason)]

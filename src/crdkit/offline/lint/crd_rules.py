@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
-from crdkit.offline.lint.rules import Concern, DefinitionRule, Rule, rule
+from crdkit.offline.lint.rules import Violation, CRDRule, Rule, rule
 
 _SHOWN: Final = 3
 _BUILTIN_SHORT_NAMES: Final = frozenset(
@@ -48,25 +48,24 @@ _BUILTIN_SHORT_NAMES: Final = frozenset(
 
 @rule(
     "conversion-loses-fields",
-    why="With the conversion strategy None an object is stored in the storage version as it is, and what that version's schema does not name is"
-    " pruned: such fields vanish without a word.",
-    fix="Give the versions the same fields, or convert between them by a webhook.",
+    why="With conversion strategy None, fields missing from the target version's schema are silently pruned.",
+    fix="Declare the same fields in all versions, or use a conversion webhook.",
 )
-def conversion_loses_fields(definition: CRD) -> Iterator[Concern]:
+def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
     """Report fields that exist in only one of a served version and the storage version."""
-    if definition.conversion.get("strategy") != "None":
+    if crd.conversion.get("strategy") != "None":
         return
-    storage = definition.storage_version
-    for index, version in enumerate(definition.versions):
+    storage = crd.storage_version
+    for index, version in enumerate(crd.versions):
         if version is storage or not version.served:
             continue
         path = f"spec.versions[{index}].schema"
         if lost := _pruned_fields(version, storage):
-            yield Concern(
-                path, f"fields of {version.name} are not stored, since {storage.name} does not have them: {_some(lost)}"
+            yield Violation(
+                path, f"storing as {storage.name} drops these {version.name} fields: {_some(lost)}"
             )
         if hidden := _pruned_fields(storage, version):
-            yield Concern(path, f"who writes {version.name} drops fields that only {storage.name} has: {_some(hidden)}")
+            yield Violation(path, f"writing through {version.name} drops these {storage.name} fields: {_some(hidden)}")
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
@@ -114,35 +113,34 @@ def _some(fields: Sequence[str]) -> str:
 
 
 @record
-class Neighbours:
+class CRDWithPeers:
     """A CRD and the CRDs that precede it in the input."""
 
-    definition: CRD
-    before: Sequence[CRD]
+    crd: CRD
+    previous: Sequence[CRD]
 
 
 @rule(
     "short-name-taken",
-    why="A short name that two resources have leads kubectl to one of them, and not always the same; within a group the second definition is"
-    " not served at all.",
+    why="kubectl resolves a short name to only one resource. Within one group, the second CRD is not served.",
     fix="Choose another short name.",
 )
-def short_name_taken(target: Neighbours) -> Iterator[Concern]:
+def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
     """Report short names that another resource already uses."""
-    for index, name in enumerate(target.definition.spec_names.short_names):
+    for index, name in enumerate(target.crd.spec_names.short_names):
         path = f"spec.names.shortNames[{index}]"
         if name in _BUILTIN_SHORT_NAMES:
-            yield Concern(path, f"the short name {name} is that of a kind which every cluster has")
+            yield Violation(path, f'short name "{name}" is also used by a built-in resource')
         if other := next(
-            (peer for peer in target.before if name in _names(peer) and peer.name != target.definition.name), None
+            (peer for peer in target.previous if name in _names(peer) and peer.name != target.crd.name), None
         ):
-            yield Concern(path, f"the short name {name} is one of {other.name} too")
+            yield Violation(path, f'short name "{name}" is also used by {other.name}')
 
 
-def _names(definition: CRD) -> tuple[str, ...]:
-    names = definition.spec_names
+def _names(crd: CRD) -> tuple[str, ...]:
+    names = crd.spec_names
     return (*names.short_names, names.plural, names.singular)
 
 
-RULES: Final[tuple[DefinitionRule, ...]] = (conversion_loses_fields,)
-NEIGHBOUR_RULES: Final[tuple[Rule[Neighbours], ...]] = (short_name_taken,)
+RULES: Final[tuple[CRDRule, ...]] = (conversion_loses_fields,)
+PEER_RULES: Final[tuple[Rule[CRDWithPeers], ...]] = (short_name_taken,)

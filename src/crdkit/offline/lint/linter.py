@@ -7,14 +7,14 @@ from typing import Any, Final, TypeVar
 
 from crdkit.crd.model import CRD
 from crdkit.offline.lint import crd_rules, node_rules, version_rules
-from crdkit.offline.lint.crd_rules import Neighbours
+from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
 from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate.validator import Accepted, Input, Run, Settings
+from crdkit.offline.validate.validator import ValidCRD, Input, Validator, Settings
 
 RULES: Final[tuple[Rule[Any], ...]] = (
     *crd_rules.RULES,
-    *crd_rules.NEIGHBOUR_RULES,
+    *crd_rules.PEER_RULES,
     *version_rules.RULES,
     *node_rules.RULES,
 )
@@ -34,10 +34,10 @@ def lint(
 
     ``advance`` is called after each document.
     """
-    validator = Run(settings)
+    validator = Validator(settings)
     for item in inputs:
-        if validator.take(item) is not None:
-            validator.report.skipped["not a definition"] += 1
+        if validator.add(item) is not None:
+            validator.report.skipped["not a CRD"] += 1
         advance()
     report = validator.report
     if errors_only:
@@ -48,26 +48,26 @@ def lint(
     ]
     disabled = frozenset(without)
     previous: list[CRD] = []
-    for accepted in validator.accepted:
-        definition = accepted.stored
-        report.findings += _findings(accepted, _violations(definition, previous, disabled))
-        previous.append(definition)
+    for valid in validator.valid_crds:
+        crd = valid.stored
+        report.findings += _findings(valid, _violations(crd, previous, disabled))
+        previous.append(crd)
     return report
 
 
-def _findings(accepted: Accepted, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
-    for rule, path, detail in violations:
-        line = accepted.document.line(path)
-        yield Finding(accepted.subject, line, Severity.WARNING, path, detail, rule.id, rule.why, rule.fix)
+def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+    for rule, path, message in violations:
+        line = valid.document.line(path)
+        yield Finding(valid.subject, line, Severity.WARNING, path, message, rule.id, rule.why, rule.fix)
 
 
-def _violations(definition: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
-    yield from _apply(crd_rules.RULES, definition, "", without)
-    yield from _apply(crd_rules.NEIGHBOUR_RULES, Neighbours(definition, previous), "", without)
-    for index, version in enumerate(definition.versions):
+def _violations(crd: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+    yield from _apply(crd_rules.RULES, crd, "", without)
+    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), "", without)
+    for index, version in enumerate(crd.versions):
         path = f"spec.versions[{index}]."
         yield from _apply(version_rules.RULES, version, path, without)
-        for node in root(version).all():
+        for node in root(version).walk():
             yield from _apply(node_rules.RULES, node, path, without)
 
 
@@ -76,4 +76,4 @@ def _apply(
 ) -> Iterator[tuple[Rule[Any], str, str]]:
     for rule in rules:
         if rule.id not in without:
-            yield from ((rule, path + violation.at, violation.detail) for violation in rule.check(target))
+            yield from ((rule, path + violation.path, violation.message) for violation in rule.check(target))

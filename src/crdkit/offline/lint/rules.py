@@ -12,11 +12,11 @@ from crdkit.meta.types import JsonObject
 Target = TypeVar("Looked")
 
 
-class Concern(NamedTuple):
+class Violation(NamedTuple):
     """A rule violation. ``path`` is relative to the CRD version, or to the CRD for rules that inspect a whole CRD."""
 
-    at: str
-    detail: str
+    path: str
+    message: str
 
 
 @record
@@ -26,10 +26,10 @@ class Rule(Generic[Target]):
     id: str
     why: str
     fix: str
-    check: Callable[[Target], Iterator[Concern]]
+    check: Callable[[Target], Iterator[Violation]]
 
 
-def rule(name: str, *, why: str, fix: str) -> Callable[[Callable[[Target], Iterator[Concern]]], Rule[Target]]:
+def rule(name: str, *, why: str, fix: str) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
     """Return a decorator that turns a check function into a `Rule`."""
     return lambda check: Rule(name, why, fix, check)
 
@@ -39,14 +39,14 @@ class Node:
     """A schema node. ``path`` locates it in the CRD version; ``field`` is the path of the value it describes."""
 
     schema: JsonObject
-    at: str
+    path: str
     field: str
-    above: Node | None = None
+    parent: Node | None = None
 
     @property
     def is_root(self) -> bool:
         """Whether this node describes the whole object."""
-        return self.above is None
+        return self.parent is None
 
     @property
     def rules(self) -> Sequence[JsonObject]:
@@ -54,21 +54,21 @@ class Node:
         rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
         return rules
 
-    def below(self) -> Iterator[Node]:
+    def children(self) -> Iterator[Node]:
         """Yield the schemas of the properties, list items and map values."""
         for name, schema in (self.schema.get("properties") or {}).items():
-            yield Node(schema or {}, f"{self.at}.properties[{name}]", f"{self.field}.{name}", self)
+            yield Node(schema or {}, f"{self.path}.properties[{name}]", f"{self.field}.{name}", self)
         items, values = self.schema.get("items"), self.schema.get("additionalProperties")
         if isinstance(items, dict):
-            yield Node(items, f"{self.at}.items", f"{self.field}[]", self)
+            yield Node(items, f"{self.path}.items", f"{self.field}[]", self)
         if isinstance(values, dict):
-            yield Node(values, f"{self.at}.additionalProperties", f"{self.field}.*", self)
+            yield Node(values, f"{self.path}.additionalProperties", f"{self.field}.*", self)
 
-    def all(self) -> Iterator[Node]:
+    def walk(self) -> Iterator[Node]:
         """Yield this node and all its descendants."""
         yield self
-        for node in self.below():
-            yield from node.all()
+        for node in self.children():
+            yield from node.walk()
 
 
 def root(version: CRDVersion) -> Node:
@@ -78,4 +78,4 @@ def root(version: CRDVersion) -> Node:
 
 NodeRule: TypeAlias = Rule[Node]
 VersionRule: TypeAlias = Rule[CRDVersion]
-DefinitionRule: TypeAlias = Rule[CRD]
+CRDRule: TypeAlias = Rule[CRD]

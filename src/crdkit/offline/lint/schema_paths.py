@@ -13,24 +13,24 @@ _QUOTED: Final = re.compile(r"['\"](.*)['\"]\Z")
 _IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 
 
-class Outcome(enum.Enum):
+class Unresolved(enum.Enum):
     """The reason why a path has no schema."""
 
-    NOWHERE = "leads to no field of the schema"
-    ANYTHING = "leads to where anything may stand"
+    MISSING = "is not in the schema"
+    UNCONSTRAINED = "can have any value"
 
 
-def find(root: JsonObject, path: str) -> JsonObject | Outcome:
+def find(root: JsonObject, path: str) -> JsonObject | Unresolved:
     """Return the schema of the values selected by a path such as ``.status.conditions[0].status``."""
     node: JsonObject = root
     if ".." in path:
-        return Outcome.ANYTHING
+        return Unresolved.UNCONSTRAINED
     for position, step in enumerate(_STEP.finditer(path.strip().removeprefix("$"))):
         name = _name(step)
         if position == 0 and name in _IMPLICIT_FIELDS:
-            return Outcome.ANYTHING
+            return Unresolved.UNCONSTRAINED
         child = _child(node, name)
-        if isinstance(child, Outcome):
+        if isinstance(child, Unresolved):
             return child
         node = child
     return node
@@ -44,7 +44,7 @@ def _name(step: re.Match[str]) -> str | None:
     return quoted[1] if quoted else None
 
 
-def _child(node: JsonObject, name: str | None) -> JsonObject | Outcome:
+def _child(node: JsonObject, name: str | None) -> JsonObject | Unresolved:
     declared, values = node.get("properties") or {}, node.get("additionalProperties")
     if name is None:
         child = node.get("items")
@@ -53,8 +53,8 @@ def _child(node: JsonObject, name: str | None) -> JsonObject | Outcome:
     else:
         child = declared.get(name, values if isinstance(values, dict) else None)
     if child is not None:
-        return child or Outcome.ANYTHING
+        return child or Unresolved.UNCONSTRAINED
     is_open = (
         node.get("x-kubernetes-preserve-unknown-fields") or node.get("x-kubernetes-embedded-resource") or values is True
     )
-    return Outcome.ANYTHING if is_open or name == "*" else Outcome.NOWHERE
+    return Unresolved.UNCONSTRAINED if is_open or name == "*" else Unresolved.MISSING

@@ -7,8 +7,8 @@ from typing import Final
 
 from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schema_paths
-from crdkit.offline.lint.rules import Concern, VersionRule, root, rule
-from crdkit.offline.lint.schema_paths import Outcome
+from crdkit.offline.lint.rules import VersionRule, Violation, root, rule
+from crdkit.offline.lint.schema_paths import Unresolved
 from crdkit.schema.formats.recognized import is_recognized
 
 _COLUMN_TYPES: Final = {
@@ -22,52 +22,50 @@ _COLUMN_TYPES: Final = {
 
 @rule(
     "status-without-subresource",
-    why="Without the status subresource a status is written as part of the object: users may set it, writing it raises the generation, and"
-    " controllers that write to /status get a 404.",
+    why="Users can set the status, status changes increment the generation, and requests to /status return 404.",
     fix="Add subresources: {status: {}} to the version.",
 )
-def status_without_subresource(version: CRDVersion) -> Iterator[Concern]:
+def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a status field without the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
-        yield Concern("schema.openAPIV3Schema.properties[status]", "there is a status, but no status subresource")
+        yield Violation("schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource")
 
 
 @rule(
     "column-path",
-    why="kubectl get shows an empty column where a path leads to nothing.",
+    why="kubectl get shows an empty column if the field does not exist.",
     fix="Correct the column's jsonPath, or add the field to the schema.",
 )
-def column_path(version: CRDVersion) -> Iterator[Concern]:
+def column_path(version: CRDVersion) -> Iterator[Violation]:
     """Report printer columns whose field is not in the schema."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
-        if schema_paths.find(version.schema, column.get("jsonPath", "")) is Outcome.NOWHERE:
-            detail = f"the column {column.get('name')}: {column.get('jsonPath')} {Outcome.NOWHERE.value}"
-            yield Concern(f"additionalPrinterColumns[{index}].jsonPath", detail)
+        if schema_paths.find(version.schema, column.get("jsonPath", "")) is Unresolved.MISSING:
+            message = f"column {column.get('name')}: {column.get('jsonPath')} {Unresolved.MISSING.value}"
+            yield Violation(f"additionalPrinterColumns[{index}].jsonPath", message)
 
 
 @rule(
     "column-type",
-    why="A column is empty where the value is not of the column's type.",
-    fix="Give the column the type of its field, or string, which shows all.",
+    why="kubectl get shows an empty column if the value does not have the column's type.",
+    fix="Use the field's type for the column, or string, which displays any value.",
 )
-def column_type(version: CRDVersion) -> Iterator[Concern]:
+def column_type(version: CRDVersion) -> Iterator[Violation]:
     """Report printer columns that cannot display their field's type."""
     for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
         node = schema_paths.find(version.schema, column.get("jsonPath", ""))
         expected = _COLUMN_TYPES.get(column.get("type", ""))
-        if isinstance(node, Outcome) or expected is None or not node.get("type") or node["type"] in expected:
+        if isinstance(node, Unresolved) or expected is None or not node.get("type") or node["type"] in expected:
             continue
-        detail = f"the column {column.get('name')} is of type {column.get('type')}, its field of type {node['type']}"
-        yield Concern(f"additionalPrinterColumns[{index}].type", detail)
+        message = f"column {column.get('name')} is of type {column.get('type')}, but its field is of type {node['type']}"
+        yield Violation(f"additionalPrinterColumns[{index}].type", message)
 
 
 @rule(
     "scale-path",
-    why="kubectl scale and autoscalers read and write the replicas by these paths: a field that the schema does not have is pruned, and"
-    " scaling does nothing.",
-    fix="Correct the path, or add the field: replicas of type integer, the selector of type string.",
+    why="kubectl scale and autoscalers use these paths. An undeclared field is pruned, so scaling has no effect.",
+    fix="Correct the path, or declare the field: integer for replicas, string for the selector.",
 )
-def scale_path(version: CRDVersion) -> Iterator[Concern]:
+def scale_path(version: CRDVersion) -> Iterator[Violation]:
     """Report scale subresource paths whose field is missing or has the wrong type."""
     if version.scale is None:
         return
@@ -78,21 +76,21 @@ def scale_path(version: CRDVersion) -> Iterator[Concern]:
         strict=True,
     )
     for name, path, expected in paths:
-        node = schema_paths.find(version.schema, path) if path else Outcome.ANYTHING
-        if node is Outcome.NOWHERE:
-            yield Concern(f"subresources.scale.{name}", f"{path} {Outcome.NOWHERE.value}")
+        node = schema_paths.find(version.schema, path) if path else Unresolved.UNCONSTRAINED
+        if node is Unresolved.MISSING:
+            yield Violation(f"subresources.scale.{name}", f"{path} {Unresolved.MISSING.value}")
         elif isinstance(node, dict) and node.get("type") not in (expected, None):
-            yield Concern(
-                f"subresources.scale.{name}", f"{path} leads to a field of type {node['type']}, not {expected}"
+            yield Violation(
+                f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}"
             )
 
 
 @rule(
     "deprecated-without-replacement",
-    why="Clients are warned on each request, but not told what to use instead.",
-    fix="Serve a newer version that is not deprecated, or say in deprecationWarning what to do.",
+    why="Clients get a warning on every request that does not say what to use instead.",
+    fix="Serve a newer version that is not deprecated, or give instructions in deprecationWarning.",
 )
-def deprecated_without_replacement(version: CRDVersion) -> Iterator[Concern]:
+def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
     """Report a deprecated version whose warning names no replacement."""
     if (
         version.served
@@ -100,43 +98,43 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Concern]:
         and "deprecationWarning" not in version.raw
         and "; use " not in (version.deprecation_warning or "")
     ):
-        yield Concern("deprecated", f"{version.name} is deprecated, and nothing newer is served")
+        yield Violation("deprecated", f"{version.name} is deprecated and no newer version is served")
 
 
 @rule(
     "no-description",
-    why="kubectl explain and generated documentation have nothing to say.",
+    why="kubectl explain and generated documentation show nothing for these fields.",
     fix="Add a description to the schema and its fields.",
 )
-def no_description(version: CRDVersion) -> Iterator[Concern]:
+def no_description(version: CRDVersion) -> Iterator[Violation]:
     """Report fields without a description, once per version."""
     standard = (".apiVersion", ".kind", ".metadata")
     fields = [
         node
-        for node in root(version).all()
+        for node in root(version).walk()
         if not node.field.startswith(standard) and not node.field.endswith(("[]", ".*"))
     ]
     undocumented = [node for node in fields if not node.schema.get("description")]
     if undocumented:
         first = undocumented[0].field or "the root"
-        yield Concern(
-            undocumented[0].at,
-            f"{len(undocumented)} of {len(fields)} nodes of {version.name} have no description, {first} among them",
+        yield Violation(
+            undocumented[0].path,
+            f"{len(undocumented)} of {len(fields)} fields of {version.name} have no description, including {first}",
         )
 
 
 @rule(
     "unknown-format",
-    why="A format that a server does not know is not checked at all.",
-    fix="Correct the format, or check the values by a pattern or a rule.",
+    why="The API server ignores formats that it does not recognize.",
+    fix="Correct the format, or validate the values with a pattern or a CEL rule.",
 )
-def unknown_format(version: CRDVersion) -> Iterator[Concern]:
+def unknown_format(version: CRDVersion) -> Iterator[Violation]:
     """Report formats that the API server does not validate."""
-    for node in root(version).all():
+    for node in root(version).walk():
         if node.schema.get("format") and not is_recognized(
             node.schema["format"], node.schema.get("type", ""), version.crd.kube
         ):
-            yield Concern(f"{node.at}.format", f"the format {node.schema['format']!r} of {node.field} is not checked")
+            yield Violation(f"{node.path}.format", f"the format {node.schema['format']!r} of {node.field} is not checked")
 
 
 RULES: Final[tuple[VersionRule, ...]] = (

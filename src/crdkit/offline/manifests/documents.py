@@ -20,7 +20,7 @@ from crdkit.offline.manifests import lines
 
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 STDIN: Final = "-"
-_separator = re.compile(rb"^---(?:[ \t].*)?(?:\r?\n|\Z)", re.MULTILINE)
+SEPARATOR = re.compile(rb"^---(?:[ \t].*)?(?:\r?\n|\Z)", re.MULTILINE)
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
 _GLOB_CHARACTER: Final = re.compile(r"[*?\[]")
 
@@ -29,7 +29,7 @@ class NoInput(Exception):
     """A path does not exist, or is a directory without manifests."""
 
 
-class Unreadable(ValueError):
+class DocumentError(ValueError):
     """A document is not a Kubernetes object. ``line`` is its 1-based line in the file."""
 
     def __init__(self, message: str, line: int) -> None:
@@ -37,19 +37,19 @@ class Unreadable(ValueError):
         self.line = line
 
 
-class Malformed(Unreadable):
+class DocumentSyntaxError(DocumentError):
     """A document is neither valid YAML nor valid JSON."""
 
 
 @record(frozen=False)
-class Twice:
+class DuplicateKey:
     """The error message and line of a repeated key."""
 
-    text: str
+    message: str
     line: int
 
 
-class Text:
+class Source:
     """The source of one document, used to look up the lines of its fields."""
 
     def __init__(self, data: bytes, first_line: int) -> None:
@@ -71,20 +71,20 @@ class Document:
 
     file: str
     value: JsonObject
-    text: Text
-    within: str = ""
-    twice: tuple[Twice, ...] = ()
+    source: Source
+    list_path: str = ""
+    duplicates: tuple[DuplicateKey, ...] = ()
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
-        full_path = f"{self.within}.{path}" if self.within and path else self.within or path
-        return self.text.first_line + lines.find(self.text.node, full_path)
+        full_path = f"{self.list_path}.{path}" if self.list_path and path else self.list_path or path
+        return self.source.first_line + lines.find(self.source.node, full_path)
 
 
-Found = Document | Unreadable
+ScanResult = Document | DocumentError
 
 
-def files(paths: Iterable[str]) -> list[str]:
+def expand_paths(paths: Iterable[str]) -> list[str]:
     """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
     found: dict[str, None] = {}
     for path in paths:
@@ -120,15 +120,15 @@ def _is_hidden(file: Path, directory: Path) -> bool:
 def read_file(path: str | Path) -> Iterator[Document]:
     """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
     for document in scan(str(path)):
-        if isinstance(document, Unreadable):
+        if isinstance(document, DocumentError):
             msg = f"{path}:{document.line}: {document}"
-            raise Unreadable(msg, document.line)
+            raise DocumentError(msg, document.line)
         yield document
 
 
-def scan(path: str) -> Iterator[Found]:
+def scan(path: str) -> Iterator[ScanResult]:
     """Yield each object in a file, or the error in its place. Raises `OSError`."""
-    yield from scan_text(read_bytes(path), "<stdin>" if path == STDIN else path)
+    yield from scan_bytes(read_bytes(path), "<stdin>" if path == STDIN else path)
 
 
 def read_bytes(path: str) -> bytes:
@@ -136,15 +136,15 @@ def read_bytes(path: str) -> bytes:
     return sys.stdin.buffer.read() if path == STDIN else Path(path).read_bytes()
 
 
-def scan_text(data: bytes, file: str) -> Iterator[Found]:
+def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
     """Yield each object in ``data``, or the error in its place. Data that starts like JSON is tried as JSON first."""
     if data.lstrip()[:1] in (b"{", b"["):
         try:
             yield from list(_json_documents(data, file))
-        except Unreadable as error:
+        except DocumentError as error:
             if not file.endswith(".json"):
                 as_yaml = list(_yaml_documents(data, file))
-                if not any(isinstance(document, Unreadable) for document in as_yaml):
+                if not any(isinstance(document, DocumentError) for document in as_yaml):
                     yield from as_yaml
                     return
             yield error
@@ -155,12 +155,12 @@ def scan_text(data: bytes, file: str) -> Iterator[Found]:
 def _json_documents(data: bytes, file: str) -> Iterator[Document]:
     for part, first_line in _split_json(data):
         try:
-            value, duplicates = json.decode_strict(part)
+            value, errors = json.decode_strict(part)
         except JsonError as error:
-            why = f"json parse error: {error}"
-            raise Malformed(why, first_line) from error
-        source = Text(part, first_line)
-        yield from _objects(file, value, source, [Twice(told, 0) for told in duplicates])
+            msg = f"json parse error: {error}"
+            raise DocumentSyntaxError(msg, first_line) from error
+        source = Source(part, first_line)
+        yield from _objects(file, value, source, [DuplicateKey(message, 0) for message in errors])
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -179,28 +179,28 @@ def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
         position = end + len(text[end:]) - len(text[end:].lstrip())
 
 
-def _yaml_documents(data: bytes, file: str) -> Iterator[Found]:
+def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
     for part, first_line in split(data):
         try:
             document = yaml.read(part)
         except YamlError as error:
             match = _LINE_NUMBER.search(str(error))
             # The line in the message is relative to the document, and would contradict the line in the file.
-            yield Malformed(_LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0))
+            yield DocumentSyntaxError(_LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0))
             continue
         if document.value is None:
             continue
-        twice = [_yaml_duplicate(message, first_line) for message in document.duplicates]
+        duplicates = [_yaml_duplicate(message, first_line) for message in document.duplicates]
         try:
-            yield from _objects(file, document.value, Text(part, first_line), twice)
-        except Unreadable as error:
+            yield from _objects(file, document.value, Source(part, first_line), duplicates)
+        except DocumentError as error:
             yield error
 
 
 def split(data: bytes) -> list[tuple[bytes, int]]:
     """Split a YAML stream into (document, first line) pairs, as kubectl does."""
     parts, start, line = [], 0, 1
-    for match in _separator.finditer(data):
+    for match in SEPARATOR.finditer(data):
         parts.append((data[start : match.start()], line))
         line += data.count(b"\n", start, match.end())
         start = match.end()
@@ -208,37 +208,37 @@ def split(data: bytes) -> list[tuple[bytes, int]]:
     return parts
 
 
-def _yaml_duplicate(message: str, first_line: int) -> Twice:
+def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
     match = _LINE_NUMBER.match(message)
     assert match is not None
-    return Twice(message[match.end() :], first_line + int(match[1]) - 1)
+    return DuplicateKey(message[match.end() :], first_line + int(match[1]) - 1)
 
 
-def _objects(file: str, value: Json, source: Text, twice: list[Twice]) -> Iterator[Document]:
+def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
     """Yield the object itself, or its items if it is a List."""
     if type(value) is not dict:
         msg = f"not an object: {json.encode(value)[:60].decode(errors='replace')}"
-        raise Unreadable(msg, source.first_line + lines.find(source.node, ""))
+        raise DocumentError(msg, source.first_line + lines.find(source.node, ""))
     items = value.get("items")
     if type(items) is not list:
-        yield Document(file, value, source, "", _with_lines(twice, source))
+        yield Document(file, value, source, "", _with_lines(duplicates, source))
         return
     kind = value.get("kind")
     item_kind = kind.removesuffix("List") if isinstance(kind, str) and kind != "List" else ""
     for index, item in enumerate(items):
         if type(item) is not dict:
             msg = f"items[{index}] is not an object"
-            raise Unreadable(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
+            raise DocumentError(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
         if item_kind and not item.get("kind"):
-            item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items of a typed list need not tell)
-        yield Document(file, item, source, f"items[{index}]", _with_lines(twice, source) if index == 0 else ())
+            item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
+        yield Document(file, item, source, f"items[{index}]", _with_lines(duplicates, source) if index == 0 else ())
 
 
-def _with_lines(twice: list[Twice], source: Text) -> tuple[Twice, ...]:
+def _with_lines(duplicates: list[DuplicateKey], source: Source) -> tuple[DuplicateKey, ...]:
     """Add line numbers to JSON duplicate errors, which only contain a path: ``duplicate field "spec.a"``."""
     return tuple(
         duplicate
         if duplicate.line
-        else Twice(duplicate.text, source.first_line + lines.find(source.node, duplicate.text.split('"')[1]))
-        for duplicate in twice
+        else DuplicateKey(duplicate.message, source.first_line + lines.find(source.node, duplicate.message.split('"')[1]))
+        for duplicate in duplicates
     )

@@ -56,7 +56,7 @@ def _after(name: str, rest: str) -> str | None:
     return None
 
 
-def path_told(path: str, message: str) -> str:
+def error_path(path: str, message: str) -> str:
     """Return the path that an error refers to. Some errors on the root name the field only in their message."""
     if path not in ("", "<nil>"):
         return path

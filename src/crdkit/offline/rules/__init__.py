@@ -1,0 +1,1 @@
+"""Tools for writing CEL validation rules: cost reports and evaluation."""

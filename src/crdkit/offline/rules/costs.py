@@ -15,8 +15,8 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import is_definition
-from crdkit.offline.manifests.documents import Document, Unreadable
+from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.manifests.documents import Document, DocumentError
 from crdkit.offline.report.formats import counted
 from crdkit.offline.validate.validator import Input
 from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
@@ -31,24 +31,24 @@ class VersionCosts:
     """The estimates for one CRD version and the line of each expression, or the error that prevented them."""
 
     file: str
-    definition: str
+    crd: str
     version: str
-    prices: tuple[CostEstimate, ...] = ()
+    estimates: tuple[CostEstimate, ...] = ()
     lines: tuple[int, ...] = ()
     error: str = ""
 
     @property
     def total(self) -> int:
         """The sum of the estimated costs."""
-        return sum(estimate_costs.total for estimate_costs in self.prices)
+        return sum(estimate_costs.total for estimate_costs in self.estimates)
 
     @property
-    def is_refused(self) -> bool:
+    def is_rejected(self) -> bool:
         """Whether the API server would reject this version's rules."""
         over_limit = self.total > SCHEMA_LIMIT or any(
-            estimate_costs.total > EXPRESSION_LIMIT for estimate_costs in self.prices
+            estimate_costs.total > EXPRESSION_LIMIT for estimate_costs in self.estimates
         )
-        return bool(self.error) or over_limit or any(estimate_costs.error for estimate_costs in self.prices)
+        return bool(self.error) or over_limit or any(estimate_costs.error for estimate_costs in self.estimates)
 
 
 @record(frozen=False)
@@ -56,21 +56,21 @@ class Costs:
     """The estimates for all input files, and their parse errors."""
 
     versions: list[VersionCosts] = field(default_factory=list)
-    unreadable: list[str] = field(default_factory=list)
+    parse_errors: list[str] = field(default_factory=list)
 
     @property
-    def is_refused(self) -> bool:
+    def is_rejected(self) -> bool:
         """Whether the API server would reject the rules of any version."""
-        return any(version.is_refused for version in self.versions)
+        return any(version.is_rejected for version in self.versions)
 
 
 def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Callable[[], None] = lambda: None) -> Costs:
     """Estimate the rule costs of every CRD in the input. ``advance`` is called after each document."""
     costs = Costs()
     for file, document in inputs:
-        if isinstance(document, Unreadable):
-            costs.unreadable.append(f"{file}:{document.line}: {document}")
-        elif is_definition(document.value):
+        if isinstance(document, DocumentError):
+            costs.parse_errors.append(f"{file}:{document.line}: {document}")
+        elif is_crd(document.value):
             costs.versions += _estimate_crd(file, document, kube)
         advance()
     return costs
@@ -79,22 +79,22 @@ def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Calla
 def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
     name = str((document.value.get("metadata") or {}).get("name") or "")
     try:
-        definition: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value
+        crd: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value
     except DecodeError as error:
         yield VersionCosts(file, name, "", error=str(error))
         return
-    for index, version in enumerate(definition["spec"].get("versions") or ()):
+    for index, version in enumerate(crd["spec"].get("versions") or ()):
         schema = (version.get("schema") or {}).get("openAPIV3Schema")
         if schema is None:
             continue
         schema_path = (ROOT / "spec" / "versions").index(index) / "schema" / "openAPIV3Schema"
         try:
-            prices = tuple(estimate_rules(schema, schema_path, kube))
+            estimates = tuple(estimate_rules(schema, schema_path, kube))
         except NotStructural as error:
             yield VersionCosts(file, name, version["name"], error=str(error))
         else:
-            lines = tuple(document.line(str(estimate_costs.at)) for estimate_costs in prices)
-            yield VersionCosts(file, name, version["name"], prices, lines)
+            lines = tuple(document.line(str(estimate_costs.at)) for estimate_costs in estimates)
+            yield VersionCosts(file, name, version["name"], estimates, lines)
 
 
 def as_text(costs: Costs, *, all_rules: bool = False) -> str:
@@ -103,24 +103,24 @@ def as_text(costs: Costs, *, all_rules: bool = False) -> str:
 
 
 def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
-    title = f"{version.file}: {version.definition} {version.version}".rstrip()
+    title = f"{version.file}: {version.crd} {version.version}".rstrip()
     if version.error:
         yield f"{title}: {version.error}"
         return
-    if not version.prices:
+    if not version.estimates:
         yield f"{title}: no rules"
         return
-    summary = f"{counted(len(version.prices), 'expression')}, {_format_share(version.total / SCHEMA_LIMIT)} the budget of the schema"
-    yield f"{title}: {summary}{' (refused)' if version.is_refused else ''}"
+    summary = f"{counted(len(version.estimates), 'expression')}, {_format_share(version.total / SCHEMA_LIMIT)} the schema budget"
+    yield f"{title}: {summary}{' (rejected)' if version.is_rejected else ''}"
     ordered = sorted(
-        zip(version.prices, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
+        zip(version.estimates, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
     )
     shown = [entry for entry in ordered if all_rules or entry[0].error or entry[0].share_of_rule >= 0.01]
     for estimate_costs, line in shown:
         yield from _estimate_lines(estimate_costs, line)
     if len(shown) < len(ordered):
         rest = sum(estimate_costs.total for estimate_costs, _ in ordered[len(shown) :])
-        yield f"  {counted(len(ordered) - len(shown), 'expression')} of less than 1% each cost {_format_share(rest / SCHEMA_LIMIT)} the budget together"
+        yield f"  {counted(len(ordered) - len(shown), 'cheap expression')} not shown (use --all)"
 
 
 def _estimate_lines(estimate_costs: CostEstimate, line: int) -> Iterator[str]:
@@ -129,13 +129,13 @@ def _estimate_lines(estimate_costs: CostEstimate, line: int) -> Iterator[str]:
         yield textwrap.indent(estimate_costs.error, "    ")
         return
     times = (
-        f"{estimate_costs.per_evaluation:,} x {estimate_costs.cardinality:,} times = "
+        f"{estimate_costs.per_evaluation:,} x {estimate_costs.cardinality:,} evaluations = "
         if estimate_costs.cardinality != 1
         else ""
     )
     yield (
-        f"    {times}{estimate_costs.total:,}: {_format_share(estimate_costs.share_of_rule)} the budget of a rule,"
-        f" {_format_share(estimate_costs.share_of_schema)} that of the schema"
+        f"    {times}{estimate_costs.total:,}: {_format_share(estimate_costs.share_of_rule)} the per-rule budget,"
+        f" {_format_share(estimate_costs.share_of_schema)} the schema budget"
     )
     for suggestion in estimate_costs.suggestions:
         yield f"    {_format_suggestion(suggestion, estimate_costs)}"
@@ -146,14 +146,14 @@ def _format_suggestion(suggestion: Suggestion, estimate_costs: CostEstimate) -> 
         f"{bound.keyword} of {_field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
     )
     if suggestion.max_value is not None:
-        return f"would fit with {suggestion.max_value:,} as {names}"
+        return f"to fit, set {names} to at most {suggestion.max_value:,}"
     if estimate_costs.total > EXPRESSION_LIMIT:
-        return f"would still cost {suggestion.min_cost:,} with 1 as {names}"
-    return f"most depends on {names}"
+        return f"would still cost {suggestion.min_cost:,} with {names} set to 1"
+    return f"depends most on {names}"
 
 
 def _current_value(bound: Bound) -> str:
-    return " (none yet)" if bound.current is None else f" (now {bound.current:,})"
+    return " (unset)" if bound.current is None else f" (now {bound.current:,})"
 
 
 def _field_name(schema_path: FieldPath) -> str:
@@ -167,13 +167,13 @@ def _field_name(schema_path: FieldPath) -> str:
     segments: list[str] = []
     for index, part in enumerate(parts):
         if part == ".x-kubernetes-validations":
-            segments += ["" if segments else "the object", *_rule_name(parts[index + 1 :])]
+            segments += ["" if segments else "<root>", *_rule_name(parts[index + 1 :])]
             break
         if part in (".items", ".additionalProperties"):
             segments.append("[*]")
         elif part != ".properties":
             segments.append("." + part[1:-1])
-    return "".join(segments).removeprefix(".") or "the object"
+    return "".join(segments).removeprefix(".") or "<root>"
 
 
 def _rule_name(rest: list[str]) -> list[str]:
@@ -191,37 +191,37 @@ def as_json(costs: Costs) -> str:
 
 
 def _version_json(version: VersionCosts) -> JsonObject:
-    common: JsonObject = {"file": version.file, "definition": version.definition, "version": version.version}
+    common: JsonObject = {"file": version.file, "crd": version.crd, "version": version.version}
     if version.error:
         return {**common, "error": version.error}
     rules = [
-        _estimate_json(estimate_costs, line) for estimate_costs, line in zip(version.prices, version.lines, strict=True)
+        _estimate_json(estimate_costs, line) for estimate_costs, line in zip(version.estimates, version.lines, strict=True)
     ]
-    return {**common, "cost": version.total, "limit": SCHEMA_LIMIT, "refused": version.is_refused, "expressions": rules}
+    return {**common, "cost": version.total, "limit": SCHEMA_LIMIT, "rejected": version.is_rejected, "expressions": rules}
 
 
 def _estimate_json(estimate_costs: CostEstimate, line: int) -> JsonObject:
     common: JsonObject = {"path": str(estimate_costs.at), "line": line, "text": estimate_costs.expression}
     if estimate_costs.error:
         return {**common, "error": estimate_costs.error}
-    remedies = [
+    suggestions = [
         {
             "bounds": [
                 {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current}
                 for bound in suggestion.bounds
             ],
-            "costWithOne": suggestion.min_cost,
-            "enough": suggestion.max_value,
+            "minCost": suggestion.min_cost,
+            "maxValue": suggestion.max_value,
         }
         for suggestion in estimate_costs.suggestions
     ]
     shares = {"shareOfRule": estimate_costs.share_of_rule, "shareOfSchema": estimate_costs.share_of_schema}
     return {
         **common,
-        "each": estimate_costs.per_evaluation,
-        "often": estimate_costs.cardinality,
+        "costPerEvaluation": estimate_costs.per_evaluation,
+        "cardinality": estimate_costs.cardinality,
         "cost": estimate_costs.total,
         "limit": EXPRESSION_LIMIT,
         **shares,
-        "remedies": remedies,
+        "suggestions": suggestions,
     }

@@ -24,12 +24,12 @@ from crdkit.schema.structural import NotStructural, Structural, build
 _STEP: Final = re.compile(r"\.?(?P<name>[^.\[\]']+)|\['(?P<quoted>[^']*)'\]|\[(?P<item>\d+|\*?)\]")
 
 
-class NoSuchPlace(ValueError):
+class FieldPathError(ValueError):
     """A field path is malformed or cannot be resolved in a schema or object."""
 
 
 @record
-class Place:
+class SchemaField:
     """A schema node and its path from the root: field names, list indexes, and None for ``[*]``."""
 
     node: Structural
@@ -41,30 +41,30 @@ class Place:
         return not self.steps
 
 
-def place_in(definition: JsonObject, path: str, version: str | None = None) -> Place:
+def find_field(crd: JsonObject, path: str, version: str | None = None) -> SchemaField:
     """Resolve a field path in a CRD version, by default the storage version. Raises `FieldPathError`."""
-    spec = definition.get("spec") or {}
+    spec = crd.get("spec") or {}
     for candidate in spec.get("versions") or ():
         if candidate.get("name") == version if version else candidate.get("storage"):
             try:
                 return _resolve_path((candidate.get("schema") or {}).get("openAPIV3Schema") or {}, path.lstrip("."))
             except NotStructural as error:
-                raise NoSuchPlace(str(error)) from error
-    msg = f"the definition has no version {version or 'that is stored'}"
-    raise NoSuchPlace(msg)
+                raise FieldPathError(str(error)) from error
+    msg = f"the CRD has no version {version}" if version else "the CRD has no storage version"
+    raise FieldPathError(msg)
 
 
-def _resolve_path(schema: JsonObject, path: str) -> Place:
+def _resolve_path(schema: JsonObject, path: str) -> SchemaField:
     """Resolve a path such as ``spec.jobs[*].name`` in a schema. Raises `FieldPathError` or `NotStructural`."""
     node, steps = build(schema), list[str | int | None]()
     for step in _steps(path):
         child = node.properties.get(step) or node.values if isinstance(step, str) else node.items or node.values
         if child is None:
-            msg = f"the schema has nothing at {path}"
-            raise NoSuchPlace(msg)
+            msg = f"the schema has no field {path}"
+            raise FieldPathError(msg)
         node = child
         steps.append(step)
-    return Place(node, tuple(steps))
+    return SchemaField(node, tuple(steps))
 
 
 def _steps(path: str) -> Iterator[str | int | None]:
@@ -72,51 +72,51 @@ def _steps(path: str) -> Iterator[str | int | None]:
     while position < len(path):
         match = _STEP.match(path, position)
         if match is None:
-            msg = f"{path} is no path: it goes wrong at {path[position:]}"
-            raise NoSuchPlace(msg)
+            msg = f"invalid field path {path!r}: unexpected {path[position:]!r}"
+            raise FieldPathError(msg)
         position = match.end()
         item = match["item"]
         yield match["name"] or match["quoted"] if item is None else int(item) if item.isdigit() else None
 
 
-def part_of(value: Json, place: Place) -> Json:
+def field_value(value: Json, field: SchemaField) -> Json:
     """Return the value of ``field`` in a complete object. Raises `FieldPathError`."""
-    for step in place.steps:
+    for step in field.steps:
         if step is None:
-            msg = "the path goes through all items or values: a whole object does not tell which is meant"
-            raise NoSuchPlace(msg)
+            msg = "[*] does not select a single value of the object: use an index or a key"
+            raise FieldPathError(msg)
         try:
             value = value[step]
         except (LookupError, TypeError) as error:
-            msg = f"the object has nothing at the step {step} of the path"
-            raise NoSuchPlace(msg) from error
+            msg = f"the object has no field or item {step!r}"
+            raise FieldPathError(msg) from error
     return value
 
 
 @record
-class Given:
+class Variables:
     """The values of ``self`` and ``oldSelf``, and the schema field that determines their type."""
 
     new: Json = None
     old: Json = None
     has_new: bool = False
     has_old: bool = False
-    place: Place | None = None
+    field: SchemaField | None = None
 
 
-class Asked:
+class CompiledExpression:
     """An expression compiled for the given variables. The constructor raises `CompileError` or `FieldPathError`."""
 
-    def __init__(self, source: str, inputs: Given, kube: KubeVersion) -> None:
+    def __init__(self, source: str, inputs: Variables, kube: KubeVersion) -> None:
         self._inputs = inputs
         self._kube = kube
         self._schema: JsonObject | None = None
         types: RuleTypes | None = None
-        if inputs.place is not None:
-            if not is_visible(inputs.place.node):
-                msg = "rules cannot see values of this type"
-                raise NoSuchPlace(msg)
-            self._schema = to_cel_schema(as_resource(inputs.place.node, is_root=inputs.place.is_root))
+        if inputs.field is not None:
+            if not is_visible(inputs.field.node):
+                msg = "this field's type is not accessible from CEL"
+                raise FieldPathError(msg)
+            self._schema = to_cel_schema(as_resource(inputs.field.node, is_root=inputs.field.is_root))
             types = RuleTypes(self._schema, SELF)
         variables: dict[str, Type] = types.variables(optional=False) if types else {SELF: DYN, OLD_SELF: DYN}
         self._types = types
@@ -150,7 +150,7 @@ class Asked:
             return error
 
 
-def printed(value: Value) -> str:
+def format_value(value: Value) -> str:
     """Format a value as a CEL literal."""
     if isinstance(value, bool):
         return "true" if value else "false"
@@ -170,7 +170,7 @@ def printed(value: Value) -> str:
     if isinstance(value, LISTS):
         return "[" + ", ".join(_format_elements(value)) + "]"
     if isinstance(value, MAPS):
-        return "{" + ", ".join(f"{printed(key)}: {_format_entry(value, key)}" for key in value if key is not None) + "}"
+        return "{" + ", ".join(f"{format_value(key)}: {_format_entry(value, key)}" for key in value if key is not None) + "}"
     return _format_non_json(value)
 
 
@@ -180,16 +180,16 @@ def _format_non_json(value: Value) -> str:
     if isinstance(value, Duration):
         return f"duration({fmt.quote(format_seconds(value))})"
     if isinstance(value, Optional):
-        return "optional.none()" if value is NONE else f"optional.of({printed(value.value)})"
+        return "optional.none()" if value is NONE else f"optional.of({format_value(value.value)})"
     return f"error({value})" if isinstance(value, CelError) else str(value)
 
 
 def _format_elements(elements: Value) -> Iterator[str]:
-    yield from map(printed, elements if isinstance(elements, list) else elements.each())
+    yield from map(format_value, elements if isinstance(elements, list) else elements.each())
 
 
 def _format_entry(container: Value, key: Value) -> str:
     try:
-        return printed(values.find(container, key))
+        return format_value(values.find(container, key))
     except CelError as error:
         return f"error({error})"

@@ -15,9 +15,9 @@ from ruamel.yaml.representer import RoundTripRepresenter
 from crdkit.gocompat import yaml
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.dry_run.crd import judge_definition
+from crdkit.offline.dry_run.crd import validate_crd
 from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Malformed
+from crdkit.offline.manifests.documents import DocumentSyntaxError
 from crdkit.offline.upgrade import v1beta1
 from crdkit.offline.upgrade.notes import Note, Notes
 from crdkit.offline.upgrade.trees import fields
@@ -49,7 +49,7 @@ class Upgraded:
 
     data: bytes
     rewritten: list[Rewritten] = field(default_factory=list)
-    malformed: list[Malformed] = field(default_factory=list)
+    malformed: list[DocumentSyntaxError] = field(default_factory=list)
 
 
 def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) -> Upgraded:
@@ -60,8 +60,8 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
         end = len(data) if match is None else match.start()
         line = data.count(b"\n", 0, start) + 1
         document = data[start:end]
-        malformed = [error for error in documents.scan_text(document, "") if isinstance(error, Malformed)]
-        result.malformed += [Malformed(str(error), line + error.line - 1) for error in malformed]
+        malformed = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
+        result.malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in malformed]
         result.data += (
             document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
         )
@@ -81,7 +81,7 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
     except YAMLError as error:
         msg = f"the document at line {line} cannot be read: {str(error).splitlines()[-1].strip()}"
         raise NotUpgradable(msg) from error
-    crds = [crd for crd in _objects(document) if v1beta1.is_old(crd)]
+    crds = [crd for crd in _objects(document) if v1beta1.is_v1beta1(crd)]
     if not crds:
         return data
     for crd in crds:
@@ -103,11 +103,11 @@ def _objects(document: Any) -> list[Any]:
 def _validate(crd: Any, notes: Notes, kube: KubeVersion) -> None:
     """Validate the upgraded CRD, and add a note for each error and unknown field."""
     value = yaml.decode(_dump(YAML(), crd))[0]
-    verdict = judge_definition(value, kube)
-    for error in verdict.errors:
-        notes.ask(str(error))
-    for path in verdict.unknown_fields:
-        notes.tell(f"the field {path} is unknown, and dropped by a server")
+    result = validate_crd(value, kube)
+    for error in result.errors:
+        notes.require_action(str(error))
+    for path in result.unknown_fields:
+        notes.info(f"the server will drop the unknown field {path}")
 
 
 def _dump(writer: Any, document: Any) -> bytes:

@@ -11,8 +11,8 @@ from crdkit.meta.records import record
 class Note:
     """A message. ``needs_action`` marks a problem that the user must fix by hand."""
 
-    text: str
-    is_open: bool = False
+    message: str
+    needs_action: bool = False
 
 
 @record(frozen=False)
@@ -21,10 +21,10 @@ class Notes:
 
     notes: list[Note] = field(default_factory=list)
 
-    def tell(self, text: str) -> None:
+    def info(self, message: str) -> None:
         """Record a change that the user should know about."""
-        self.notes.append(Note(text))
+        self.notes.append(Note(message))
 
-    def ask(self, text: str) -> None:
+    def require_action(self, message: str) -> None:
         """Record a problem that the user must fix by hand."""
-        self.notes.append(Note(text, is_open=True))
+        self.notes.append(Note(message, needs_action=True))

@@ -30,12 +30,12 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
             node[PRESERVE] = True
             marked.append(path or "the root")
     if typed:
-        notes.tell(
-            f"v1 asks for types, and without one others passed too: type is set, as what is below implies, at {_some(typed)}"
+        notes.info(
+            f"inferred the type that v1 requires (other types are now rejected) at {_some(typed)}"
         )
     if marked:
-        notes.tell(
-            f"unknown fields were kept, and still are by {PRESERVE} (--prune lets them be dropped), at {_some(marked)}"
+        notes.info(
+            f"kept unknown fields with {PRESERVE} (use --prune to drop them) at {_some(marked)}"
         )
 
 

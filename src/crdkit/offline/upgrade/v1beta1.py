@@ -22,7 +22,7 @@ _SHARED_FIELDS: Final = (
 """The v1beta1 spec fields that apply to all versions, each with its per-version name."""
 
 
-def is_old(value: Any) -> bool:
+def is_v1beta1(value: Any) -> bool:
     """Return whether a value is a v1beta1 CRD."""
     return (
         isinstance(value, dict)
@@ -31,15 +31,15 @@ def is_old(value: Any) -> bool:
     )
 
 
-def rewrite(definition: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
+def rewrite(crd: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
     """Upgrade a CRD in place. ``prune`` enables pruning even if the CRD preserved unknown fields.
 
     ``indent`` is the indentation of list items in the document, in columns.
     """
-    definition["apiVersion"] = V1
-    spec = definition.get("spec")
+    crd["apiVersion"] = V1
+    spec = crd.get("spec")
     if not isinstance(spec, CommentedMap):
-        notes.ask("there is no spec")
+        notes.require_action("spec is missing")
         return
     keep_unknown = _pop_preserve_unknown_fields(spec, notes) and not prune
     versions = _versions(spec, notes)
@@ -50,7 +50,7 @@ def rewrite(definition: Any, notes: Notes, *, prune: bool, indent: int = 2) -> N
         _rewrite_schema(version, notes, keep_unknown=keep_unknown)
     if not spec.get("scope"):
         spec["scope"] = "Namespaced"
-        notes.tell("scope: Namespaced was the default, and is written out")
+        notes.info("set scope to Namespaced, the v1beta1 default")
     if isinstance(spec.get("conversion"), CommentedMap):
         _rewrite_conversion(spec["conversion"], notes)
 
@@ -61,7 +61,7 @@ def _pop_preserve_unknown_fields(spec: Any, notes: Notes) -> bool:
     if "preserveUnknownFields" in spec:
         remove(spec, "preserveUnknownFields")
     if preserve is None:
-        notes.tell("preserveUnknownFields was not set, which meant true")
+        notes.info("preserveUnknownFields was not set and defaults to true in v1beta1")
     return preserve is None or bool(preserve)
 
 
@@ -71,8 +71,8 @@ def _versions(spec: Any, notes: Notes) -> Any:
     if versions:
         if name is not None:
             if versions[0].get("name") != name:
-                notes.ask(
-                    f"spec.version is {name}, but the first of spec.versions is {versions[0].get('name')}: {name} was dropped"
+                notes.require_action(
+                    f"spec.version is {name}, but spec.versions[0] is {versions[0].get('name')}: {name} was dropped"
                 )
             remove(spec, "version")
         return versions
@@ -80,7 +80,7 @@ def _versions(spec: Any, notes: Notes) -> Any:
     if "versions" in spec:
         remove(spec, "versions")
     if not name:
-        notes.ask("there is no version")
+        notes.require_action("neither spec.version nor spec.versions is set")
         spec["versions"] = created
         return created
     position = list(spec).index("version")
@@ -113,7 +113,7 @@ def _rewrite_schema(version: Any, notes: Notes, *, keep_unknown: bool) -> None:
     root = fields(schema).get("openAPIV3Schema")
     if root is None and (schema is None or isinstance(schema, CommentedMap)):
         version["schema"] = CommentedMap(openAPIV3Schema=CommentedMap({"type": "object", PRESERVE: True}))
-        notes.tell(f"{version.get('name')} had no schema: the one it has now takes anything")
+        notes.info(f"{version.get('name')} had no schema: added one that accepts any object")
         return
     make_structural(fields(root), notes, keep_unknown=keep_unknown)
 
@@ -133,7 +133,7 @@ def _rewrite_conversion(conversion: Any, notes: Notes) -> None:
         remove(conversion, "conversionReviewVersions")
     else:
         webhook["conversionReviewVersions"] = CommentedSeq(["v1beta1"])
-        notes.tell(
-            "conversionReviewVersions: [v1beta1] was the default, and is written out: add v1 once the webhook understands it"
+        notes.info(
+            "set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it"
         )
     conversion["webhook"] = webhook

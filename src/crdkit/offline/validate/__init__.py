@@ -1,0 +1,1 @@
+"""Validation of sets of manifests, for `crdkit validate`."""

@@ -6,15 +6,15 @@ from collections.abc import Callable, Iterable
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.crd.model import CRD as StoredDefinition
+from crdkit.crd.model import CRD as StoredCRD
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.dry_run.crd import Definition, NeedsWebhook, is_definition, judge_definition
-from crdkit.offline.dry_run.result import Verdict
+from crdkit.offline.dry_run.crd import CRD, NeedsWebhook, is_crd, validate_crd
+from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import DEFAULT_NAMESPACE, FieldValidation
 from crdkit.offline.manifests import lines
-from crdkit.offline.manifests.documents import Document, Found, Unreadable
+from crdkit.offline.manifests.documents import Document, ScanResult, DocumentError
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 API_VERSION: Final = "apiextensions.k8s.io/v1"
@@ -50,23 +50,23 @@ class Input(NamedTuple):
     """A document or parse error, with the name of its file."""
 
     file: str
-    found: Found
+    document: ScanResult
 
 
-class Accepted(NamedTuple):
+class ValidCRD(NamedTuple):
     """A valid CRD and its location in the input."""
 
     document: Document
     subject: Subject
-    stored: StoredDefinition
+    stored: StoredCRD
 
 
 @record(frozen=False)
 class _CRDIndex:
     """The usable CRDs, and the reason why each other one is unusable, by group and kind."""
 
-    definitions: dict[tuple[str, str], Definition] = field(default_factory=dict)
-    refused: dict[tuple[str, str], str] = field(default_factory=dict)
+    crds: dict[tuple[str, str], CRD] = field(default_factory=dict)
+    unusable: dict[tuple[str, str], str] = field(default_factory=dict)
 
 
 def validate(
@@ -80,57 +80,57 @@ def validate(
 
     Modifies the documents' values. ``advance`` is called after each document.
     """
-    validator = Run(settings)
-    validator.remember(against)
+    validator = Validator(settings)
+    validator.add_existing(against)
     objects = []
     for item in inputs:
-        if (document := validator.take(item)) is None:
+        if (document := validator.add(item)) is None:
             advance()
         else:
             objects.append(document)
     for document in objects:
-        validator.check_object(document)
+        validator.validate_object(document)
         advance()
     return validator.report
 
 
-class Run:
+class Validator:
     """The state of one validation run. Add all inputs first, so that every CRD is known, then validate the objects."""
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self.report = Report()
-        self.accepted: list[Accepted] = []
+        self.valid_crds: list[ValidCRD] = []
         self._subject_count = 0
         self._index = _CRDIndex()
         self._old_objects: dict[ObjectKey, JsonObject] = {}
         self._old_crds: dict[str, JsonObject] = {}
 
-    def remember(self, against: Iterable[Input]) -> None:
+    def add_existing(self, against: Iterable[Input]) -> None:
         """Record the objects and CRDs that the inputs update. Invalid CRDs are ignored."""
         for file, document in against:
-            if isinstance(document, Unreadable):
+            if isinstance(document, DocumentError):
                 self._report_parse_error(file, document)
-            elif not is_definition(document.value):
+            elif not is_crd(document.value):
                 self._old_objects[_key(document.value)] = document.value
             elif document.value.get("apiVersion") == API_VERSION:
-                verdict = judge_definition(document.value, self.settings.kube)
-                if verdict.object is not None:
-                    definition = self._register(verdict)
-                    self._old_crds[definition.name] = definition.stored.raw
+                result = validate_crd(document.value, self.settings.kube)
+                if result.object is not None:
+                    crd = self._register(result)
+                    self._old_crds[crd.name] = crd.stored.raw
 
-    def take(self, item: Input) -> Document | None:
+    def add(self, item: Input) -> Document | None:
         """Validate a CRD or report a parse error. Return any other document, to be passed to `validate_object`."""
         file, document = item
-        if isinstance(document, Unreadable):
+        if isinstance(document, DocumentError):
             self._report_parse_error(file, document)
             return None
-        if not is_definition(document.value):
+        if not is_crd(document.value):
             return document
         self._validate_crd(document)
         return None
 
-    def _report_parse_error(self, file: str, error: Unreadable) -> None:
+    def _report_parse_error(self, file: str, error: DocumentError) -> None:
         subject = self._new_subject(file, "")
         self.report.findings.append(Finding(subject, error.line, Severity.ERROR, "", str(error)))
 
@@ -140,53 +140,53 @@ class Run:
             self._report_unserved_api(document, subject)
             return
         old = self._old_crds.get(_key(document.value).name)
-        verdict = judge_definition(document.value, self.settings.kube, old=old)
-        self._report_result(document, subject, verdict, _manifest_path)
-        if verdict.object is None:
-            self._index.refused[_group_kind(document.value)] = "is refused"
+        result = validate_crd(document.value, self.settings.kube, old=old)
+        self._report_result(document, subject, result, _manifest_path)
+        if result.object is None:
+            self._index.unusable[_group_kind(document.value)] = "is invalid"
         else:
-            self.accepted.append(Accepted(document, subject, self._register(verdict).stored))
+            self.valid_crds.append(ValidCRD(document, subject, self._register(result).stored))
 
-    def _register(self, verdict: Verdict) -> Definition:
-        definition = Definition.accepted(verdict, self.settings.kube)
-        self._index.definitions[definition.group, definition.kind] = definition
-        self._index.refused.pop((definition.group, definition.kind), None)
-        return definition
+    def _register(self, result: ValidationResult) -> CRD:
+        crd = CRD.from_result(result, self.settings.kube)
+        self._index.crds[crd.group, crd.kind] = crd
+        self._index.unusable.pop((crd.group, crd.kind), None)
+        return crd
 
     def _report_unserved_api(self, document: Document, subject: Subject) -> None:
         """Report a CRD with an apiVersion that Kubernetes does not serve."""
         message = f'no matches for kind "CustomResourceDefinition" in version "{document.value.get("apiVersion")}"'
         if document.value.get("apiVersion") == _V1BETA1:
-            message += " (crdkit upgrade rewrites it)"
+            message += " (run crdkit upgrade to convert it to v1)"
         self.report.findings.append(
             Finding(subject, document.line("apiVersion"), Severity.ERROR, "apiVersion", message)
         )
-        self._index.refused[_group_kind(document.value)] = "is of an API that is gone"
+        self._index.unusable[_group_kind(document.value)] = "has an unsupported apiVersion"
 
-    def check_object(self, document: Document) -> None:
+    def validate_object(self, document: Document) -> None:
         """Validate an object against its CRD. Without a CRD, count it as skipped or report an error."""
         key = _key(document.value)
-        definition = self._index.definitions.get(key[:2])
-        if definition is None:
+        crd = self._index.crds.get(key[:2])
+        if crd is None:
             self._report_unknown_kind(document, key)
             return
-        subject = self._subject(document, namespaced=definition.namespaced)
-        self._report_result(document, subject, self._dry_run(definition, document, subject, key))
+        subject = self._subject(document, namespaced=crd.namespaced)
+        self._report_result(document, subject, self._dry_run(crd, document, subject, key))
 
-    def _dry_run(self, definition: Definition, document: Document, subject: Subject, key: ObjectKey) -> Verdict:
+    def _dry_run(self, crd: CRD, document: Document, subject: Subject, key: ObjectKey) -> ValidationResult:
         validation = (
             FieldValidation.IGNORE if self.settings.validation is FieldValidation.IGNORE else FieldValidation.WARN
         )
         old = self._old_objects.get(key) if key.name else None  # an object with only generateName is always new
         if old is not None:
             try:
-                return definition.admit(document.value, old, field_validation=validation)
+                return crd.admit(document.value, old, field_validation=validation)
             except (NeedsWebhook, ValueError) as error:
-                message = f"not compared with its older state: {error}"
+                message = f"validated as a create, not an update: {error}"
                 self.report.findings.append(
                     Finding(subject, document.line("apiVersion"), Severity.WARNING, "", message)
                 )
-        return definition.judge(document.value, field_validation=validation)
+        return crd.admit_in_place(document.value, field_validation=validation)
 
     def _report_unknown_kind(self, document: Document, key: ObjectKey) -> None:
         subject = self._subject(document)
@@ -195,13 +195,13 @@ class Run:
             self._report_error(document, subject, "", "Object 'Kind' is missing")
         elif not document.value.get("apiVersion"):
             self._report_error(document, subject, "", "Object 'apiVersion' is missing")
-        elif reason := self._index.refused.get(key[:2]):
-            self.report.skipped[f"the definition of {kind} {reason}"] += 1
+        elif reason := self._index.unusable.get(key[:2]):
+            self.report.skipped[f"the CRD for {kind} {reason}"] += 1
         elif self.settings.strict_kinds:
             message = f'no matches for kind "{key.kind}" in version "{document.value.get("apiVersion")}"'
             self._report_error(document, subject, "apiVersion", message)
         else:
-            self.report.skipped[f"no definition of {kind}"] += 1
+            self.report.skipped[f"no CRD for {kind}"] += 1
 
     def _report_error(self, document: Document, subject: Subject, path: str, message: str) -> None:
         self.report.checked.append(subject)
@@ -218,23 +218,23 @@ class Run:
         self,
         document: Document,
         subject: Subject,
-        verdict: Verdict,
+        result: ValidationResult,
         translate: Callable[[Document, str], str] | None = None,
     ) -> None:
         report, validation = self.report, self.settings.validation
         report.checked.append(subject)
-        for duplicate in document.twice if validation is not FieldValidation.IGNORE else ():
-            report.findings.append(Finding(subject, duplicate.line, self._field_severity, "", duplicate.text))
-        for error in verdict.errors:
-            path = lines.path_told(error.path, error.message)
+        for duplicate in document.duplicates if validation is not FieldValidation.IGNORE else ():
+            report.findings.append(Finding(subject, duplicate.line, self._field_severity, "", duplicate.message))
+        for error in result.errors:
+            path = lines.error_path(error.path, error.message)
             line = document.line(translate(document, path) if translate else path)
             report.findings.append(Finding(subject, line, Severity.ERROR, error.path, error.message))
-        for path in verdict.unknown_fields if validation is not FieldValidation.IGNORE else ():
+        for path in result.unknown_fields if validation is not FieldValidation.IGNORE else ():
             report.findings.append(
                 Finding(subject, document.line(path), self._field_severity, path, f'unknown field "{path}"')
             )
-        unknown = {f'unknown field "{path}"' for path in verdict.unknown_fields}
-        for message in verdict.warnings:
+        unknown = {f'unknown field "{path}"' for path in result.unknown_fields}
+        for message in result.warnings:
             if message not in unknown:
                 report.findings.append(Finding(subject, document.line(), Severity.WARNING, "", message))
 
