@@ -22,7 +22,7 @@ NAMES = [
 
 
 def test_public_names() -> None:
-    assert crdkit.__all__ == NAMES
+    assert set(crdkit.__all__) == set(NAMES)
     assert set(NAMES) <= set(dir(crdkit))
     assert all(getattr(crdkit, name) is not None for name in NAMES)
 

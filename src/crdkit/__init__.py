@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 
 __all__ = [
-    "ConversionFailed",
     "CRD",
+    "ConversionFailed",
     "InvalidCRD",
     "KubeVersion",
     "NeedsWebhook",

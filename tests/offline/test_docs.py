@@ -13,8 +13,9 @@ from click.testing import CliRunner
 from crdkit.cli.main import main
 from crdkit.offline.lint.linter import RULES
 
-PAGE = (Path(__file__).parents[2] / "docs" / "validate.md").read_text()
-FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
+DOCS = Path(__file__).parents[2] / "docs"
+PAGES = (DOCS / "validate.md").read_text() + (DOCS / "rules.md").read_text()
+FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGES, re.MULTILINE | re.DOTALL)
 
 
 @pytest.fixture(autouse=True)
@@ -41,4 +42,4 @@ def test_python_examples() -> None:
 
 
 def test_every_lint_rule_is_documented() -> None:
-    assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", PAGE)) >= {rule.id for rule in RULES}
+    assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", PAGES)) >= {rule.id for rule in RULES}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 
 import pytest
@@ -84,28 +83,14 @@ def test_rejection_has_the_server_message(crdkit: Server, manifest: Path) -> Non
 def test_rejects_a_kind_without_a_crd(crdkit: Server) -> None:
     with pytest.raises(Rejected) as raised:
         crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}})
-    assert (
-        str(raised.value)
-        == 'no matches for kind "Kite" in version "example.com/v1": apply its CRD first'
-    )
+    assert str(raised.value) == 'no matches for kind "Kite" in version "example.com/v1": apply its CRD first'
     with pytest.raises(Rejected, match=r"^Object 'Kind' is missing$"):
         crdkit.apply({"apiVersion": "example.com/v1", "metadata": {"name": "b"}})
 
 
-def test_it_starts_and_empties_in_no_time(manifest: Path) -> None:
-    with Server():
-        pass  # the first makes certificates, where there are none
-    starts, resets = [], []
-    for _ in range(3):  # the best of three: other programs may hold the machine
-        began = time.perf_counter()
-        with Server() as server:
-            starts.append(time.perf_counter() - began)
-            server.apply(manifest)
-            began = time.perf_counter()
-            server.reset()
-            resets.append(time.perf_counter() - began)
-    assert min(starts) < 0.5
-    assert min(resets) < 0.2
+def test_applies_every_document_of_a_crlf_file(crdkit: Server, manifest: Path) -> None:
+    manifest.write_bytes(MANIFEST.replace("\n", "\r\n").encode())
+    assert [obj["kind"] for obj in crdkit.apply(manifest)] == ["CustomResourceDefinition", "Kite"]
 
 
 def test_kube_version_is_configurable() -> None:

@@ -1,4 +1,4 @@
-"""The command ``crdkit``: which commands there are. A command's own module is loaded when it is called."""
+"""The ``crdkit`` entry point. A command's module is imported only when that command runs."""
 
 from __future__ import annotations
 
@@ -7,42 +7,51 @@ from typing import Final
 
 import click
 
+from crdkit.cli import options
 from crdkit.meta import codegen
 
 COMMANDS: Final = {
-    "backup": "crdkit.cli.commands.backup",
-    "cel": "crdkit.cli.commands.cel",
-    "convert": "crdkit.cli.commands.convert",
-    "cost": "crdkit.cli.commands.cost",
-    "lint": "crdkit.cli.commands.lint",
-    "migrate": "crdkit.cli.commands.migrate",
-    "repair": "crdkit.cli.commands.repair",
-    "restore": "crdkit.cli.commands.restore",
-    "serve": "crdkit.cli.commands.serve",
-    "upgrade": "crdkit.cli.commands.upgrade",
-    "validate": "crdkit.cli.commands.validate",
-    "versions": "crdkit.cli.commands.versions",
+    "backup": "Write a snapshot of all objects to a file.",
+    "cel": "Evaluate a CEL expression.",
+    "convert": "Convert custom resources in files to another version.",
+    "cost": "Estimate the cost of the CEL rules in CRDs.",
+    "lint": "Check CRDs for errors and likely mistakes.",
+    "migrate": "Migrate custom resources to their storage version.",
+    "repair": "Remove corrupt objects from the data directory.",
+    "restore": "Restore objects from a backup.",
+    "serve": "Run the API server.",
+    "upgrade": "Upgrade v1beta1 CRDs to v1.",
+    "validate": "Validate CRDs and custom resources in files.",
+    "versions": "Show which clients use each version of a CRD.",
 }
+"""The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""
 
 
-class _Commands(click.Group):
+class _LazyGroup(click.Group):
+    """A command group that lists its commands without importing them."""
+
     def list_commands(self, ctx: click.Context) -> list[str]:
-        del ctx
         return sorted(COMMANDS)
 
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        with formatter.section("Commands"):
+            formatter.write_dl(sorted(COMMANDS.items()))
+
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        del ctx
-        module = COMMANDS.get(cmd_name)
-        if module is None:
+        if cmd_name not in COMMANDS:
             return None
-        command: click.Command = getattr(importlib.import_module(module), cmd_name)
+        command: click.Command = getattr(importlib.import_module(f"crdkit.cli.commands.{cmd_name}"), cmd_name)
         return command
 
 
-@click.group(cls=_Commands, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(
+    cls=_LazyGroup,
+    epilog=options.examples("serve --memory", "validate config/crd config/samples"),
+    context_settings={"help_option_names": ["-h", "--help"]},
+)
 @click.version_option(package_name="crdkit")
 def main() -> None:
-    """The Kubernetes API server for CustomResourceDefinitions."""
+    """Serve, validate and test Kubernetes CustomResourceDefinitions (CRDs) without a cluster."""
     try:
         codegen.mode()
     except ValueError as error:

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import Any, TypeVar
 
 import click
 
 from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.server.directories import STORE, default_data_directory
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Parsed = TypeVar("_Parsed")
-OUTPUTS: Final = ("text", "json", "junit", "github")
 
 
 class _Version(click.ParamType[KubeVersion]):
@@ -35,16 +35,21 @@ def kube_version(command: _Command) -> _Command:
     )
 
 
+class _DataDirOption(click.Option):
+    """Looks up the platform's default directory only when help is shown, to keep start-up fast."""
+
+    def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
+        self.help = f"Directory for persistent state.  [default: {default_data_directory()}]"
+        return super().get_help_record(ctx)
+
+
 def data_dir(command: _Command) -> _Command:
     """Add ``--data-dir`` to a command."""
-    description = "Where state is kept [default: the platform's place]."
-    return click.option("--data-dir", type=click.Path(file_okay=False, path_type=Path), help=description)(command)
+    return click.option("--data-dir", cls=_DataDirOption, type=click.Path(file_okay=False, path_type=Path))(command)
 
 
 def store_directory(data_dir: Path | None) -> Path:
     """Return the database directory inside the given or the default data directory."""
-    from crdkit.server.directories import STORE, default_data_directory  # noqa: PLC0415 (--help needs no platform's places)
-
     return (data_dir or default_data_directory()) / STORE
 
 
@@ -64,11 +69,10 @@ def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Seque
         raise click.BadParameter(str(error), param_hint=option) from error
 
 
-def output(command: _Command) -> _Command:
-    """Add ``--output`` with the report formats to a command."""
-    return click.option(
-        "-o", "--output", type=click.Choice(OUTPUTS), default="text", show_default=True, help="Output format."
-    )(command)
+def output(*formats: str) -> Callable[[_Command], _Command]:
+    """Return a decorator that adds ``--output``, which accepts ``text`` and the given formats."""
+    choices = click.Choice(("text", *formats))
+    return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
 
 
 def inputs(command: _Command) -> _Command:
@@ -76,3 +80,8 @@ def inputs(command: _Command) -> _Command:
     command = click.argument("paths", nargs=-1, metavar="PATH...")(command)
     description = "File or directory to read; - for standard input. Repeatable."
     return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=description)(command)
+
+
+def examples(*commands: str) -> str:
+    """Return a help epilog that lists ``crdkit`` command lines, marked so that click does not rewrap them."""
+    return "\b\nExamples:\n" + "\n".join(f"  crdkit {command}" for command in commands)

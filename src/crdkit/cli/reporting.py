@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Final, NoReturn
 import click
 
 from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Input
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -77,7 +77,9 @@ def progress() -> Iterator[Progress]:
 
 def read(paths: Sequence[str], bar: Progress) -> list[Input]:
     """Read all documents in files, directories and glob patterns. Exits if there is no path or one is unreadable."""
-    gc.disable()
+    if not paths:
+        fail("no files given")
+    gc.disable()  # the YAML nodes live until exit, and scanning them would take half of the run time
     bar.begin("Reading")
     inputs = []
     try:

@@ -11,8 +11,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, DocumentError
-from crdkit.offline.validate.validator import Input
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
 

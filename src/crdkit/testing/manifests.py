@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
-from crdkit.gocompat import json, yaml
+from crdkit.offline.manifests import documents
 
 Manifest: TypeAlias = "str | Path | Mapping[str, Any] | Iterable[Manifest]"
-SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 _APPLY_FIRST: Final = ("CustomResourceDefinition", "Namespace")
-_separator = re.compile(rb"^---(?:[ \t].*)?$", re.MULTILINE)
 
 
 def read(manifest: Manifest) -> Iterator[Mapping[str, Any]]:
@@ -21,7 +18,7 @@ def read(manifest: Manifest) -> Iterator[Mapping[str, Any]]:
         yield from _items(manifest)
     elif isinstance(manifest, str | Path):
         for path in _files(Path(manifest)):
-            yield from _read_file(path)
+            yield from (document.value for document in documents.read_file(path))
     else:
         for entry in manifest:
             yield from read(entry)
@@ -36,29 +33,7 @@ def in_apply_order(objects: Iterable[Mapping[str, Any]]) -> list[Mapping[str, An
 
 
 def _files(path: Path) -> list[Path]:
-    return sorted(entry for entry in path.iterdir() if entry.suffix in SUFFIXES) if path.is_dir() else [path]
-
-
-def _read_file(path: Path) -> Iterator[Mapping[str, Any]]:
-    for document in _documents(path):
-        if isinstance(document, Mapping):
-            yield from _items(document)
-        elif document is not None:
-            msg = f"{path}: not an object: {document!r}"
-            raise ValueError(msg)
-
-
-def _documents(path: Path) -> list[Any]:
-    content = path.read_bytes()
-    try:
-        return (
-            [json.decode(content)]
-            if path.suffix == ".json"
-            else [yaml.decode(part)[0] for part in _separator.split(content)]
-        )
-    except (json.JsonError, yaml.YamlError) as error:
-        msg = f"{path}: {error}"
-        raise ValueError(msg) from error
+    return sorted(entry for entry in path.iterdir() if entry.suffix in documents.SUFFIXES) if path.is_dir() else [path]
 
 
 def _items(document: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:

@@ -52,13 +52,17 @@ class Response(NamedTuple):
 
 
 class Server:
-    """A server for tests, as a context manager::
+    """An API server for tests.
+
+    Use it as a context manager::
 
         with Server() as server:
             server.apply("crds/")
-            ...  # any client, by server.kubeconfig or by server.url and server.token
+            ...  # connect with server.kubeconfig, or with server.url and server.token
 
     Objects are kept in memory. ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token.
+    ``kube_version`` is the Kubernetes version to emulate, and ``controllers`` enables controllers such as the garbage
+    collector. ``tokens`` maps additional bearer tokens to users. Port 0 selects a free port.
     """
 
     def __init__(
@@ -227,9 +231,7 @@ class Server:
         async with asyncio.timeout(ESTABLISH_TIMEOUT_SECONDS):
             while True:
                 crd = (await self._request("GET", path, None, "")).body
-                conditions = {
-                    item["type"]: item["status"] for item in crd.get("status", {}).get("conditions", ())
-                }
+                conditions = {item["type"]: item["status"] for item in crd.get("status", {}).get("conditions", ())}
                 if conditions.get("Established") == "True" or conditions.get("NamesAccepted") == "False":
                     return
                 await asyncio.sleep(0.002)

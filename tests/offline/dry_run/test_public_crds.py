@@ -23,9 +23,7 @@ PROJECTS = (
 """A small sample. ``python -m tests.offline.public_crds`` compares all projects."""
 
 
-@pytest.mark.skipif(
-    not AVAILABLE, reason="the public CRDs in ../shared/crds are not available"
-)
+@pytest.mark.skipif(not AVAILABLE, reason="the public CRDs in ../shared/crds are not available")
 @pytest.mark.parametrize("kube", SUPPORTED, ids=str)
 def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
     tally = public_crds.Tally()

@@ -9,8 +9,9 @@ import pytest
 
 from crdkit.offline.lint.linter import RULES, lint
 from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Input, Settings
+from crdkit.offline.validate.validator import Settings
 from tests.offline.crontabs import make_crd, schema, version
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"

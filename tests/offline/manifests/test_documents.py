@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Document, NoInput, DocumentError
+from crdkit.offline.manifests.documents import Document, DocumentError, NoInput
 
 
 def scanned(text: str, file: str = "a.yaml") -> list[Document]:
@@ -17,7 +17,9 @@ def scanned(text: str, file: str = "a.yaml") -> list[Document]:
 
 
 def errors(text: str, file: str = "a.yaml") -> list[tuple[str, int]]:
-    return [(str(item), item.line) for item in documents.scan_bytes(text.encode(), file) if isinstance(item, DocumentError)]
+    return [
+        (str(item), item.line) for item in documents.scan_bytes(text.encode(), file) if isinstance(item, DocumentError)
+    ]
 
 
 def test_yaml_line_numbers() -> None:
@@ -84,7 +86,9 @@ def test_reports_malformed_json() -> None:
 
 def test_reports_duplicate_keys_with_their_line() -> None:
     (in_yaml,) = scanned("kind: A\nspec:\n  a: 1\n  a: 2\n")
-    assert [(duplicate.message, duplicate.line) for duplicate in in_yaml.duplicates] == [('key "a" already set in map', 4)]
+    assert [(duplicate.message, duplicate.line) for duplicate in in_yaml.duplicates] == [
+        ('key "a" already set in map', 4)
+    ]
     (in_json,) = scanned('{"spec": {\n"a": 1,\n"a": 2}}', "a.json")
     assert [duplicate.message for duplicate in in_json.duplicates] == ['duplicate field "spec.a"']
 
@@ -99,7 +103,9 @@ def directory(tmp_path: Path) -> Path:
 
 
 def test_expands_directories_recursively(directory: Path) -> None:
-    assert documents.expand_paths([str(directory)]) == [str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")]
+    assert documents.expand_paths([str(directory)]) == [
+        str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")
+    ]
 
 
 def test_expands_glob_patterns(directory: Path) -> None:

@@ -178,9 +178,7 @@ def test_moves_the_webhook_and_sets_review_versions() -> None:
         "strategy": "Webhook",
         "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1beta1"]},
     }
-    assert notes == [
-        "set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it"
-    ]
+    assert notes == ["set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it"]
     assert actions == []
     given = {"strategy": "Webhook", "webhookClientConfig": client, "conversionReviewVersions": ["v1"]}
     spec, notes, _ = upgraded(**schema({"type": "object"}), conversion=given)
@@ -231,9 +229,7 @@ def test_infers_missing_types() -> None:
         "type": "object",
         "properties": {"spec": {"type": "object", "properties": {**inner, "any": any_value}}},
     }
-    assert notes == [
-        "inferred the type that v1 requires (other types are now rejected) at the root, .spec, .spec.list"
-    ]
+    assert notes == ["inferred the type that v1 requires (other types are now rejected) at the root, .spec, .spec.list"]
     assert actions == []
 
 

@@ -7,8 +7,9 @@ from typing import Any
 
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Input, Settings, validate
+from crdkit.offline.validate.validator import Settings, validate
 from tests.offline.crontabs import crontab, make_crd, version
 
 

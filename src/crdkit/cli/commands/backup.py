@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
+from crdkit.meta.version import KubeVersion
+from crdkit.server.stores import open_etcd
+from crdkit.storage.backup import back_up, back_up_directory
+from crdkit.storage.errors import StorageError
+from crdkit.storage.etcd.settings import EtcdSettings
 
-if TYPE_CHECKING:
-    from crdkit.meta.version import KubeVersion
-    from crdkit.storage.etcd.settings import EtcdSettings
 
-
-@click.command(short_help="Write all objects to a file, while they are served.")
+@click.command(epilog=options.examples("backup backup.db"))
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @options.data_dir
 @etcd_options
@@ -26,9 +26,6 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
 
     Objects are read from the data directory or from etcd. The server's token and certificate files are not included.
     """
-    from crdkit.storage.backup import back_up_directory  # noqa: PLC0415 (--help loads no store)
-    from crdkit.storage.errors import StorageError  # noqa: PLC0415
-
     try:
         count = (
             asyncio.run(_back_up_etcd(etcd, file, kube_version))
@@ -41,8 +38,6 @@ def backup(*, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube
 
 
 async def _back_up_etcd(etcd: EtcdSettings, file: Path, kube: KubeVersion) -> int:
-    from crdkit.server.stores import open_etcd  # noqa: PLC0415
-    from crdkit.storage.backup import back_up  # noqa: PLC0415
 
     async with open_etcd(etcd, kube) as driver:
         return await back_up(driver, file)

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import sys
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
-from crdkit.cli import options
+from crdkit.cel.errors import CelError
+from crdkit.cli import options, reporting
+from crdkit.gocompat import json, yaml
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-
-if TYPE_CHECKING:
-    from crdkit.offline.rules.expressions import SchemaField
+from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.manifests import documents
+from crdkit.offline.rules import expressions
+from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
 
 _HINTS: Final = {
     "no such attribute(s): self": " (set it with --self FILE)",
@@ -20,7 +23,11 @@ _HINTS: Final = {
 }
 
 
-@click.command(short_help="Evaluate an expression as a rule of a schema.")
+@click.command(
+    epilog=options.examples(
+        "cel '[1, 2].map(x, x * 2)'", "cel 'self.replicas > 0' --schema crd.yaml spec --self object.yaml"
+    )
+)
 @click.argument("expression", metavar="EXPR")
 @click.option("--self", "self_file", metavar="FILE", help="YAML or JSON file with the value of self; - for stdin.")
 @click.option("--old", "old_file", metavar="FILE", help="YAML or JSON file with the value of oldSelf.")
@@ -32,14 +39,7 @@ _HINTS: Final = {
 )
 @click.option("--version", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
-@click.option(
-    "-o",
-    "--output",
-    type=click.Choice(("text", "json")),
-    default="text",
-    show_default=True,
-    help="Output format.",
-)
+@options.output("json")
 def cel(
     *,
     expression: str,
@@ -57,14 +57,11 @@ def cel(
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
-    from crdkit.cel.errors import CelError  # noqa: PLC0415 (--help loads no language)
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.gocompat import json  # noqa: PLC0415
-    from crdkit.offline.rules import expressions  # noqa: PLC0415
-
     field, kind = (None, "") if schema is None else _read_field(schema, version)
     new, old = _read_value(self_file, field, kind), _read_value(old_file, field, kind)
-    variables = expressions.Variables(new, old, has_new=self_file is not None, has_old=old_file is not None, field=field)
+    variables = expressions.Variables(
+        new, old, has_new=self_file is not None, has_old=old_file is not None, field=field
+    )
     try:
         compiled = expressions.CompiledExpression(expression, variables, kube_version)
         value, cost = compiled.evaluate()
@@ -73,7 +70,12 @@ def cel(
     except CelError as error:
         click.echo(f"{error}{_HINTS.get(str(error), '')}", err=True)
         sys.exit(1)
-    result = {"value": expressions.format_value(value), "type": compiled.type, "cost": cost, "estimate": compiled.estimate}
+    result = {
+        "value": expressions.format_value(value),
+        "type": compiled.type,
+        "cost": cost,
+        "estimate": compiled.estimate,
+    }
     if output == "json":
         click.echo(json.encode(result))
         return
@@ -83,11 +85,6 @@ def cel(
 
 def _read_field(schema: tuple[str, str], version: str | None) -> tuple[SchemaField, str]:
     """Return the schema field selected by --schema, and the kind that the CRD defines."""
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.offline.dry_run.crd import is_crd  # noqa: PLC0415
-    from crdkit.offline.manifests import documents  # noqa: PLC0415
-    from crdkit.offline.rules import expressions  # noqa: PLC0415
-
     file, path = schema
     try:
         crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
@@ -105,11 +102,6 @@ def _read_field(schema: tuple[str, str], version: str | None) -> tuple[SchemaFie
 
 def _read_value(file: str | None, field: SchemaField | None, kind: str) -> Json:
     """Read a value from a file. If it is a complete custom resource, return only ``field``."""
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.gocompat import yaml  # noqa: PLC0415
-    from crdkit.offline.manifests import documents  # noqa: PLC0415
-    from crdkit.offline.rules.expressions import FieldPathError, field_value  # noqa: PLC0415
-
     if file is None:
         return None
     try:

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
+import importlib
 import sys
-from typing import TYPE_CHECKING
 
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, reporting
+from crdkit.conversion.function import ConversionFunction, describe_exception
+from crdkit.gocompat import yaml_writer
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.convert import InvalidInput, convert_all
+from crdkit.webhooks.services import ServiceResolver
 
-if TYPE_CHECKING:
-    from crdkit.conversion.function import ConversionFunction
 
-
-@click.command(short_help="Convert objects in files to another version.")
-@options.inputs
-@click.option(
-    "--to", "version", required=True, metavar="VERSION", help="Target version, such as v1 or example.com/v1."
+@click.command(
+    epilog=options.examples(
+        "convert crd.yaml objects.yaml --to v2", "convert crd.yaml objects.yaml --to v2 --using hooks:convert"
+    )
 )
+@options.inputs
+@click.option("--to", "version", required=True, metavar="VERSION", help="Target version, such as v1 or example.com/v1.")
 @click.option(
     "--using",
     metavar="MODULE:FUNCTION",
@@ -42,16 +46,7 @@ def convert(
 
     Exits with 0 on success, 1 if an object could not be converted, and 2 if the input could not be read.
     """
-    import asyncio  # noqa: PLC0415 (--help loads nothing)
-
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.gocompat import yaml_writer  # noqa: PLC0415
-    from crdkit.offline.convert import InvalidInput, convert_all  # noqa: PLC0415
-    from crdkit.webhooks.services import ServiceResolver  # noqa: PLC0415
-
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
-    if not (paths or filenames):
-        reporting.fail("no files given")
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
     try:
@@ -73,11 +68,6 @@ def convert(
 
 def _import_function(reference: str) -> ConversionFunction:
     """Import ``module:function``, searching the working directory first."""
-    import importlib  # noqa: PLC0415
-
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.conversion.function import describe_exception  # noqa: PLC0415
-
     module, _, name = reference.partition(":")
     if not (module and name):
         reporting.fail(f"--using {reference}: not of the form MODULE:FUNCTION")

@@ -6,22 +6,16 @@ import sys
 
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, reporting
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.rules import costs
 
 
-@click.command(short_help="Estimate what the rules of crds may cost.")
+@click.command(epilog=options.examples("cost config/crd --all"))
 @options.inputs
 @click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version
-@click.option(
-    "-o",
-    "--output",
-    type=click.Choice(("text", "json")),
-    default="text",
-    show_default=True,
-    help="Output format.",
-)
+@options.output("json")
 def cost(
     *, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str
 ) -> None:
@@ -33,11 +27,6 @@ def cost(
     Exits with 0 if all rules are within budget, 1 if a rule would be rejected, and 2 if the input could not be read
     or contains no CRD.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline.rules import costs  # noqa: PLC0415
-
-    if not (paths or filenames):
-        reporting.fail("no files given")
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         progress.begin("Estimating", len(inputs))

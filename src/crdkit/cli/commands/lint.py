@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, reporting
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.lint import linter
+from crdkit.offline.validate.validator import Settings
 
 
-@click.command(short_help="Check crds, and tell what may surprise.")
+@click.command(epilog=options.examples("lint config/crd --without no-description"))
 @options.inputs
 @click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
 @click.option("--errors-only", is_flag=True, help="Report only errors for which the API server would reject a CRD.")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
-@options.output
+@options.output("json", "junit", "github")
 def lint(
     *,
     paths: tuple[str, ...],
@@ -32,16 +34,10 @@ def lint(
 
     Exits with 0 if there are no findings, 1 if there are any, and 2 if the check could not run.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline.lint import linter  # noqa: PLC0415
-    from crdkit.offline.validate.validator import Settings  # noqa: PLC0415
-
     known = {rule.id: rule for rule in linter.RULES}
     if list_rules:
         click.echo("\n".join(f"{rule.id}\n    why: {rule.why}\n    fix: {rule.fix}" for rule in known.values()))
         return
-    if not (paths or filenames):
-        reporting.fail("no files given")
     if unknown := [name for name in without if name not in known]:
         reporting.fail(f"unknown rule {unknown[0]}; see --list-rules")
     with reporting.progress() as progress:

@@ -5,16 +5,19 @@ from __future__ import annotations
 import contextlib
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
+from lightkube import ConfigError
 
-if TYPE_CHECKING:
-    from crdkit.meta.types import JsonObject
-    from crdkit.remote.client import Client
+from crdkit.cli import options, reporting
+from crdkit.meta.types import JsonObject
+from crdkit.offline.report.formats import counted
+from crdkit.remote import migration
+from crdkit.remote.client import ApiError, Client, Unreachable
+from crdkit.remote.kubeconfig import default_paths, load_context
 
 
-@click.command(short_help="Migrate custom resources to their storage version.")
+@click.command(epilog=options.examples("migrate crontabs.example.com --dry-run"))
 @click.argument("names", nargs=-1, metavar="[CRD...]")
 @click.option(
     "--kubeconfig",
@@ -31,13 +34,6 @@ def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | N
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
-    from lightkube import ConfigError  # noqa: PLC0415
-
-    from crdkit.cli import reporting  # noqa: PLC0415 (keeps --help fast)
-    from crdkit.remote import migration  # noqa: PLC0415
-    from crdkit.remote.client import ApiError, Client, Unreachable  # noqa: PLC0415
-    from crdkit.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
-
     try:
         config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
         with contextlib.closing(Client(config)) as client:
@@ -52,11 +48,6 @@ def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | N
 
 def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.offline.report.formats import counted  # noqa: PLC0415
-    from crdkit.remote import migration  # noqa: PLC0415
-    from crdkit.remote.client import ApiError  # noqa: PLC0415
-
     name, target = crd["metadata"]["name"], migration.storage_version(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")

@@ -7,9 +7,11 @@ from pathlib import Path
 import click
 
 from crdkit.cli import options
+from crdkit.storage.backup import repair_directory
+from crdkit.storage.errors import StorageError
 
 
-@click.command(short_help="Remove corrupt objects from the data directory.")
+@click.command(epilog=options.examples("repair --data-dir ./data --dry-run"))
 @options.data_dir
 @click.option("--dry-run", is_flag=True, help="Only list the corrupt objects, and exit with 1 if there are any.")
 def repair(*, data_dir: Path | None, dry_run: bool) -> None:
@@ -18,9 +20,6 @@ def repair(*, data_dir: Path | None, dry_run: bool) -> None:
     The server must be stopped. Each removed value is saved to a file, from which you can recreate the object.
     The garbage collector deletes the dependents of a removed object; serve with --no-controllers to prevent that.
     """
-    from crdkit.storage.backup import repair_directory  # noqa: PLC0415 (keeps --help fast)
-    from crdkit.storage.errors import StorageError  # noqa: PLC0415
-
     try:
         corrupt = repair_directory(options.store_directory(data_dir), dry_run=dry_run)
     except StorageError as error:

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
+from crdkit.meta.version import KubeVersion
+from crdkit.server.stores import open_etcd
+from crdkit.storage.backup import NotEmpty, restore_directory
+from crdkit.storage.backup import restore as restore_driver
+from crdkit.storage.errors import StorageError
+from crdkit.storage.etcd.settings import EtcdSettings
 
-if TYPE_CHECKING:
-    from crdkit.meta.version import KubeVersion
-    from crdkit.storage.etcd.settings import EtcdSettings
 
-
-@click.command(short_help="Make a store hold what a backup holds.")
+@click.command(epilog=options.examples("restore backup.db --data-dir ./data"))
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @options.data_dir
 @etcd_options
@@ -30,9 +31,6 @@ def restore(
     Stop the server before restoring to its data directory. Servers that use etcd can keep running, and send watch
     events for the changes. Clients with an expired resourceVersion must list again.
     """
-    from crdkit.storage.backup import NotEmpty, restore_directory  # noqa: PLC0415 (--help loads no store)
-    from crdkit.storage.errors import StorageError  # noqa: PLC0415
-
     try:
         if etcd:
             count = asyncio.run(_restore_etcd(file, etcd, kube_version, replace=replace))
@@ -47,8 +45,6 @@ def restore(
 
 
 async def _restore_etcd(file: Path, etcd: EtcdSettings, kube: KubeVersion, *, replace: bool) -> int:
-    from crdkit.server.stores import open_etcd  # noqa: PLC0415
-    from crdkit.storage.backup import restore  # noqa: PLC0415
 
     async with open_etcd(etcd, kube) as driver:
-        return await restore(file, driver, replace=replace)
+        return await restore_driver(file, driver, replace=replace)

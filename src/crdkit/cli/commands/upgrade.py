@@ -4,25 +4,21 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, reporting
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests import documents
+from crdkit.offline.upgrade import manifests
+from crdkit.offline.upgrade.manifests import Upgraded
 
-if TYPE_CHECKING:
-    from crdkit.offline.upgrade.manifests import Upgraded
 
-
-@click.command(short_help="Rewrite crds of v1beta1 to v1.")
+@click.command(epilog=options.examples("upgrade --in-place config/crd"))
 @options.inputs
 @click.option("--in-place", is_flag=True, help="Modify the files instead of printing the result.")
 @click.option(
-    "--check",
-    "check_only",
-    is_flag=True,
-    help="Only list the v1beta1 CRDs, and exit with 1 if there are any.",
+    "--check", "check_only", is_flag=True, help="Only list the v1beta1 CRDs, and exit with 1 if there are any."
 )
 @click.option("--prune", is_flag=True, help="Prune the unknown fields that v1beta1 preserved.")
 @options.kube_version
@@ -43,10 +39,6 @@ def upgrade(
     Exits with 0 on success, 1 if a CRD is still invalid or a document is malformed (or, with --check, a CRD needs
     upgrading), and 2 if a file could not be read, rewritten or written.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline.manifests import documents  # noqa: PLC0415
-    from crdkit.offline.upgrade import manifests  # noqa: PLC0415
-
     if not (paths or filenames):
         reporting.fail("no files given")
     failed, is_first = False, True

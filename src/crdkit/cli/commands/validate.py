@@ -2,31 +2,34 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, reporting
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.validate import validator
 
-FIELD_VALIDATIONS: Final = {"strict": "Strict", "warn": "Warn", "ignore": "Ignore"}
 
-
-@click.command(short_help="Check objects and crds in files.")
+@click.command(
+    epilog=options.examples("validate config/crd config/samples", "validate crd.yaml new.yaml --against old.yaml")
+)
 @options.inputs
 @click.option(
-    "--against", multiple=True, metavar="PATH", help="Existing objects. Matching inputs are validated as updates. Repeatable."
+    "--against",
+    multiple=True,
+    metavar="PATH",
+    help="Existing objects. Matching inputs are validated as updates. Repeatable.",
 )
 @click.option(
     "--field-validation",
-    type=click.Choice(tuple(FIELD_VALIDATIONS)),
+    type=click.Choice([mode.lower() for mode in FieldValidation]),
     default="strict",
     show_default=True,
     help="How to handle unknown and duplicate fields.",
 )
 @click.option("--strict-kinds", is_flag=True, help="Report objects without a CRD as errors instead of skipping them.")
 @options.kube_version
-@options.output
+@options.output("json", "junit", "github")
 def validate(
     *,
     paths: tuple[str, ...],
@@ -44,13 +47,7 @@ def validate(
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if validation could not run.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415 (--help loads no schemas)
-    from crdkit.offline.dry_run.write import FieldValidation  # noqa: PLC0415
-    from crdkit.offline.validate import validator  # noqa: PLC0415
-
-    if not (paths or filenames):
-        reporting.fail("no files given")
-    settings = validator.Settings(kube_version, FieldValidation(FIELD_VALIDATIONS[field_validation]), strict_kinds)
+    settings = validator.Settings(kube_version, FieldValidation[field_validation.upper()], strict_kinds)
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
         existing = reporting.read(against, progress) if against else []

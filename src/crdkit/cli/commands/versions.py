@@ -4,17 +4,18 @@ from __future__ import annotations
 
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import click
 
-if TYPE_CHECKING:
-    from crdkit.server.observability.version_usage import VersionUsage
+from crdkit.cli import options, reporting
+from crdkit.gocompat import json
+from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
 
 _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 
 
-@click.command(short_help="Tell who still asks for which version.")
+@click.command(epilog=options.examples("versions crontabs.example.com --audit-log-path audit.log"))
 @click.argument("name", metavar="NAME")
 @click.option(
     "--audit-log-path",
@@ -29,10 +30,6 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
 
     Exits with 2 if the file contains no audit events.
     """
-    from crdkit.cli import reporting  # noqa: PLC0415
-    from crdkit.gocompat import json  # noqa: PLC0415 (--help loads no server)
-    from crdkit.server.observability.version_usage import read_audit_log, summarize_usage  # noqa: PLC0415
-
     plural, dot, group = name.partition(".")
     if not dot:
         msg = f'expected PLURAL.GROUP, got "{name}"'

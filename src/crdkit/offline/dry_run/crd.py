@@ -19,7 +19,7 @@ from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
-from crdkit.offline.dry_run.write import FieldValidation, DryRunWrite
+from crdkit.offline.dry_run.write import DryRunWrite, FieldValidation
 from crdkit.offline.manifests import documents
 from crdkit.registry.metadata import metadata_of
 from crdkit.registry.resource import Endpoint
@@ -49,14 +49,9 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or the file does not
     contain exactly one CRD, and `OSError` if it cannot be read.
     """
-    kube = kube_of(kube_version)
+    kube = DEFAULT if kube_version is None else KubeVersion.parse(str(kube_version))
     raw = dict(source) if isinstance(source, Mapping) else _read_single_crd(Path(source))
     return CRD.from_manifest(raw, kube)
-
-
-def kube_of(version: str | KubeVersion | None) -> KubeVersion:
-    """The Kubernetes version that is meant. Raises `ValueError`, naming those supported."""
-    return DEFAULT if version is None else KubeVersion.parse(str(version))
 
 
 def _read_single_crd(path: Path) -> JsonObject:
@@ -139,7 +134,9 @@ class CRD:
         """Whether the conversion strategy is Webhook."""
         return self.stored.conversion.get("strategy") == "Webhook"
 
-    def validate(self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None) -> list[ValidationError]:
+    def validate(
+        self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None
+    ) -> list[ValidationError]:
         """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are not errors."""
         return self.admit(obj, old, version=version).errors
 
@@ -287,12 +284,9 @@ class CRD:
         return old
 
 
-def validate_crd(
-    raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None, strict: bool = False
-) -> ValidationResult:
+def validate_crd(raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None) -> ValidationResult:
     """Return the server's response to creating a CRD, or to updating the stored CRD ``old`` to it."""
-    validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    write = DryRunWrite(CRDResource(kube).main, deep_copy(raw), validation)
+    write = DryRunWrite(CRDResource(kube).main, deep_copy(raw))
     result = write.create() if old is None else write.update(deep_copy(old))
     return result if result.object is None else replace(result, object=decoding.normalize(result.object, kube=kube))
 

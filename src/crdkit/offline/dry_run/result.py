@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import field
 
-from crdkit.meta.errors import FieldError
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 
 
 @record
@@ -48,8 +45,3 @@ class ValidationResult:
     def accepted(self) -> bool:
         """Whether the server would accept the write."""
         return self.object is not None
-
-
-def problems_of(errors: Sequence[FieldError], kube: KubeVersion) -> list[ValidationError]:
-    """The causes of a refusal, each told once."""
-    return list(dict.fromkeys(ValidationError(error.path, error.body(kube), error.kind.reason) for error in errors))

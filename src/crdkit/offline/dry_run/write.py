@@ -70,7 +70,9 @@ class DryRunWrite:
         try:
             obj = conversion.run_sync(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
-            return ValidationResult(error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error))
+            return ValidationResult(
+                error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error)
+            )
         for name in ("managedFields", "resourceVersion", *(["name"] if ctx.generated_name else [])):
             obj["metadata"].pop(name, None)
         return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
@@ -110,7 +112,9 @@ class DryRunWrite:
 
     def _causes(self, error: StatusError) -> list[ValidationError]:
         if causes := error.status.get("details", {}).get("causes") if error.code == 422 else None:
-            return list(dict.fromkeys(ValidationError(cause["field"], cause["message"], cause["reason"]) for cause in causes))
+            return list(
+                dict.fromkeys(ValidationError(cause["field"], cause["message"], cause["reason"]) for cause in causes)
+            )
         reason = error.status.get("reason", "")
         if self.validation is FieldValidation.STRICT and self.unknown_fields:
             return [ValidationError(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]

@@ -7,9 +7,9 @@ from typing import Final
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
-from crdkit.offline.lint.rules import Violation, CRDRule, Rule, rule
+from crdkit.offline.lint.rules import CRDRule, Rule, Violation, rule
+from crdkit.offline.report.formats import abbreviate
 
-_SHOWN: Final = 3
 _BUILTIN_SHORT_NAMES: Final = frozenset(
     [
         "cm",
@@ -61,11 +61,11 @@ def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
             continue
         path = f"spec.versions[{index}].schema"
         if lost := _pruned_fields(version, storage):
-            yield Violation(
-                path, f"storing as {storage.name} drops these {version.name} fields: {_some(lost)}"
-            )
+            yield Violation(path, f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
         if hidden := _pruned_fields(storage, version):
-            yield Violation(path, f"writing through {version.name} drops these {storage.name} fields: {_some(hidden)}")
+            yield Violation(
+                path, f"writing through {version.name} drops these {storage.name} fields: {abbreviate(hidden)}"
+            )
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
@@ -105,11 +105,6 @@ def _preserves_unknown(schema: dict[str, object]) -> bool:
         schema.get(key)
         for key in ("x-kubernetes-preserve-unknown-fields", "additionalProperties", "x-kubernetes-embedded-resource")
     )
-
-
-def _some(fields: Sequence[str]) -> str:
-    shown = ", ".join(fields[:_SHOWN])
-    return f"{shown} and {len(fields) - _SHOWN} more" if len(fields) > _SHOWN else shown
 
 
 @record

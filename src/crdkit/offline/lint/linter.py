@@ -9,8 +9,9 @@ from crdkit.crd.model import CRD
 from crdkit.offline.lint import crd_rules, node_rules, version_rules
 from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
+from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate.validator import ValidCRD, Input, Validator, Settings
+from crdkit.offline.validate.validator import Settings, Validator, ValidCRD
 
 RULES: Final[tuple[Rule[Any], ...]] = (
     *crd_rules.RULES,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.offline.lint.rules import Violation, Node, NodeRule, rule
+from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")
@@ -156,9 +156,7 @@ def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that can match a substring."""
     pattern = node.schema.get("pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
-        yield Violation(
-            f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored"
-        )
+        yield Violation(f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored")
 
 
 RULES: Final[tuple[NodeRule, ...]] = (

@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.meta.types import JsonObject
 
-_STEP: Final = re.compile(r"\.?(?P<name>(?:\\.|[^.\[\]\\])+)|\[(?P<inside>[^\]]*(?:\([^)]*\)[^\]]*)?)\]")
+_STEP: Final = re.compile(r"\.?(?P<name>(?:\\.|[^.\[\]\\])+)|\[(?P<inside>[^\]]*+)\]?")
 _QUOTED: Final = re.compile(r"['\"](.*)['\"]\Z")
 _IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 

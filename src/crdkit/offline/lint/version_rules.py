@@ -28,7 +28,9 @@ _COLUMN_TYPES: Final = {
 def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a status field without the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
-        yield Violation("schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource")
+        yield Violation(
+            "schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource"
+        )
 
 
 @rule(
@@ -56,7 +58,9 @@ def column_type(version: CRDVersion) -> Iterator[Violation]:
         expected = _COLUMN_TYPES.get(column.get("type", ""))
         if isinstance(node, Unresolved) or expected is None or not node.get("type") or node["type"] in expected:
             continue
-        message = f"column {column.get('name')} is of type {column.get('type')}, but its field is of type {node['type']}"
+        message = (
+            f"column {column.get('name')} is of type {column.get('type')}, but its field is of type {node['type']}"
+        )
         yield Violation(f"additionalPrinterColumns[{index}].type", message)
 
 
@@ -80,9 +84,7 @@ def scale_path(version: CRDVersion) -> Iterator[Violation]:
         if node is Unresolved.MISSING:
             yield Violation(f"subresources.scale.{name}", f"{path} {Unresolved.MISSING.value}")
         elif isinstance(node, dict) and node.get("type") not in (expected, None):
-            yield Violation(
-                f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}"
-            )
+            yield Violation(f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}")
 
 
 @rule(
@@ -134,7 +136,9 @@ def unknown_format(version: CRDVersion) -> Iterator[Violation]:
         if node.schema.get("format") and not is_recognized(
             node.schema["format"], node.schema.get("type", ""), version.crd.kube
         ):
-            yield Violation(f"{node.path}.format", f"the format {node.schema['format']!r} of {node.field} is not checked")
+            yield Violation(
+                f"{node.path}.format", f"the format {node.schema['format']!r} of {node.field} is not checked"
+            )
 
 
 RULES: Final[tuple[VersionRule, ...]] = (

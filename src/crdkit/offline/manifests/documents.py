@@ -9,7 +9,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from crdkit.gocompat import json, yaml
 from crdkit.gocompat.json import JsonError
@@ -82,6 +82,13 @@ class Document:
 
 
 ScanResult = Document | DocumentError
+
+
+class Input(NamedTuple):
+    """A document or parse error, with the name of its file."""
+
+    file: str
+    document: ScanResult
 
 
 def expand_paths(paths: Iterable[str]) -> list[str]:
@@ -186,7 +193,9 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
         except YamlError as error:
             match = _LINE_NUMBER.search(str(error))
             # The line in the message is relative to the document, and would contradict the line in the file.
-            yield DocumentSyntaxError(_LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0))
+            yield DocumentSyntaxError(
+                _LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0)
+            )
             continue
         if document.value is None:
             continue
@@ -239,6 +248,8 @@ def _with_lines(duplicates: list[DuplicateKey], source: Source) -> tuple[Duplica
     return tuple(
         duplicate
         if duplicate.line
-        else DuplicateKey(duplicate.message, source.first_line + lines.find(source.node, duplicate.message.split('"')[1]))
+        else DuplicateKey(
+            duplicate.message, source.first_line + lines.find(source.node, duplicate.message.split('"')[1])
+        )
         for duplicate in duplicates
     )

@@ -16,9 +16,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests.documents import Document, DocumentError
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
 from crdkit.offline.report.formats import counted
-from crdkit.offline.validate.validator import Input
 from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
@@ -119,7 +118,6 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     for estimate_costs, line in shown:
         yield from _estimate_lines(estimate_costs, line)
     if len(shown) < len(ordered):
-        rest = sum(estimate_costs.total for estimate_costs, _ in ordered[len(shown) :])
         yield f"  {counted(len(ordered) - len(shown), 'cheap expression')} not shown (use --all)"
 
 
@@ -195,9 +193,16 @@ def _version_json(version: VersionCosts) -> JsonObject:
     if version.error:
         return {**common, "error": version.error}
     rules = [
-        _estimate_json(estimate_costs, line) for estimate_costs, line in zip(version.estimates, version.lines, strict=True)
+        _estimate_json(estimate_costs, line)
+        for estimate_costs, line in zip(version.estimates, version.lines, strict=True)
     ]
-    return {**common, "cost": version.total, "limit": SCHEMA_LIMIT, "rejected": version.is_rejected, "expressions": rules}
+    return {
+        **common,
+        "cost": version.total,
+        "limit": SCHEMA_LIMIT,
+        "rejected": version.is_rejected,
+        "expressions": rules,
+    }
 
 
 def _estimate_json(estimate_costs: CostEstimate, line: int) -> JsonObject:

@@ -170,7 +170,11 @@ def format_value(value: Value) -> str:
     if isinstance(value, LISTS):
         return "[" + ", ".join(_format_elements(value)) + "]"
     if isinstance(value, MAPS):
-        return "{" + ", ".join(f"{format_value(key)}: {_format_entry(value, key)}" for key in value if key is not None) + "}"
+        return (
+            "{"
+            + ", ".join(f"{format_value(key)}: {_format_entry(value, key)}" for key in value if key is not None)
+            + "}"
+        )
     return _format_non_json(value)
 
 

@@ -22,7 +22,6 @@ from crdkit.offline.upgrade import v1beta1
 from crdkit.offline.upgrade.notes import Note, Notes
 from crdkit.offline.upgrade.trees import fields
 
-_separator = re.compile(rb"^---(?:[ \t].*)?(?:\r?\n|\Z)", re.MULTILINE)
 _mentions_v1beta1 = re.compile(rb"apiextensions\.k8s\.io/v1beta1").search
 _LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
 _FOLD_COLUMN: Final = 80
@@ -56,7 +55,7 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
     """Upgrade the v1beta1 CRDs in a YAML stream or JSON document. Raises `NotUpgradable`."""
     result = Upgraded(b"")
     start = 0
-    for match in [*_separator.finditer(data), None]:
+    for match in [*documents.SEPARATOR.finditer(data), None]:
         end = len(data) if match is None else match.start()
         line = data.count(b"\n", 0, start) + 1
         document = data[start:end]

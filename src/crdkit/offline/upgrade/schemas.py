@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap
 
+from crdkit.offline.report.formats import abbreviate
 from crdkit.offline.upgrade.notes import Notes
 from crdkit.offline.upgrade.trees import fields
 
@@ -14,7 +15,6 @@ PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 INT_OR_STRING: Final = "x-kubernetes-int-or-string"
 EMBEDDED: Final = "x-kubernetes-embedded-resource"
 _NON_CONSTRAINTS: Final = frozenset(("description", "title", "example", "externalDocs", "nullable"))
-_SHOWN: Final = 3
 _COMBINATORS: Final = ("anyOf", "oneOf")
 
 
@@ -30,18 +30,9 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
             node[PRESERVE] = True
             marked.append(path or "the root")
     if typed:
-        notes.info(
-            f"inferred the type that v1 requires (other types are now rejected) at {_some(typed)}"
-        )
+        notes.info(f"inferred the type that v1 requires (other types are now rejected) at {abbreviate(typed)}")
     if marked:
-        notes.info(
-            f"kept unknown fields with {PRESERVE} (use --prune to drop them) at {_some(marked)}"
-        )
-
-
-def _some(places: list[str]) -> str:
-    shown = ", ".join(places[:_SHOWN])
-    return f"{shown} and {len(places) - _SHOWN} more" if len(places) > _SHOWN else shown
+        notes.info(f"kept unknown fields with {PRESERVE} (use --prune to drop them) at {abbreviate(marked)}")
 
 
 def _nodes(

@@ -133,7 +133,5 @@ def _rewrite_conversion(conversion: Any, notes: Notes) -> None:
         remove(conversion, "conversionReviewVersions")
     else:
         webhook["conversionReviewVersions"] = CommentedSeq(["v1beta1"])
-        notes.info(
-            "set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it"
-        )
+        notes.info("set conversionReviewVersions to the old default [v1beta1]; add v1 if the webhook supports it")
     conversion["webhook"] = webhook

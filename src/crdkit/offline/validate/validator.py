@@ -14,7 +14,7 @@ from crdkit.offline.dry_run.crd import CRD, NeedsWebhook, is_crd, validate_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import DEFAULT_NAMESPACE, FieldValidation
 from crdkit.offline.manifests import lines
-from crdkit.offline.manifests.documents import Document, ScanResult, DocumentError
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 API_VERSION: Final = "apiextensions.k8s.io/v1"
@@ -44,13 +44,6 @@ class ObjectKey(NamedTuple):
     kind: str
     namespace: str
     name: str
-
-
-class Input(NamedTuple):
-    """A document or parse error, with the name of its file."""
-
-    file: str
-    document: ScanResult
 
 
 class ValidCRD(NamedTuple):
@@ -251,11 +244,8 @@ def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
         return ""
     name = metadata.get("name") or f"{metadata.get('generateName') or ''}*"
     namespace = metadata.get("namespace") or (DEFAULT_NAMESPACE if namespaced else "")
-    return (
-        f"{value.get('kind') or 'object'} {namespace}/{name}"
-        if namespace
-        else f"{value.get('kind') or 'object'} {name}"
-    )
+    kind = value.get("kind") or "object"
+    return f"{kind} {namespace}/{name}" if namespace else f"{kind} {name}"
 
 
 def _key(value: JsonObject) -> ObjectKey:
