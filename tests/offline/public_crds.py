@@ -21,7 +21,7 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run.crd import CRD, validate_crd
 from crdkit.offline.dry_run.result import ValidationResult
 
-FOLDER = Path(os.environ.get("SHARED", Path(__file__).parents[3] / "shared")) / "crds"
+DIRECTORY = Path(os.environ.get("SHARED", Path(__file__).parents[3] / "shared")) / "crds"
 
 
 @dataclass
@@ -42,14 +42,14 @@ class Tally:
 
 
 def recorded(kube: KubeVersion = DEFAULT) -> dict[str, Any]:
-    projects: dict[str, Any] = json.loads((FOLDER / f"verdicts-{kube}.json").read_text())["projects"]
+    projects: dict[str, Any] = json.loads((DIRECTORY / f"verdicts-{kube}.json").read_text())["projects"]
     return projects
 
 
 def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tally) -> Iterator[Difference]:
     crds: dict[tuple[str, str], CRD] = {}
     for name, expected in record["definitions"].items():
-        result = validate_crd(yaml.decode((FOLDER / project / "crds" / name).read_bytes())[0], kube)
+        result = validate_crd(yaml.decode((DIRECTORY / project / "crds" / name).read_bytes())[0], kube)
         tally.crds += 1
         yield from _differences(f"{project}/{name}", expected, result, tally)
         if result.object is not None:
@@ -61,7 +61,7 @@ def compare(project: str, record: dict[str, Any], kube: KubeVersion, tally: Tall
     for name, expected in record["objects"].items():
         if expected["code"] == 0:
             continue
-        obj = _as_sent(yaml.decode((FOLDER / project / "objects" / name).read_bytes())[0])
+        obj = _as_sent(yaml.decode((DIRECTORY / project / "objects" / name).read_bytes())[0])
         tally.objects += 1
         crd = crds.get((obj["apiVersion"].rpartition("/")[0], obj["kind"]))
         if crd is None:

@@ -126,18 +126,14 @@ def test_the_command_calls_the_webhook(tmp_path):
     code, out, err = run("-f", files[0], "--to", "v1")
     assert code == 1
     assert out.startswith("apiVersion: example.com/v1\n")
-    cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection rejected'
+    cause = 'Post "https://127.0.0.1:1/convert?timeout=30s": dial tcp 127.0.0.1:1: connect: connection refused'
     assert err == f"{files[0]}:3: conversion webhook for example.com/v1beta1, Kind=Ferry failed: {cause}\n"
 
 
 def test_command_reports_invalid_input(tmp_path):
     objects = write(tmp_path, "a.yaml", ferry())
     assert run("--to", "v1") == (2, "", "crdkit: no files given\n")
-    assert run(objects, "--to", "v1") == (
-        1,
-        "",
-        f"{objects}:1: no CRD for Ferry.example.com in the input\n",
-    )
+    assert run(objects, "--to", "v1") == (1, "", f"{objects}:1: no CRD for Ferry.example.com in the input\n")
     for unnamed in ("json", "json:", ":loads"):
         assert run(objects, "--to", "v1", "--using", unnamed) == (
             2,

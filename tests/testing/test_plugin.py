@@ -82,7 +82,7 @@ def test_reports_invalid_ini_options(tmp_path: Path, line: str, message: str) ->
 
 
 def test_rejection_traceback_shows_only_the_test(tmp_path: Path) -> None:
-    (tmp_path / "test_refused.py").write_text(
+    (tmp_path / "test_rejected.py").write_text(
         'def test_it(crdkit_server):\n    crdkit_server.apply({"apiVersion": "v1", "kind": "Nothing"})\n'
     )
     process = subprocess.run(
@@ -92,5 +92,5 @@ def test_rejection_traceback_shows_only_the_test(tmp_path: Path) -> None:
         text=True,
         check=False,
     )
-    assert "test_refused.py:2: Rejected" in process.stdout
-    assert ".py:" not in process.stdout.replace("test_refused.py:", "")
+    assert "test_rejected.py:2: Rejected" in process.stdout
+    assert ".py:" not in process.stdout.replace("test_rejected.py:", "")

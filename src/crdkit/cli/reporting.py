@@ -79,7 +79,7 @@ def read(paths: Sequence[str], bar: Progress) -> list[Input]:
     """Read all documents in files, directories and glob patterns. Exits if there is no path or one is unreadable."""
     if not paths:
         fail("no files given")
-    gc.disable()  # the YAML nodes live until exit, and scanning them would take half of the run time
+    gc.disable()  # the documents live until exit, so scanning them for cycles is wasted time
     bar.begin("Reading")
     inputs = []
     try:

@@ -7,7 +7,7 @@ import pytest
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from tests.offline import public_crds
 
-AVAILABLE = public_crds.FOLDER.is_dir()
+AVAILABLE = public_crds.DIRECTORY.is_dir()
 PROJECTS = (
     "cert-manager",
     "contour",

@@ -18,14 +18,14 @@ ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"
 
 
-def linted(*definitions: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
-    text = "\n".join(json.dumps(item) for item in definitions)
+def linted(*crds: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
+    text = "\n".join(json.dumps(item) for item in crds)
     inputs = [Input("a.json", document) for document in documents.scan_bytes(text.encode(), "a.json")]
     return lint(inputs, Settings(), without=without, errors_only=errors_only)
 
 
-def violations(rule: str, *definitions: dict[str, Any]) -> list[tuple[str, str]]:
-    return [(finding.field, finding.message) for finding in linted(*definitions).findings if finding.rule == rule]
+def violations(rule: str, *crds: dict[str, Any]) -> list[tuple[str, str]]:
+    return [(finding.field, finding.message) for finding in linted(*crds).findings if finding.rule == rule]
 
 
 def field(**node: Any) -> dict[str, Any]:
@@ -98,12 +98,7 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "column-path": (
         make_crd(version(additionalPrinterColumns=[{"name": "A", "type": "string", "jsonPath": ".spec.gone"}])),
-        [
-            (
-                "spec.versions[0].additionalPrinterColumns[0].jsonPath",
-                "column A: .spec.gone is not in the schema",
-            )
-        ],
+        [("spec.versions[0].additionalPrinterColumns[0].jsonPath", "column A: .spec.gone is not in the schema")],
         make_crd(
             version(additionalPrinterColumns=[{"name": "A", "type": "date", "jsonPath": ".metadata.creationTimestamp"}])
         ),
@@ -125,10 +120,7 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
             )
         ),
         [
-            (
-                "spec.versions[0].subresources.scale.specReplicasPath",
-                ".spec.schedule has type string, not integer",
-            ),
+            ("spec.versions[0].subresources.scale.specReplicasPath", ".spec.schedule has type string, not integer"),
             ("spec.versions[0].subresources.scale.statusReplicasPath", ".status.gone is not in the schema"),
         ],
         make_crd(

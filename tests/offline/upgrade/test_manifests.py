@@ -48,7 +48,7 @@ spec:
       type: object
       properties:
         spec:
-          # what is wanted
+          # desired state
           type: object
           properties:
             schedule:
@@ -80,7 +80,7 @@ spec:
           type: object
           properties:
             spec:
-              # what is wanted
+              # desired state
               type: object
               properties:
                 schedule:
@@ -146,7 +146,7 @@ def test_upgrades_crds_in_a_list() -> None:
     (old,) = [part for part in OLD.split("---\n") if "v1beta1" in part]
     item = "- " + old.partition("\n")[2].replace("\n", "\n  ").rstrip() + "\n"
     result = manifests.upgrade(f"apiVersion: v1\nkind: List\nitems:\n{item}".encode())
-    assert [one.name for one in result.rewritten] == ["crontabs.example.com"]
+    assert [crd.name for crd in result.rewritten] == ["crontabs.example.com"]
     assert yaml.decode(result.data)[0]["items"][0] == yaml.decode(NEW.split("---\n")[1].encode())[0]
 
 

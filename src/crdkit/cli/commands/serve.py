@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (--help must not import the server)
+# ruff: noqa: PLC0415 (the certificate is generated while the server is imported)
 import contextlib
 import errno
 import gc

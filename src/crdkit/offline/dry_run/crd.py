@@ -11,8 +11,7 @@ from typing import Any
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.conversion.none import NoneConverter
-from crdkit.crd import decoding, status
-from crdkit.crd.model import CRD as StoredCRD
+from crdkit.crd import decoding, model, status
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
@@ -75,7 +74,7 @@ class CRD:
     in the request URL, and defaults to that of the object's apiVersion.
     """
 
-    def __init__(self, stored: StoredCRD, warnings: list[str]) -> None:
+    def __init__(self, stored: model.CRD, warnings: list[str]) -> None:
         self.stored = stored
         """The server's internal representation. Not part of the public API."""
         self.warnings = warnings
@@ -94,7 +93,7 @@ class CRD:
     def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
         """Return the established CRD for a successful result of `validate_crd`."""
         assert result.object is not None
-        return cls(StoredCRD(_established(result.object, kube), 0, kube), result.warnings)
+        return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
 
     def __repr__(self) -> str:
         return f"<CRD {self.name} {', '.join(self.versions)}>"

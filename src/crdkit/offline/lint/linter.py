@@ -13,14 +13,9 @@ from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Finding, Report, Severity
 from crdkit.offline.validate.validator import Settings, Validator, ValidCRD
 
-RULES: Final[tuple[Rule[Any], ...]] = (
-    *crd_rules.RULES,
-    *crd_rules.PEER_RULES,
-    *version_rules.RULES,
-    *node_rules.RULES,
-)
+RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *node_rules.RULES)
 _UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
-_Target = TypeVar("_Looked")
+_Target = TypeVar("_Target")
 
 
 def lint(

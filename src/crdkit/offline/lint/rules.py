@@ -9,7 +9,7 @@ from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
-Target = TypeVar("Looked")
+Target = TypeVar("Target")
 
 
 class Violation(NamedTuple):

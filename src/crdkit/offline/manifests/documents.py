@@ -58,7 +58,7 @@ class Source:
 
     @cached_property
     def node(self) -> Any:
-        """The root YAML node, or None if the source is not valid YAML. Built on first use for JSON."""
+        """The root YAML node, or None if the source is not valid YAML. Built on first use."""
         try:
             return yaml.read(self._data).node
         except YamlError:

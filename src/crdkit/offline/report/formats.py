@@ -86,7 +86,8 @@ def _github(report: Report) -> str:
 
 def _annotation(finding: Finding) -> str:
     advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
-    location = f"file={_escape_property(finding.file)},line={finding.line},title={_escape_property(finding.subject.name or 'crdkit')}"
+    title = _escape_property(finding.subject.name or "crdkit")
+    location = f"file={_escape_property(finding.file)},line={finding.line},title={title}"
     return f"::{finding.severity} {location}::{_escape_data(finding.text + advice)}"
 
 

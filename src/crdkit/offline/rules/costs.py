@@ -39,15 +39,13 @@ class VersionCosts:
     @property
     def total(self) -> int:
         """The sum of the estimated costs."""
-        return sum(estimate_costs.total for estimate_costs in self.estimates)
+        return sum(estimate.total for estimate in self.estimates)
 
     @property
     def is_rejected(self) -> bool:
         """Whether the API server would reject this version's rules."""
-        over_limit = self.total > SCHEMA_LIMIT or any(
-            estimate_costs.total > EXPRESSION_LIMIT for estimate_costs in self.estimates
-        )
-        return bool(self.error) or over_limit or any(estimate_costs.error for estimate_costs in self.estimates)
+        over_limit = self.total > SCHEMA_LIMIT or any(estimate.total > EXPRESSION_LIMIT for estimate in self.estimates)
+        return bool(self.error) or over_limit or any(estimate.error for estimate in self.estimates)
 
 
 @record(frozen=False)
@@ -92,7 +90,7 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
         except NotStructural as error:
             yield VersionCosts(file, name, version["name"], error=str(error))
         else:
-            lines = tuple(document.line(str(estimate_costs.at)) for estimate_costs in estimates)
+            lines = tuple(document.line(str(estimate.at)) for estimate in estimates)
             yield VersionCosts(file, name, version["name"], estimates, lines)
 
 
@@ -109,43 +107,43 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     if not version.estimates:
         yield f"{title}: no rules"
         return
-    summary = f"{counted(len(version.estimates), 'expression')}, {_format_share(version.total / SCHEMA_LIMIT)} the schema budget"
+    share = _format_share(version.total / SCHEMA_LIMIT)
+    summary = f"{counted(len(version.estimates), 'expression')}, {share} the schema budget"
     yield f"{title}: {summary}{' (rejected)' if version.is_rejected else ''}"
     ordered = sorted(
         zip(version.estimates, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
     )
     shown = [entry for entry in ordered if all_rules or entry[0].error or entry[0].share_of_rule >= 0.01]
-    for estimate_costs, line in shown:
-        yield from _estimate_lines(estimate_costs, line)
+    for estimate, line in shown:
+        yield from _estimate_lines(estimate, line)
     if len(shown) < len(ordered):
         yield f"  {counted(len(ordered) - len(shown), 'cheap expression')} not shown (use --all)"
 
 
-def _estimate_lines(estimate_costs: CostEstimate, line: int) -> Iterator[str]:
-    yield f"  line {line}: {_field_name(estimate_costs.at)}: {textwrap.shorten(estimate_costs.expression, _MAX_EXPRESSION_WIDTH, placeholder=' ...')}"
-    if estimate_costs.error:
-        yield textwrap.indent(estimate_costs.error, "    ")
+def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:
+    expression = textwrap.shorten(estimate.expression, _MAX_EXPRESSION_WIDTH, placeholder=" ...")
+    yield f"  line {line}: {_field_name(estimate.at)}: {expression}"
+    if estimate.error:
+        yield textwrap.indent(estimate.error, "    ")
         return
     times = (
-        f"{estimate_costs.per_evaluation:,} x {estimate_costs.cardinality:,} evaluations = "
-        if estimate_costs.cardinality != 1
-        else ""
+        f"{estimate.per_evaluation:,} x {estimate.cardinality:,} evaluations = " if estimate.cardinality != 1 else ""
     )
     yield (
-        f"    {times}{estimate_costs.total:,}: {_format_share(estimate_costs.share_of_rule)} the per-rule budget,"
-        f" {_format_share(estimate_costs.share_of_schema)} the schema budget"
+        f"    {times}{estimate.total:,}: {_format_share(estimate.share_of_rule)} the per-rule budget,"
+        f" {_format_share(estimate.share_of_schema)} the schema budget"
     )
-    for suggestion in estimate_costs.suggestions:
-        yield f"    {_format_suggestion(suggestion, estimate_costs)}"
+    for suggestion in estimate.suggestions:
+        yield f"    {_format_suggestion(suggestion, estimate)}"
 
 
-def _format_suggestion(suggestion: Suggestion, estimate_costs: CostEstimate) -> str:
+def _format_suggestion(suggestion: Suggestion, estimate: CostEstimate) -> str:
     names = ", ".join(
         f"{bound.keyword} of {_field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
     )
     if suggestion.max_value is not None:
         return f"to fit, set {names} to at most {suggestion.max_value:,}"
-    if estimate_costs.total > EXPRESSION_LIMIT:
+    if estimate.total > EXPRESSION_LIMIT:
         return f"would still cost {suggestion.min_cost:,} with {names} set to 1"
     return f"depends most on {names}"
 
@@ -192,10 +190,7 @@ def _version_json(version: VersionCosts) -> JsonObject:
     common: JsonObject = {"file": version.file, "crd": version.crd, "version": version.version}
     if version.error:
         return {**common, "error": version.error}
-    rules = [
-        _estimate_json(estimate_costs, line)
-        for estimate_costs, line in zip(version.estimates, version.lines, strict=True)
-    ]
+    rules = [_estimate_json(estimate, line) for estimate, line in zip(version.estimates, version.lines, strict=True)]
     return {
         **common,
         "cost": version.total,
@@ -205,10 +200,10 @@ def _version_json(version: VersionCosts) -> JsonObject:
     }
 
 
-def _estimate_json(estimate_costs: CostEstimate, line: int) -> JsonObject:
-    common: JsonObject = {"path": str(estimate_costs.at), "line": line, "text": estimate_costs.expression}
-    if estimate_costs.error:
-        return {**common, "error": estimate_costs.error}
+def _estimate_json(estimate: CostEstimate, line: int) -> JsonObject:
+    common: JsonObject = {"path": str(estimate.at), "line": line, "expression": estimate.expression}
+    if estimate.error:
+        return {**common, "error": estimate.error}
     suggestions = [
         {
             "bounds": [
@@ -218,14 +213,14 @@ def _estimate_json(estimate_costs: CostEstimate, line: int) -> JsonObject:
             "minCost": suggestion.min_cost,
             "maxValue": suggestion.max_value,
         }
-        for suggestion in estimate_costs.suggestions
+        for suggestion in estimate.suggestions
     ]
-    shares = {"shareOfRule": estimate_costs.share_of_rule, "shareOfSchema": estimate_costs.share_of_schema}
+    shares = {"shareOfRule": estimate.share_of_rule, "shareOfSchema": estimate.share_of_schema}
     return {
         **common,
-        "costPerEvaluation": estimate_costs.per_evaluation,
-        "cardinality": estimate_costs.cardinality,
-        "cost": estimate_costs.total,
+        "costPerEvaluation": estimate.per_evaluation,
+        "cardinality": estimate.cardinality,
+        "cost": estimate.total,
         "limit": EXPRESSION_LIMIT,
         **shares,
         "suggestions": suggestions,

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import field
 from typing import Final, NamedTuple
 
-from crdkit.crd.model import CRD as StoredCRD
+from crdkit.crd import model
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
@@ -51,7 +51,7 @@ class ValidCRD(NamedTuple):
 
     document: Document
     subject: Subject
-    stored: StoredCRD
+    stored: model.CRD
 
 
 @record(frozen=False)
