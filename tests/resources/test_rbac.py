@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta import structured_selectors
 from crdkit.meta.paths import ROOT
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.resources.helpers import create_errors, decoded, update_errors
 

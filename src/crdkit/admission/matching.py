@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.namespaces import Namespaces
-from crdkit.meta import structured_selectors
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
-from crdkit.meta import structured_selectors
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 
 

@@ -14,7 +14,8 @@ from typing_extensions import override
 
 from crdkit.controllers.controller import Controller
 from crdkit.gocompat import json
-from crdkit.meta import structured_selectors, time
+from crdkit.meta import time
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import CLUSTER_ROLE

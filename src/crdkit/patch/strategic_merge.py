@@ -183,7 +183,7 @@ def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
 def _identity(item: Json, key: str = "") -> Hashable:
     """Return a hashable form of an object's merge key, or of any other item itself."""
     value: Json = item.get(key) if type(item) is dict else item
-    return type(value), fmt.to_json(value) if type(value) in (dict, list) else value
+    return type(value).__name__, fmt.to_json(value) if type(value) in (dict, list) else value
 
 
 def _required_identity(item: Json, key: str) -> Hashable:

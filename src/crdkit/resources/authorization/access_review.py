@@ -11,9 +11,10 @@ from crdkit.auth.access_control import AccessControl
 from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
 from crdkit.auth.user import User
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, structured_selectors
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.fields import internal_struct
 from crdkit.resources.builtin.strategy import ReviewStrategy

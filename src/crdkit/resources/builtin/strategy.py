@@ -10,8 +10,8 @@ from typing_extensions import override
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.user import User
-from crdkit.meta import structured_selectors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, objectmeta

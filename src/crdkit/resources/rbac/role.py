@@ -9,9 +9,10 @@ from typing_extensions import override
 from crdkit.auth.attributes import ResourceAttributes
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.gocompat import fmt
-from crdkit.meta import errors, structured_selectors
+from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.request import Request
