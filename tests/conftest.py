@@ -1,7 +1,4 @@
-"""What tests of several rooms share: an etcd, and how property tests are run.
-
-Those come as they will on a developer's machine, and are the same each time where a green run lets a change land.
-"""
+"""Shared fixtures and Hypothesis profiles. Property tests are random locally and deterministic in CI."""
 
 from __future__ import annotations
 
@@ -20,6 +17,6 @@ settings.load_profile("ci" if os.environ.get("CI") else "default")
 
 @pytest.fixture(scope="module")
 def etcd() -> Iterator[Etcd]:
-    """An etcd that the tests of a module share. They are marked with ``needs_etcd``."""
+    """Start one etcd per test module. Mark tests that use it with ``needs_etcd``."""
     with running() as etcd:
         yield etcd

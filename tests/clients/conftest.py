@@ -3,11 +3,11 @@ from __future__ import annotations
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.widgets import DEFINITION
+from tests.clients.widgets import WIDGET_CRD
 
 
 @pytest.fixture
 def server(crdkit: Server) -> Server:
-    """A server that has widgets, but none yet."""
-    crdkit.apply(DEFINITION)
+    """Provide a server with the Widget CRD installed."""
+    crdkit.apply(WIDGET_CRD)
     return crdkit

@@ -1,4 +1,4 @@
-"""kr8s, as scripts on it use a server."""
+"""The kr8s client."""
 
 from __future__ import annotations
 
@@ -11,9 +11,8 @@ from tests.clients.widgets import GROUP, VERSION, widget
 
 kr8s = pytest.importorskip("kr8s", reason="needs kr8s: pip install kr8s")
 objects = pytest.importorskip("kr8s.asyncio.objects")
-pytestmark = pytest.mark.filterwarnings(
-    "ignore:Kubernetes version .* is not supported"
-)  # the newest is not known to it yet
+# kr8s warns about Kubernetes versions newer than itself.
+pytestmark = pytest.mark.filterwarnings("ignore:Kubernetes version .* is not supported")
 
 
 @pytest.fixture
@@ -31,47 +30,47 @@ def Widget() -> Any:  # noqa: N802 (a class)
 
 
 async def test_an_object_is_created_patched_scaled_and_deleted(api: Any, Widget: Any) -> None:  # noqa: N803
-    made = await Widget(widget("a", size=1), api=api)
-    await made.create()
-    assert made.spec == {"size": 1, "color": "grey"}
-    await made.patch({"spec": {"color": "red"}})
-    await made.patch([{"op": "replace", "path": "/spec/size", "value": 2}], type="json")
-    await made.patch({"status": {"size": 2}}, subresource="status")
-    assert (made.spec, made.status) == ({"size": 2, "color": "red"}, {"size": 2})
-    await made.label(kind="first")
-    await made.annotate(note="mine")
-    found = await Widget.get("a", api=api)
-    assert (found.labels, found.annotations) == ({"kind": "first"}, {"note": "mine"})
-    await made.delete()
-    assert not await made.exists()
+    obj = await Widget(widget("a", size=1), api=api)
+    await obj.create()
+    assert obj.spec == {"size": 1, "color": "grey"}
+    await obj.patch({"spec": {"color": "red"}})
+    await obj.patch([{"op": "replace", "path": "/spec/size", "value": 2}], type="json")
+    await obj.patch({"status": {"size": 2}}, subresource="status")
+    assert (obj.spec, obj.status) == ({"size": 2, "color": "red"}, {"size": 2})
+    await obj.label({"kind": "first"})
+    await obj.annotate(note="mine")
+    fetched = await Widget.get("a", api=api)
+    assert (fetched.labels, fetched.annotations) == ({"kind": "first"}, {"note": "mine"})
+    await obj.delete()
+    assert not await obj.exists()
 
 
 async def test_a_kind_is_looked_up_by_its_name(api: Any, Widget: Any) -> None:  # noqa: N803
     await (await Widget(widget("a", {"team": "red"}), api=api)).create()
     await (await Widget(widget("b"), api=api)).create()
     for name in ("widgets", "wd", f"widgets.{VERSION}.{GROUP}"):
-        assert [one.name async for one in api.get(name)] == ["a", "b"]
-    assert [one.name async for one in api.get("widgets", label_selector={"team": "red"})] == ["a"]
-    assert [one async for one in api.get("widgets", "c")] == []
+        assert [item.name async for item in api.get(name)] == ["a", "b"]
+    assert [item.name async for item in api.get("widgets", label_selector={"team": "red"})] == ["a"]
+    assert [item async for item in api.get("widgets", "c")] == []
 
 
-async def test_a_watch_tells_what_happens(api: Any, Widget: Any) -> None:  # noqa: N803
-    made = await Widget(widget("a", size=1), api=api)
-    await made.create()
-    told = []
-    async for kind, seen in api.watch("widgets"):
-        told.append((kind, seen.spec.get("size")))
-        if kind == "ADDED":
-            await made.patch({"spec": {"size": 2}})
-        elif kind == "MODIFIED":
-            await made.delete()
+async def test_watch(api: Any, Widget: Any) -> None:  # noqa: N803
+    obj = await Widget(widget("a", size=1), api=api)
+    await obj.create()
+    events = []
+    async for event_type, seen in api.watch("widgets"):
+        events.append((event_type, seen.spec.get("size")))
+        if event_type == "ADDED":
+            await obj.patch({"spec": {"size": 2}})
+        elif event_type == "MODIFIED":
+            await obj.delete()
         else:
             break
-    assert told == [("ADDED", 1), ("MODIFIED", 2), ("DELETED", 2)]
+    assert events == [("ADDED", 1), ("MODIFIED", 2), ("DELETED", 2)]
 
 
-async def test_an_object_is_applied_by_hand(api: Any, Widget: Any) -> None:  # noqa: N803
-    """kr8s has no apply of its own; its users send the request."""
+async def test_server_side_apply(api: Any, Widget: Any) -> None:  # noqa: N803
+    """kr8s has no apply method, so its users send the raw request."""
     request = {
         "version": f"{GROUP}/{VERSION}",
         "namespace": "default",
@@ -80,18 +79,18 @@ async def test_an_object_is_applied_by_hand(api: Any, Widget: Any) -> None:  # n
         "headers": {"content-type": "application/apply-patch+yaml"},
         "json": widget("a", size=1),
     }
-    async with api.call_api("PATCH", **request) as made:
-        assert made.status_code == 201
+    async with api.call_api("PATCH", **request) as response:
+        assert response.status_code == 201
     assert (await Widget.get("a", api=api)).metadata.managedFields[0].operation == "Apply"
 
 
-async def test_a_condition_is_waited_for(api: Any, Widget: Any) -> None:  # noqa: N803
-    made = await Widget(widget("a"), api=api)
-    await made.create()
-    await made.patch({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}, subresource="status")
-    await made.wait("condition=Ready", timeout=5)
+async def test_wait_for_condition(api: Any, Widget: Any) -> None:  # noqa: N803
+    obj = await Widget(widget("a"), api=api)
+    await obj.create()
+    await obj.patch({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}, subresource="status")
+    await obj.wait("condition=Ready", timeout=5)
 
 
-async def test_what_is_not_valid_is_refused(api: Any, Widget: Any) -> None:  # noqa: N803
+async def test_invalid_object_is_rejected(api: Any, Widget: Any) -> None:  # noqa: N803
     with pytest.raises(kr8s.ServerError, match=r"spec\.size in body should be greater than or equal to 0"):
         await (await Widget(widget("a", size=-1), api=api)).create()

@@ -1,4 +1,4 @@
-"""lightkube, as charms and controllers on it use a server."""
+"""The lightkube client."""
 
 from __future__ import annotations
 
@@ -27,23 +27,23 @@ def Widget() -> Any:  # noqa: N802 (a class)
     return generic.create_namespaced_resource(GROUP, VERSION, "Widget", "widgets")
 
 
-def test_its_definition_makes_a_resource_known(client: Any) -> None:
+def test_generic_resource_is_loaded_from_the_crd(client: Any) -> None:
     generic.load_in_cluster_generic_resources(client)
-    found = generic.get_generic_resource(f"{GROUP}/{VERSION}", "Widget")
-    assert client.create(found(widget("a")), namespace="default").spec == {"color": "grey"}
-    assert [one.metadata.name for one in client.list(found)] == ["a"]
+    resource = generic.get_generic_resource(f"{GROUP}/{VERSION}", "Widget")
+    assert client.create(resource(widget("a")), namespace="default").spec == {"color": "grey"}
+    assert [item.metadata.name for item in client.list(resource)] == ["a"]
 
 
 def test_an_object_is_created_replaced_patched_and_deleted(client: Any, Widget: Any) -> None:  # noqa: N803
-    made = client.create(Widget(widget("a", size=1)))
-    made["spec"]["size"] = 2
-    assert client.replace(made).metadata.generation == 2
+    created = client.create(Widget(widget("a", size=1)))
+    created["spec"]["size"] = 2
+    assert client.replace(created).metadata.generation == 2
     assert client.patch(Widget, "a", {"spec": {"color": "red"}}, patch_type=PatchType.MERGE).spec == {
         "size": 2,
         "color": "red",
     }
-    steps = [{"op": "remove", "path": "/spec/size"}]
-    assert client.patch(Widget, "a", steps, patch_type=PatchType.JSON).spec == {"color": "red"}
+    operations = [{"op": "remove", "path": "/spec/size"}]
+    assert client.patch(Widget, "a", operations, patch_type=PatchType.JSON).spec == {"color": "red"}
     client.delete(Widget, "a")
     with pytest.raises(lightkube.ApiError) as gone:
         client.get(Widget, "a")
@@ -54,8 +54,8 @@ def test_a_list_is_read_in_chunks_and_by_label(client: Any, Widget: Any) -> None
     for number in range(5):
         client.create(Widget(widget(f"w{number}", {"even": str(number % 2 == 0)})))
     listed = client.list(Widget, chunk_size=2)
-    assert [one.metadata.name for one in listed] == ["w0", "w1", "w2", "w3", "w4"]
-    assert [one.metadata.name for one in client.list(Widget, labels={"even": "False"})] == ["w1", "w3"]
+    assert [item.metadata.name for item in listed] == ["w0", "w1", "w2", "w3", "w4"]
+    assert [item.metadata.name for item in client.list(Widget, labels={"even": "False"})] == ["w1", "w3"]
 
 
 def test_an_object_is_applied(client: Any, Widget: Any) -> None:  # noqa: N803
@@ -67,26 +67,26 @@ def test_an_object_is_applied(client: Any, Widget: Any) -> None:  # noqa: N803
     assert client.apply(Widget(widget("a"))).spec["size"] == 2
 
 
-def test_the_status_is_applied_apart(client: Any, Widget: Any) -> None:  # noqa: N803
+def test_apply_to_status(client: Any, Widget: Any) -> None:  # noqa: N803
     client.create(Widget(widget("a", size=1)))
     status = client.apply(Widget.Status({**widget("a"), "status": {"size": 1}})).status
     assert status == {"size": 1}
     assert client.get(Widget, "a").status == {"size": 1}
 
 
-def test_a_watch_tells_what_happens(client: Any, Widget: Any) -> None:  # noqa: N803
+def test_watch(client: Any, Widget: Any) -> None:  # noqa: N803
     version = client.create(Widget(widget("a"))).metadata.resourceVersion
     client.patch(Widget, "a", {"spec": {"size": 1}}, patch_type=PatchType.MERGE)
     client.delete(Widget, "a")
-    told = client.watch(Widget, resource_version=version, server_timeout=10)
-    assert [(kind, obj.metadata.name) for kind, obj in (next(told), next(told))] == [
+    events = client.watch(Widget, resource_version=version, server_timeout=10)
+    assert [(event_type, obj.metadata.name) for event_type, obj in (next(events), next(events))] == [
         ("MODIFIED", "a"),
         ("DELETED", "a"),
     ]
-    told.close()
+    events.close()
 
 
-def test_a_condition_is_waited_for(client: Any, Widget: Any) -> None:  # noqa: N803
+def test_wait_for_condition(client: Any, Widget: Any) -> None:  # noqa: N803
     client.create(Widget(widget("a")))
     status = {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
     client.patch(Widget.Status, "a", status, patch_type=PatchType.MERGE)

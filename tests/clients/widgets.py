@@ -1,4 +1,4 @@
-"""The resource that the clients work with."""
+"""The Widget CRD used by the client tests."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from typing import Any, Final
 GROUP: Final = "example.com"
 VERSION: Final = "v1"
 PLURAL: Final = "widgets"
-OF_WIDGETS: Final = {"group": GROUP, "version": VERSION, "plural": PLURAL}
-WIDGETS: Final = {**OF_WIDGETS, "namespace": "default"}
+WIDGET_RESOURCE: Final = {"group": GROUP, "version": VERSION, "plural": PLURAL}
+WIDGETS: Final = {**WIDGET_RESOURCE, "namespace": "default"}
 
 PART: Final = {
     "type": "object",
@@ -27,7 +27,7 @@ STATUS: Final = {
 }
 SCHEMA: Final = {"type": "object", "properties": {"spec": {"type": "object", "properties": SPEC}, "status": STATUS}}
 SUBRESOURCES: Final = {"status": {}, "scale": {"specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size"}}
-DEFINITION: Final[dict[str, Any]] = {
+WIDGET_CRD: Final[dict[str, Any]] = {
     "apiVersion": "apiextensions.k8s.io/v1",
     "kind": "CustomResourceDefinition",
     "metadata": {"name": f"{PLURAL}.{GROUP}"},

@@ -1,4 +1,4 @@
-"""A score for every area and version; with ``--accept``, cases that pass now are added to the list of those that must."""
+"""Print a compatibility score for each area and Kubernetes version."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from tests.compat import recorded
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--accept", action="store_true", help="add what passes to passing.txt")
-    parser.add_argument("--area", help="only these areas, joined by commas")
+    parser.add_argument("--accept", action="store_true", help="add the passing cases to passing.txt")
+    parser.add_argument("--area", help="comma-separated areas to replay")
     options = parser.parse_args()
     passing = set(recorded.passing())
     for run in recorded.runs():
         if options.area and run.area not in options.area.split(","):
             continue
-        verdicts = recorded.play(run)
-        good = {case for case, same in verdicts.items() if same}
-        lost = {case for case in passing if case in verdicts} - good
+        results = recorded.replay(run)
+        passed = {case for case, matched in results.items() if matched}
+        regressed = {case for case in passing if case in results} - passed
         print(
-            f"{run.kube} {run.area:12} {len(good):5} of {len(verdicts):5}"
-            + (f"  lost: {', '.join(sorted(lost))}" if lost else "")
+            f"{run.kube} {run.area:12} {len(passed):5} of {len(results):5}"
+            + (f"  regressed: {', '.join(sorted(regressed))}" if regressed else "")
         )
-        passing |= good
+        passing |= passed
     if options.accept:
         recorded.PASSING.write_text("".join(f"{case}\n" for case in sorted(passing)))
 

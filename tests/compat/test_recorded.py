@@ -1,4 +1,4 @@
-"""What was once answered as a real API server answers stays so."""
+"""Every case in ``passing.txt`` still matches its kube-apiserver recording."""
 
 from __future__ import annotations
 
@@ -8,6 +8,6 @@ from tests.compat import recorded
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("run", recorded.runs(), ids=str)
+@pytest.mark.parametrize("run", recorded.runs() + recorded.codegen_runs(), ids=str)
 def test_cases_that_passed_still_pass(run: recorded.Run) -> None:
-    assert recorded.lost(run) == []
+    assert recorded.regressions(run) == []

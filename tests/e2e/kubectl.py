@@ -1,4 +1,4 @@
-"""The real kubectl, pointed at a server of the test."""
+"""Run the real kubectl against a test server."""
 
 from __future__ import annotations
 
@@ -15,28 +15,28 @@ import yaml
 from tests.clients.binaries import Layer, layers
 
 Finder: TypeAlias = Callable[[], Path]
-"""Tells where a program is; that may unpack it."""
+"""Returns the path of an executable, unpacking it if necessary."""
 
 
 def _programs() -> dict[str, Finder]:
-    check_path = shutil.which("kubectl")
-    found: dict[str, Finder] = {f"1.{layer.minor}": partial(_of_layer, layer) for layer in layers()}
-    return found or ({"installed": partial(Path, check_path)} if check_path else {})
+    on_path = shutil.which("kubectl")
+    packaged: dict[str, Finder] = {f"1.{layer.minor}": partial(_kubectl_path, layer) for layer in layers()}
+    return packaged or ({"installed": partial(Path, on_path)} if on_path else {})
 
 
-def _of_layer(layer: Layer) -> Path:
+def _kubectl_path(layer: Layer) -> Path:
     return layer.kubectl
 
 
 PROGRAMS: Final = _programs()
-"""Each kubectl at hand by the version it is of, the newest last; without packages of binaries, the one on the PATH."""
+"""The installed kubectl versions, newest last. Falls back to the one on PATH."""
 NEWEST: Final[tuple[str | None, ...]] = tuple(PROGRAMS)[-1:] or (None,)
-"""For tests that need no more than one: what to parametrize the fixture `kubectl` with."""
+"""Parameters of the `kubectl` fixture for tests that need only one version."""
 
 
 @dataclass(frozen=True)
 class Kubectl:
-    """Runs kubectl with a kubeconfig and a cache of its own."""
+    """Runs kubectl with an isolated kubeconfig and cache."""
 
     program: Path
     kubeconfig: str
@@ -44,29 +44,29 @@ class Kubectl:
 
     @property
     def command(self) -> list[str]:
-        """What every command begins with."""
+        """The executable and the flags common to all commands."""
         return [str(self.program), "--kubeconfig", self.kubeconfig, "--cache-dir", str(self.cache)]
 
-    def run(self, *arguments: str, given: object = None) -> subprocess.CompletedProcess[str]:
-        """Run a command; ``given`` is written to its standard input as YAML, a list as several documents."""
-        documents = given if isinstance(given, list) else [given]
-        text = given if isinstance(given, str) else yaml.safe_dump_all(documents) if given is not None else ""
+    def run(self, *arguments: str, stdin: object = None) -> subprocess.CompletedProcess[str]:
+        """Run a command. ``stdin`` is a string, an object to send as YAML, or a list of such objects."""
+        documents = stdin if isinstance(stdin, list) else [stdin]
+        text = stdin if isinstance(stdin, str) else yaml.safe_dump_all(documents) if stdin is not None else ""
         return subprocess.run(
             [*self.command, *arguments], input=text, capture_output=True, text=True, timeout=60, check=False
         )
 
-    def __call__(self, *arguments: str, given: object = None) -> str:
-        """Standard output of a command that must succeed."""
-        done = self.run(*arguments, given=given)
-        assert done.returncode == 0, f"kubectl {' '.join(arguments)}: {done.stderr}"
-        return done.stdout
+    def __call__(self, *arguments: str, stdin: object = None) -> str:
+        """Run a command that must succeed, and return its standard output."""
+        result = self.run(*arguments, stdin=stdin)
+        assert result.returncode == 0, f"kubectl {' '.join(arguments)}: {result.stderr}"
+        return result.stdout
 
-    def refused(self, *arguments: str, given: object = None) -> str:
-        """Standard error of a command that must fail."""
-        done = self.run(*arguments, given=given)
-        assert done.returncode != 0, f"kubectl {' '.join(arguments)} succeeded: {done.stdout}"
-        return done.stderr
+    def fails(self, *arguments: str, stdin: object = None) -> str:
+        """Run a command that must fail, and return its standard error."""
+        result = self.run(*arguments, stdin=stdin)
+        assert result.returncode != 0, f"kubectl {' '.join(arguments)} succeeded: {result.stdout}"
+        return result.stderr
 
     def get(self, *arguments: str) -> Any:
-        """An object or list as it is."""
+        """Return the parsed output of ``kubectl get``."""
         return yaml.safe_load(self("get", *arguments, "-o", "yaml"))

@@ -1,6 +1,7 @@
-"""Whether what clients saw of one object can have happened in some order: each operation at one moment between question and answer.
+"""A linearizability checker for the history of one object.
 
-The search is that of Wing and Gong, which remembers where it has been (Lowe): it tries what may have come next, and goes back.
+A history is linearizable if each operation appears to take effect at one instant between its request and its
+response. This is Wing and Gong's backtracking search with Lowe's memoization.
 """
 
 from __future__ import annotations
@@ -11,63 +12,63 @@ from dataclasses import dataclass
 from typing import Final
 
 ABSENT: Final = -1
-"""The state of an object that is not there; else it is the number that the last write gave it."""
+"""The state of an object that does not exist. Any other state is the value last written."""
 
 Step = Callable[[int], int | None]
-"""What an operation makes of a state; None where it cannot have been answered as it was."""
+"""Maps a state to the next one, or to None if the observed response is impossible in that state."""
 
 
 @dataclass(frozen=True)
 class Operation:
-    """An operation whose answer is not known may have happened at any time since, or never."""
+    """One request. If ``completed`` is infinite, it may have taken effect at any later time, or never."""
 
     step: Step
-    asked: float
-    answered: float
-    text: str = ""
+    invoked: float
+    completed: float
+    description: str = ""
 
     @property
     def known(self) -> bool:
-        return self.answered != math.inf
+        return self.completed != math.inf
 
 
 def is_linearizable(operations: Sequence[Operation]) -> bool:
-    ordered = sorted(operations, key=lambda operation: operation.asked)
+    ordered = sorted(operations, key=lambda operation: operation.invoked)
     known = sum(1 << number for number, operation in enumerate(ordered) if operation.known)
-    begin = (0, ABSENT)
-    been, open_ = {begin}, [begin]
-    while open_:
-        done, state = open_.pop()
+    initial = (0, ABSENT)
+    visited, stack = {initial}, [initial]
+    while stack:
+        done, state = stack.pop()
         if done & known == known:
             return True
-        for number in _next(ordered, done):
+        for number in _candidates(ordered, done):
             after = ordered[number].step(state)
-            place = (done | 1 << number, after)
-            if after is not None and place not in been:
-                been.add(place)  # type: ignore[arg-type]  # the state is no None here
-                open_.append(place)  # type: ignore[arg-type]
+            node = (done | 1 << number, after)
+            if after is not None and node not in visited:
+                visited.add(node)
+                stack.append(node)
     return False
 
 
-def _next(ordered: Sequence[Operation], done: int) -> list[int]:
-    """Those that may come next: asked before any that is left was answered."""
-    found: list[int] = []
-    first_answer = math.inf
+def _candidates(ordered: Sequence[Operation], done: int) -> list[int]:
+    """Return the indexes of the pending operations that were invoked before any pending operation completed."""
+    indexes: list[int] = []
+    first_completion = math.inf
     for number, operation in enumerate(ordered):
         if done >> number & 1:
             continue
-        if operation.asked > first_answer:
+        if operation.invoked > first_completion:
             break
-        found.append(number)
-        first_answer = min(first_answer, operation.answered)
-    return [number for number in found if ordered[number].asked <= first_answer]
+        indexes.append(number)
+        first_completion = min(first_completion, operation.completed)
+    return [number for number in indexes if ordered[number].invoked <= first_completion]
 
 
-# What objects do
+# The sequential model of an object
 
 
-def read(found: int) -> Step:
-    return lambda state: state if state == found else None
+def read(value: int) -> Step:
+    return lambda state: state if state == value else None
 
 
 def create(number: int) -> Step:
@@ -82,6 +83,6 @@ def delete() -> Step:
     return lambda state: None if state == ABSENT else ABSENT
 
 
-def refused(*, expected: int = ABSENT) -> Step:
-    """There was an object, and another than expected."""
+def conflict(*, expected: int = ABSENT) -> Step:
+    """Model a 409 response: the object exists, and its value is not ``expected``."""
     return lambda state: None if state in (ABSENT, expected) else state

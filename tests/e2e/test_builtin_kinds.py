@@ -5,7 +5,7 @@ from __future__ import annotations
 from tests.e2e.kubectl import Kubectl
 
 
-def test_a_namespace_is_created_filled_and_deleted(kubectl: Kubectl) -> None:
+def test_namespace_lifecycle(kubectl: Kubectl) -> None:
     assert kubectl("create", "namespace", "orchard") == "namespace/orchard created\n"
     assert (
         kubectl("create", "configmap", "settings", "--from-literal=colour=red", "-n", "orchard")
@@ -20,12 +20,12 @@ def test_a_namespace_is_created_filled_and_deleted(kubectl: Kubectl) -> None:
     assert kubectl.get("secret", "key", "-n", "orchard")["data"] == {"pin": "MTIzNA=="}
     assert "gardener" in kubectl("get", "sa", "-n", "orchard")
     kubectl("delete", "namespace", "orchard")
-    assert "not found" in kubectl.refused("get", "namespace", "orchard")
+    assert "not found" in kubectl.fails("get", "namespace", "orchard")
 
 
-def test_what_is_there_already_is_not_created(kubectl: Kubectl) -> None:
+def test_duplicate_create_is_rejected(kubectl: Kubectl) -> None:
     kubectl("create", "configmap", "once")
     assert (
-        kubectl.refused("create", "configmap", "once")
+        kubectl.fails("create", "configmap", "once")
         == 'error: failed to create configmap: configmaps "once" already exists\n'
     )

@@ -1,4 +1,4 @@
-"""What the Kubernetes page "Extend the Kubernetes API with CustomResourceDefinitions" shows, done with the real kubectl."""
+"""Follow the Kubernetes task "Extend the Kubernetes API with CustomResourceDefinitions" with the real kubectl."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from tests.e2e.kubectl import Kubectl
 GROUP = "stable.example.com"
 
 
-def crontabs(
+def crontab_crd(
     spec: dict[str, Any], *, version: dict[str, Any] | None = None, names: dict[str, Any] | None = None, **root: Any
 ) -> dict[str, Any]:
-    """The page's definition of CronTabs, with what a step of it adds."""
+    """Return the CronTab CRD with the given spec properties and additions."""
     schema = {
         "type": "object",
         "properties": {"spec": {"type": "object", "properties": spec}, **root.pop("properties", {})},
@@ -47,7 +47,7 @@ def crontabs(
     }
 
 
-PLAIN = {"cronSpec": {"type": "string"}, "image": {"type": "string"}, "replicas": {"type": "integer"}}
+BASIC_SPEC = {"cronSpec": {"type": "string"}, "image": {"type": "string"}, "replicas": {"type": "integer"}}
 
 
 def crontab(name: str = "my-new-cron-object", **spec: Any) -> dict[str, Any]:
@@ -59,12 +59,12 @@ def crontab(name: str = "my-new-cron-object", **spec: Any) -> dict[str, Any]:
     }
 
 
-def test_an_object_is_created_and_found_by_every_name(kubectl: Kubectl) -> None:
+def test_resource_is_found_by_every_name(kubectl: Kubectl) -> None:
     assert (
-        kubectl("apply", "-f", "-", given=crontabs(PLAIN))
+        kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
         == f"customresourcedefinition.apiextensions.k8s.io/crontabs.{GROUP} created\n"
     )
-    assert kubectl("apply", "-f", "-", given=crontab()) == f"crontab.{GROUP}/my-new-cron-object created\n"
+    assert kubectl("apply", "-f", "-", stdin=crontab()) == f"crontab.{GROUP}/my-new-cron-object created\n"
     for name in ("crontab", "crontabs", "ct", "CronTab", f"crontabs.v1.{GROUP}", f"ct.{GROUP}"):
         assert kubectl("get", name, "-o", "name") == f"crontab.{GROUP}/my-new-cron-object\n"
     assert kubectl.get("ct", "my-new-cron-object")["spec"] == {
@@ -73,38 +73,38 @@ def test_an_object_is_created_and_found_by_every_name(kubectl: Kubectl) -> None:
     }
 
 
-def test_deleting_a_definition_deletes_its_objects_and_it_comes_back_empty(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN))
-    kubectl("apply", "-f", "-", given=crontab())
+def test_deleting_a_crd_deletes_its_custom_resources(kubectl: Kubectl) -> None:
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
+    kubectl("apply", "-f", "-", stdin=crontab())
     assert (
-        kubectl("delete", "-f", "-", given=crontabs(PLAIN))
+        kubectl("delete", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
         == f'customresourcedefinition.apiextensions.k8s.io "crontabs.{GROUP}" deleted\n'
     )
-    assert "the server could not find the requested resource (get crontabs.stable.example.com)" in kubectl.refused(
+    assert "the server could not find the requested resource (get crontabs.stable.example.com)" in kubectl.fails(
         "get", "crontabs"
     )
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN))
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
     assert kubectl.get("crontabs")["items"] == []
 
 
-def test_unknown_fields_are_pruned_and_told(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN))
-    done = kubectl.run("create", "--validate=warn", "-f", "-", given=crontab(someRandomField=42))
-    assert done.stdout == f"crontab.{GROUP}/my-new-cron-object created\n"
-    assert done.stderr == 'Warning: unknown field "spec.someRandomField"\n'
+def test_unknown_fields_are_pruned_and_reported(kubectl: Kubectl) -> None:
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
+    result = kubectl.run("create", "--validate=warn", "-f", "-", stdin=crontab(someRandomField=42))
+    assert result.stdout == f"crontab.{GROUP}/my-new-cron-object created\n"
+    assert result.stderr == 'Warning: unknown field "spec.someRandomField"\n'
     assert "someRandomField" not in kubectl.get("ct", "my-new-cron-object")["spec"]
-    refused = kubectl.refused("create", "--validate=strict", "-f", "-", given=crontab("other", someRandomField=42))
-    assert 'strict decoding error: unknown field "spec.someRandomField"' in refused
+    stderr = kubectl.fails("create", "--validate=strict", "-f", "-", stdin=crontab("other", someRandomField=42))
+    assert 'strict decoding error: unknown field "spec.someRandomField"' in stderr
 
 
-def test_unknown_fields_are_kept_where_the_schema_says_so(kubectl: Kubectl) -> None:
+def test_preserve_unknown_fields(kubectl: Kubectl) -> None:
     kubectl(
         "apply",
         "-f",
         "-",
-        given=crontabs({**PLAIN, "any": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}),
+        stdin=crontab_crd({**BASIC_SPEC, "any": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}),
     )
-    kubectl("apply", "-f", "-", given=crontab(any={"thing": [1, {"goes": True}]}))
+    kubectl("apply", "-f", "-", stdin=crontab(any={"thing": [1, {"goes": True}]}))
     assert kubectl.get("ct", "my-new-cron-object")["spec"]["any"] == {"thing": [1, {"goes": True}]}
 
 
@@ -114,14 +114,14 @@ def test_values_are_validated(kubectl: Kubectl) -> None:
         "image": {"type": "string"},
         "replicas": {"type": "integer", "minimum": 1, "maximum": 10},
     }
-    kubectl("apply", "-f", "-", given=crontabs(spec))
-    refused = kubectl.refused("apply", "-f", "-", given=crontab(cronSpec="* * * *", replicas=15))
-    assert refused.splitlines()[0] == 'The CronTab "my-new-cron-object" is invalid: '
-    assert set(refused.splitlines()[1:]) == {
+    kubectl("apply", "-f", "-", stdin=crontab_crd(spec))
+    stderr = kubectl.fails("apply", "-f", "-", stdin=crontab(cronSpec="* * * *", replicas=15))
+    assert stderr.splitlines()[0] == 'The CronTab "my-new-cron-object" is invalid: '
+    assert set(stderr.splitlines()[1:]) == {
         r"""* spec.cronSpec: Invalid value: "* * * *": spec.cronSpec in body should match '^(\d+|\*)(/\d+)?(\s+(\d+|\*)(/\d+)?){4}$'""",
         "* spec.replicas: Invalid value: 15: spec.replicas in body should be less than or equal to 10",
     }
-    kubectl("apply", "-f", "-", given=crontab(replicas=5))
+    kubectl("apply", "-f", "-", stdin=crontab(replicas=5))
 
 
 def test_defaults_and_nulls(kubectl: Kubectl) -> None:
@@ -132,10 +132,10 @@ def test_defaults_and_nulls(kubectl: Kubectl) -> None:
         "bar": {"type": "string", "nullable": True},
         "baz": {"type": "string"},
     }
-    kubectl("apply", "-f", "-", given=crontabs(spec))
-    made = crontab(foo=None, bar=None, baz=None)
-    del made["spec"]["cronSpec"]
-    kubectl("create", "-f", "-", given=made)
+    kubectl("apply", "-f", "-", stdin=crontab_crd(spec))
+    obj = crontab(foo=None, bar=None, baz=None)
+    del obj["spec"]["cronSpec"]
+    kubectl("create", "-f", "-", stdin=obj)
     assert kubectl.get("ct", "my-new-cron-object")["spec"] == {
         "cronSpec": "5 0 * * *",
         "image": "my-awesome-cron-image",
@@ -146,11 +146,14 @@ def test_defaults_and_nulls(kubectl: Kubectl) -> None:
 
 def test_explain_shows_the_schema(kubectl: Kubectl) -> None:
     kubectl(
-        "apply", "-f", "-", given=crontabs({**PLAIN, "replicas": {"type": "integer", "description": "How many run."}})
+        "apply",
+        "-f",
+        "-",
+        stdin=crontab_crd({**BASIC_SPEC, "replicas": {"type": "integer", "description": "How many run."}}),
     )
-    told = kubectl("explain", "crontabs.spec.replicas")
-    assert "FIELD: replicas <integer>" in told
-    assert "How many run." in told
+    output = kubectl("explain", "crontabs.spec.replicas")
+    assert "FIELD: replicas <integer>" in output
+    assert "How many run." in output
 
 
 def test_columns(kubectl: Kubectl) -> None:
@@ -160,26 +163,26 @@ def test_columns(kubectl: Kubectl) -> None:
         {"name": "Image", "type": "string", "jsonPath": ".spec.image", "priority": 1},
         {"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"},
     ]
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN, version={"additionalPrinterColumns": columns}))
-    kubectl("apply", "-f", "-", given=crontab(replicas=1))
-    head, row = (line.split("  ") for line in kubectl("get", "crontab", "my-new-cron-object").splitlines())
-    assert [cell.strip() for cell in head if cell] == ["NAME", "SPEC", "REPLICAS", "AGE"]
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC, version={"additionalPrinterColumns": columns}))
+    kubectl("apply", "-f", "-", stdin=crontab(replicas=1))
+    header, row = (line.split("  ") for line in kubectl("get", "crontab", "my-new-cron-object").splitlines())
+    assert [cell.strip() for cell in header if cell] == ["NAME", "SPEC", "REPLICAS", "AGE"]
     assert [cell.strip() for cell in row if cell][:3] == ["my-new-cron-object", "* * * * */5", "1"]
     assert "IMAGE" in kubectl("get", "ct", "-o", "wide")
 
 
 def test_selectable_fields(kubectl: Kubectl) -> None:
     spec = {"color": {"type": "string"}, "size": {"type": "string"}}
-    definition = crontabs(spec, version={"selectableFields": [{"jsonPath": ".spec.color"}, {"jsonPath": ".spec.size"}]})
-    kubectl("apply", "-f", "-", given=definition)
+    crd = crontab_crd(spec, version={"selectableFields": [{"jsonPath": ".spec.color"}, {"jsonPath": ".spec.size"}]})
+    kubectl("apply", "-f", "-", stdin=crd)
     for name, color, size in (("example1", "blue", "S"), ("example2", "blue", "M"), ("example3", "green", "M")):
-        made = {
+        obj = {
             "apiVersion": f"{GROUP}/v1",
             "kind": "CronTab",
             "metadata": {"name": name},
             "spec": {"color": color, "size": size},
         }
-        kubectl("apply", "-f", "-", given=made)
+        kubectl("apply", "-f", "-", stdin=obj)
     assert kubectl("get", "ct", "--field-selector", "spec.color=blue", "-o", "name").split() == [
         f"crontab.{GROUP}/example1",
         f"crontab.{GROUP}/example2",
@@ -187,7 +190,7 @@ def test_selectable_fields(kubectl: Kubectl) -> None:
     assert kubectl("get", "ct", "--field-selector", "spec.color=green,spec.size=M", "-o", "name").split() == [
         f"crontab.{GROUP}/example3"
     ]
-    assert "field label not supported: spec.image" in kubectl.refused("get", "ct", "--field-selector", "spec.image=x")
+    assert "field label not supported: spec.image" in kubectl.fails("get", "ct", "--field-selector", "spec.image=x")
 
 
 def test_status_and_scale(kubectl: Kubectl) -> None:
@@ -197,11 +200,11 @@ def test_status_and_scale(kubectl: Kubectl) -> None:
         "statusReplicasPath": ".status.replicas",
         "labelSelectorPath": ".status.labelSelector",
     }
-    definition = crontabs(
-        PLAIN, version={"subresources": {"status": {}, "scale": scale}}, properties={"status": status}
+    crd = crontab_crd(
+        BASIC_SPEC, version={"subresources": {"status": {}, "scale": scale}}, properties={"status": status}
     )
-    kubectl("apply", "-f", "-", given=definition)
-    kubectl("apply", "-f", "-", given=crontab(replicas=3))
+    kubectl("apply", "-f", "-", stdin=crd)
+    kubectl("apply", "-f", "-", stdin=crontab(replicas=3))
     assert (
         kubectl("scale", "--replicas=5", "crontabs/my-new-cron-object")
         == f"crontab.{GROUP}/my-new-cron-object scaled\n"
@@ -221,16 +224,16 @@ def test_status_and_scale(kubectl: Kubectl) -> None:
 
 
 def test_categories(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN, names={"categories": ["all"]}))
-    kubectl("apply", "-f", "-", given=crontab())
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC, names={"categories": ["all"]}))
+    kubectl("apply", "-f", "-", stdin=crontab())
     assert f"crontab.{GROUP}/my-new-cron-object" in kubectl("get", "all", "-o", "name")
 
 
-def test_finalizers_hold_an_object_back(kubectl: Kubectl) -> None:
-    kubectl("apply", "-f", "-", given=crontabs(PLAIN))
-    made = crontab()
-    made["metadata"]["finalizers"] = [f"{GROUP}/finalizer"]
-    kubectl("create", "-f", "-", given=made)
+def test_finalizers_block_deletion(kubectl: Kubectl) -> None:
+    kubectl("apply", "-f", "-", stdin=crontab_crd(BASIC_SPEC))
+    obj = crontab()
+    obj["metadata"]["finalizers"] = [f"{GROUP}/finalizer"]
+    kubectl("create", "-f", "-", stdin=obj)
     kubectl("delete", "ct", "my-new-cron-object", "--wait=false")
     assert kubectl.get("ct", "my-new-cron-object")["metadata"]["deletionTimestamp"]
     kubectl("patch", "ct", "my-new-cron-object", "--type=json", "-p", '[{"op":"remove","path":"/metadata/finalizers"}]')
@@ -239,10 +242,10 @@ def test_finalizers_hold_an_object_back(kubectl: Kubectl) -> None:
 
 @pytest.mark.parametrize("scope", ["Namespaced", "Cluster"])
 def test_scopes(kubectl: Kubectl, scope: str) -> None:
-    definition = crontabs(PLAIN)
-    definition["spec"]["scope"] = scope
-    kubectl("apply", "-f", "-", given=definition)
+    crd = crontab_crd(BASIC_SPEC)
+    crd["spec"]["scope"] = scope
+    kubectl("apply", "-f", "-", stdin=crd)
     kubectl("create", "namespace", "somewhere")
-    kubectl("-n", "somewhere", "apply", "-f", "-", given=crontab())
+    kubectl("-n", "somewhere", "apply", "-f", "-", stdin=crontab())
     got = kubectl.get("ct", "-A")["items"]
     assert [item["metadata"].get("namespace") for item in got] == ["somewhere" if scope == "Namespaced" else None]

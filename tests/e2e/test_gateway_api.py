@@ -1,4 +1,4 @@
-"""Gateway API's own definitions and samples, where a folder of public definitions is at hand (``CRDKIT_CRDS``)."""
+"""Install the Gateway API CRDs and samples from the directory of public CRDs named by ``CRDKIT_CRDS``."""
 
 from __future__ import annotations
 
@@ -12,36 +12,31 @@ import yaml
 
 from tests.e2e.kubectl import NEWEST, Kubectl
 
-PUBLIC = Path(os.environ.get("CRDKIT_CRDS", Path(__file__).parents[3] / "shared" / "crds"))
-FOLDER = PUBLIC / "gateway-api"
-VERDICTS = PUBLIC / "verdicts-1.36.json"
+PUBLIC_CRDS = Path(os.environ.get("CRDKIT_CRDS", Path(__file__).parents[3] / "shared" / "crds"))
+GATEWAY_API = PUBLIC_CRDS / "gateway-api"
+RECORDED_RESPONSES = PUBLIC_CRDS / "verdicts-1.36.json"
 
-pytestmark = pytest.mark.skipif(not FOLDER.is_dir(), reason="needs a folder of public definitions (CRDKIT_CRDS)")
+pytestmark = pytest.mark.skipif(not GATEWAY_API.is_dir(), reason="needs a directory of public CRDs (CRDKIT_CRDS)")
 
 
-def accepted() -> list[dict[str, Any]]:
-    """The samples that a real server took."""
-    verdicts = json.loads(VERDICTS.read_text())["projects"]["gateway-api"]["objects"]
+def accepted_samples() -> list[dict[str, Any]]:
+    """Return the samples that kube-apiserver accepted."""
+    responses = json.loads(RECORDED_RESPONSES.read_text())["projects"]["gateway-api"]["objects"]
     return [
-        yaml.safe_load((FOLDER / "objects" / name).read_text())
-        for name, verdict in verdicts.items()
-        if verdict["code"] == 201
+        yaml.safe_load((GATEWAY_API / "objects" / name).read_text())
+        for name, response in responses.items()
+        if response["code"] == 201
     ]
 
 
 @pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
-def test_its_definitions_and_samples_are_taken(kubectl: Kubectl) -> None:
-    definitions = FOLDER / "crds"
-    assert kubectl("create", "-f", str(definitions)).count("created") == len(list(definitions.glob("*.yaml")))
-    samples = accepted()
+def test_crds_and_samples_are_accepted(kubectl: Kubectl) -> None:
+    crds = GATEWAY_API / "crds"
+    assert kubectl("create", "-f", str(crds)).count("created") == len(list(crds.glob("*.yaml")))
+    samples = accepted_samples()
     assert len(samples) > 10
     for sample in samples:
         sample["metadata"].pop("namespace", None)
-    done = kubectl.run("create", "--validate=warn", "--dry-run=server", "-f", "-", given=samples)
-    assert (
-        done.stdout.count("created (server dry run)"),
-        [line for line in done.stderr.splitlines() if "rror" in line],
-    ) == (
-        len(samples),
-        [],
-    )
+    result = kubectl.run("create", "--validate=warn", "--dry-run=server", "-f", "-", stdin=samples)
+    assert [line for line in result.stderr.splitlines() if "error" in line.lower()] == []
+    assert result.stdout.count("created (server dry run)") == len(samples)

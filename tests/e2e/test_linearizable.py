@@ -1,4 +1,4 @@
-"""The judge of histories, judged itself."""
+"""Tests of the linearizability checker itself."""
 
 from __future__ import annotations
 
@@ -6,36 +6,42 @@ import math
 
 import pytest
 
-from tests.e2e.linearizable import ABSENT, Operation, create, delete, is_linearizable, read, refused, update
+from tests.e2e.linearizable import ABSENT, Operation, conflict, create, delete, is_linearizable, read, update
 
-MADE = Operation(create(1), 0, 1)
+CREATE = Operation(create(1), 0, 1)
 
 HISTORIES = {
-    "a read that overlaps a write may miss it": (True, [Operation(read(ABSENT), 0.5, 2), MADE]),
-    "a read after a write may not": (False, [MADE, Operation(read(ABSENT), 1.5, 2)]),
-    "reads do not go back": (
+    "a read that overlaps a write may miss it": (True, [Operation(read(ABSENT), 0.5, 2), CREATE]),
+    "a read after a write must see it": (False, [CREATE, Operation(read(ABSENT), 1.5, 2)]),
+    "reads are monotonic": (
         False,
-        [MADE, Operation(update(1, 2), 2, 9), Operation(read(2), 3, 4), Operation(read(1), 5, 6)],
+        [CREATE, Operation(update(1, 2), 2, 9), Operation(read(2), 3, 4), Operation(read(1), 5, 6)],
     ),
-    "one of two updates is refused": (
+    "one of two updates conflicts": (
         True,
-        [MADE, Operation(update(1, 2), 2, 4), Operation(refused(expected=1), 2, 4), Operation(read(2), 5, 6)],
+        [CREATE, Operation(update(1, 2), 2, 4), Operation(conflict(expected=1), 2, 4), Operation(read(2), 5, 6)],
     ),
-    "two updates of one state cannot both be made": (
+    "two updates of one state cannot both succeed": (
         False,
-        [MADE, Operation(update(1, 2), 2, 4), Operation(update(1, 3), 2, 4)],
+        [CREATE, Operation(update(1, 2), 2, 4), Operation(update(1, 3), 2, 4)],
     ),
-    "a write of unknown outcome may have been made": (
+    "a write of unknown outcome may have succeeded": (
         True,
-        [MADE, Operation(update(1, 2), 2, math.inf), Operation(read(2), 5, 6)],
+        [CREATE, Operation(update(1, 2), 2, math.inf), Operation(read(2), 5, 6)],
     ),
-    "or not": (True, [MADE, Operation(update(1, 2), 2, math.inf), Operation(read(1), 5, 6)]),
-    "but not before it was asked for": (False, [MADE, Operation(update(1, 2), 9, math.inf), Operation(read(2), 5, 6)]),
-    "what is deleted is gone": (False, [MADE, Operation(delete(), 2, 3), Operation(read(1), 4, 5)]),
+    "a write of unknown outcome may have failed": (
+        True,
+        [CREATE, Operation(update(1, 2), 2, math.inf), Operation(read(1), 5, 6)],
+    ),
+    "a write cannot take effect before it is invoked": (
+        False,
+        [CREATE, Operation(update(1, 2), 9, math.inf), Operation(read(2), 5, 6)],
+    ),
+    "a deleted object cannot be read": (False, [CREATE, Operation(delete(), 2, 3), Operation(read(1), 4, 5)]),
 }
 
 
 @pytest.mark.parametrize("name", HISTORIES)
 def test_histories(name: str) -> None:
-    possible, history = HISTORIES[name]
-    assert is_linearizable(history) == possible
+    expected, history = HISTORIES[name]
+    assert is_linearizable(history) == expected

@@ -1,6 +1,6 @@
-"""A storage migration outlives the server that runs it: another takes over, and no object is left in the old version.
+"""When the server running a storage migration is killed, another server finishes the migration.
 
-A short form runs always, in which the killed server's lease ends at once; ``make soak`` has more objects, and waits for the lease.
+By default the test deletes the leader's lease. ``make soak`` uses more objects and waits for the lease to expire.
 """
 
 from __future__ import annotations
@@ -18,32 +18,32 @@ import pytest
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.etcd.leader_election import KEY
 from crdkit.storage.types import Change
-from tests.e2e.pair import (
-    BROKEN,
-    DEFINITION,
-    LONG,
-    MERGE,
-    SIDES,
-    Servers,
-    created,
-    definition,
-    establish,
+from tests.e2e.server_pair import (
+    CONNECTION_ERRORS,
+    KITE_CRD,
+    REPLICAS,
+    ServerPair,
+    create_kite_crd,
+    etcd_prefix,
     kite,
+    kite_crd,
     kites,
-    prefix_of,
-    stored_since,
+    record_changes,
 )
-from tests.soak.client import Connection, Process, connected
 from tests.storage.etcd import Etcd, needs_etcd
+from tests.support import LONG_SOAK
+from tests.support.connection import Connection, connected
+from tests.support.crds import MERGE, create_with_retry
+from tests.support.server_process import ServerProcess
+from tests.support.waiting import eventually
 
-OBJECTS: Final = 3_000 if LONG else 150
-"""Objects that nobody but the migration writes."""
-BUSY: Final = 5
-"""Objects of each writer."""
+OBJECTS: Final = 3_000 if LONG_SOAK else 150
+"""The number of objects that only the migration writes."""
+OBJECTS_PER_WRITER: Final = 5
 MIGRATIONS: Final = "/apis/storagemigration.k8s.io/v1beta1/storageversionmigrations"
-STORED: Final = "/registry/example.com/kites/default/"
+KEY_PREFIX: Final = "/registry/example.com/kites/default/"
 
-pytestmark = [needs_etcd, pytest.mark.timeout(300 if LONG else 90)]
+pytestmark = [needs_etcd, pytest.mark.timeout(300 if LONG_SOAK else 90)]
 
 
 def migration() -> dict[str, Any]:
@@ -57,138 +57,132 @@ def migration() -> dict[str, Any]:
 
 @dataclass
 class Writer:
-    """Creates, changes and deletes objects of its own through either version until it is over, or its server is gone."""
+    """Creates, patches and deletes its own objects in both versions until it is stopped or its server dies."""
 
-    side: str
-    server: Process
+    replica: str
+    server: ServerProcess
     possible: dict[str, set[int | None]] = field(default_factory=dict)
-    """What the turn of each may be; None where it may not be there. Of what was answered there is one possibility."""
-    done: int = 0
+    """The counters each object may have, where None means absent. An unacknowledged write leaves two candidates."""
+    writes: int = 0
 
-    async def run(self, over: asyncio.Event, chance: random.Random) -> None:
+    async def run(self, stop: asyncio.Event, rng: random.Random) -> None:
         async with connected(self.server) as connection:
-            while not over.is_set():
+            while not stop.is_set():
                 try:
                     await self._write(
                         connection,
-                        f"busy-{self.side}-{chance.randrange(BUSY)}",
-                        chance.choice(("v1", "v2")),
-                        chance.random(),
+                        f"busy-{self.replica}-{rng.randrange(OBJECTS_PER_WRITER)}",
+                        rng.choice(("v1", "v2")),
+                        rng.random(),
                     )
-                except BROKEN:
+                except CONNECTION_ERRORS:
                     return
 
-    async def _write(self, connection: Connection, name: str, version: str, chance: float) -> None:
+    async def _write(self, connection: Connection, name: str, version: str, roll: float) -> None:
         (before,) = self.possible.get(name, {None})
-        self.done += 1
-        path, after = f"{kites(version)}/{name}", None if before is not None and chance < 0.2 else self.done
+        self.writes += 1
+        path, after = f"{kites(version)}/{name}", None if before is not None and roll < 0.2 else self.writes
         self.possible[name] = {before, after}
         if before is None:
-            await connection.ask("POST", kites(version), kite(name, self.done, version))
+            await connection.request_ok("POST", kites(version), kite(name, self.writes, version))
         elif after is None:
-            await connection.ask("DELETE", path)
+            await connection.request_ok("DELETE", path)
         else:
-            await connection.ask("PATCH", path, {"spec": {"turn": after}}, content_type=MERGE)
+            await connection.request_ok("PATCH", path, {"spec": {"counter": after}}, content_type=MERGE)
         self.possible[name] = {after}
 
 
-async def fill(servers: Servers) -> None:
-    async def create(server: Process, numbers: range) -> None:
+async def create_idle_objects(servers: ServerPair) -> None:
+    async def create(server: ServerProcess, numbers: range) -> None:
         async with connected(server) as connection:
             for number in numbers:
-                await connection.ask("POST", kites(), kite(f"still-{number}", number))
+                await connection.request_ok("POST", kites(), kite(f"idle-{number}", number))
 
     await asyncio.gather(
-        *(create(servers.at[side], range(number, OBJECTS, 4)) for number, side in enumerate(SIDES * 2))
+        *(create(servers.replicas[replica], range(number, OBJECTS, 4)) for number, replica in enumerate(REPLICAS * 2))
     )
 
 
-async def until_migrated(changes: list[Change], count: int) -> None:
-    """Wait until so many changes have been made of objects that nobody else writes."""
-    while sum(change.key.startswith(f"{STORED}still-") for change in changes) < count:  # noqa: ASYNC110 (etcd tells, by another task)
-        await asyncio.sleep(0.005)
+def migration_writes(changes: list[Change]) -> list[Change]:
+    return [change for change in changes if change.key.startswith(f"{KEY_PREFIX}idle-")]
 
 
-async def succeeded(connection: Connection) -> None:
-    while True:
-        status = (await connection.ask("GET", f"{MIGRATIONS}/m")).get("status") or {}
-        found = {one["type"]: one["status"] for one in status.get("conditions") or ()}
-        assert found.get("Failed") != "True", status
-        if found.get("Succeeded") == "True":
-            return
-        await asyncio.sleep(0.05)
+async def migration_succeeded(connection: Connection) -> bool:
+    status = (await connection.request_ok("GET", f"{MIGRATIONS}/m")).get("status") or {}
+    conditions = {item["type"]: item["status"] for item in status.get("conditions") or ()}
+    assert conditions.get("Failed") != "True", status
+    return conditions.get("Succeeded") == "True"
 
 
-async def holder(driver: EtcdDriver) -> str:
-    """The process that does what only one may do."""
-    while True:
-        if (entry := await driver.get(KEY)) is not None:
-            return entry.value.decode().rpartition(":")[2]
-        await asyncio.sleep(0.01)
+async def leader_pid(driver: EtcdDriver) -> str:
+    """Wait until a server holds the leader lease, and return its process ID."""
+    entry = await eventually(lambda: driver.get(KEY))
+    return entry.value.decode().rpartition(":")[2]
 
 
-async def end_lease(driver: EtcdDriver) -> None:
+async def delete_lease(driver: EtcdDriver) -> None:
     entry = await driver.get(KEY)
     assert entry is not None
     await driver.delete(KEY, expected=entry.revision)
 
 
-async def test_another_server_finishes_what_a_killed_one_began(
-    servers: Servers, etcd: Etcd, request: pytest.FixtureRequest
+async def test_new_leader_finishes_an_interrupted_migration(
+    servers: ServerPair, etcd: Etcd, request: pytest.FixtureRequest
 ) -> None:
     seed = random.randrange(1 << 32)
     print("seed", seed)
-    chance, over = random.Random(seed), asyncio.Event()
+    rng, stop = random.Random(seed), asyncio.Event()
     changes: list[Change] = []
-    driver = await EtcdDriver.open(etcd.settings(root=prefix_of(request), compacts=False))
+    driver = await EtcdDriver.open(etcd.settings(root=etcd_prefix(request), compacts=False))
     async with AsyncExitStack() as stack:
         stack.push_async_callback(driver.close)
-        pid = await holder(driver)
-        first, other = sorted(SIDES, key=lambda side: str(servers.at[side].pid) != pid)
-        connection = await stack.enter_async_context(connected(servers.at[other]))
-        await establish(connection)
-        await fill(servers)
-        stored = asyncio.create_task(stored_since(driver, "last", changes))
-        await connection.ask(
-            "PATCH", DEFINITION, {"spec": {"versions": definition("v2")["spec"]["versions"]}}, content_type=MERGE
+        pid = await leader_pid(driver)
+        leader, follower = sorted(REPLICAS, key=lambda replica: str(servers.replicas[replica].pid) != pid)
+        connection = await stack.enter_async_context(connected(servers.replicas[follower]))
+        await create_kite_crd(connection)
+        await create_idle_objects(servers)
+        recorder = asyncio.create_task(record_changes(driver, "last", changes))
+        await connection.request_ok(
+            "PATCH", KITE_CRD, {"spec": {"versions": kite_crd("v2")["spec"]["versions"]}}, content_type=MERGE
         )
-        writers = [Writer(side, servers.at[side]) for side in SIDES]
-        writing = [asyncio.create_task(writer.run(over, random.Random(chance.random()))) for writer in writers]
-        await connection.ask("POST", MIGRATIONS, migration())
-        await until_migrated(changes, OBJECTS // 4)
-        servers.end(first)
-        await asyncio.sleep(0.3)
-        killed = await driver.revision()
-        if not LONG:
-            await end_lease(driver)
-        await asyncio.wait_for(succeeded(connection), 120)
-        over.set()
+        writers = [Writer(replica, servers.replicas[replica]) for replica in REPLICAS]
+        writing = [asyncio.create_task(writer.run(stop, random.Random(rng.random()))) for writer in writers]
+        await connection.request_ok("POST", MIGRATIONS, migration())
+        await eventually(lambda: len(migration_writes(changes)) >= OBJECTS // 4, seconds=120)
+        servers.kill(leader)
+        await asyncio.sleep(0.3)  # etcd may still commit the dead server's requests, and nothing signals the last one
+        kill_revision = await driver.revision()
+        if not LONG_SOAK:
+            await delete_lease(driver)
+        await eventually(lambda: migration_succeeded(connection), seconds=120)
+        stop.set()
         await asyncio.gather(*writing)
-        assert (await connection.ask("GET", DEFINITION))["status"]["storedVersions"] == ["v2"]
-        await created(connection, kites(), kite("last", 0))
-        await asyncio.wait_for(stored, 20)
-        check(changes, killed, str(servers.at[other].pid))
-        found = {
-            entry.key.removeprefix(STORED): json.loads(entry.value) for entry in (await driver.read(STORED)).entries
+        assert (await connection.request_ok("GET", KITE_CRD))["status"]["storedVersions"] == ["v2"]
+        await create_with_retry(connection, kites(), kite("last", 0))
+        await asyncio.wait_for(recorder, 20)
+        check_takeover(changes, kill_revision, str(servers.replicas[follower].pid))
+        stored = {
+            entry.key.removeprefix(KEY_PREFIX): json.loads(entry.value)
+            for entry in (await driver.read(KEY_PREFIX)).entries
         }
-    assert {obj["apiVersion"] for obj in found.values()} == {"example.com/v2"}
-    assert {name: obj["spec"]["turn"] for name, obj in found.items() if name.startswith("still-")} == {
-        f"still-{number}": number for number in range(OBJECTS)
+    assert {obj["apiVersion"] for obj in stored.values()} == {"example.com/v2"}
+    assert {name: obj["spec"]["counter"] for name, obj in stored.items() if name.startswith("idle-")} == {
+        f"idle-{number}": number for number in range(OBJECTS)
     }
     for writer in writers:
-        assert writer.done > 10
+        assert writer.writes > 10
         for name, possible in writer.possible.items():
-            assert (found[name]["spec"]["turn"] if name in found else None) in possible, name
+            assert (stored[name]["spec"]["counter"] if name in stored else None) in possible, name
 
 
-def check(changes: list[Change], killed: int, other: str) -> None:
-    """Who was killed had begun; nobody went on before the other held the key; and each object was written once."""
-    migrated = [change for change in changes if change.key.startswith(f"{STORED}still-")]
+def check_takeover(changes: list[Change], kill_revision: int, follower: str) -> None:
+    """Check that the migration paused until the other server became leader, and wrote each object exactly once."""
+    migrated = migration_writes(changes)
     claims = [change for change in changes if change.key == KEY and change.value is not None]
     (claim,) = claims
     assert claim.value is not None
-    assert claim.value.endswith(f":{other}".encode())
-    parts = Counter("before" if change.revision <= killed else "after" for change in migrated)
-    assert parts["before"] < OBJECTS, "it was killed in the middle"
-    assert [change for change in migrated if killed < change.revision < claim.revision] == []
+    assert claim.value.endswith(f":{follower}".encode())
+    parts = Counter("before" if change.revision <= kill_revision else "after" for change in migrated)
+    assert parts["before"] < OBJECTS, "the leader was killed before it finished"
+    assert [change for change in migrated if kill_revision < change.revision < claim.revision] == []
     assert len(migrated) == len({change.key for change in migrated}) == OBJECTS

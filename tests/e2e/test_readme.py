@@ -1,4 +1,4 @@
-"""The examples of README.md, run as they stand."""
+"""Run the examples in README.md."""
 
 from __future__ import annotations
 
@@ -13,27 +13,27 @@ from crdkit.testing import Server
 from tests.e2e.kubectl import NEWEST, Kubectl
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "README.md").read_text()
-PYTHON = re.findall(r"^```python\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
-CONSOLE = re.findall(r"^```console\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
+README = (ROOT / "README.md").read_text()
+PYTHON = re.findall(r"^```python\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
+CONSOLE = re.findall(r"^```console\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
 
 
 @pytest.fixture(autouse=True)
-def _in_the_root(monkeypatch: pytest.MonkeyPatch) -> None:
+def _chdir_to_root(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
 
 
 def commands() -> Iterator[tuple[str, str]]:
-    """Each kubectl command with the output that the page shows for it."""
+    """Yield each kubectl command with the output that the README shows for it."""
     for text in CONSOLE:
         yield from re.findall(r"^\$ kubectl (.*)\n((?:(?!\$ ).*\n)*)", text, re.MULTILINE)
 
 
 @pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
-def test_kubectl_prints_what_the_page_shows(kubectl: Kubectl) -> None:
-    for command, shown in commands():
-        done = kubectl.run(*shlex.split(command))
-        assert (command, lines(done.stdout + done.stderr)) == (command, lines(shown))
+def test_kubectl_output_matches(kubectl: Kubectl) -> None:
+    for command, expected in commands():
+        result = kubectl.run(*shlex.split(command))
+        assert (command, lines(result.stdout + result.stderr)) == (command, lines(expected))
 
 
 def lines(text: str) -> list[str]:
@@ -42,13 +42,13 @@ def lines(text: str) -> list[str]:
 
 @pytest.mark.parametrize("source", PYTHON)
 def test_python_runs(source: str, crdkit: Server) -> None:
-    defined: dict[str, object] = {}
-    exec(compile(source, "README.md", "exec"), defined)
-    for name, value in defined.items():
+    namespace: dict[str, object] = {}
+    exec(compile(source, "README.md", "exec"), namespace)
+    for name, value in namespace.items():
         if name.startswith("test_") and callable(value):
             value(crdkit)
 
 
-def test_the_page_has_examples_of_both() -> None:
+def test_examples_are_found() -> None:
     assert len(list(commands())) > 4
     assert len(PYTHON) == 2

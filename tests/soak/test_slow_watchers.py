@@ -1,65 +1,47 @@
-"""Watchers that pause in the middle: they catch up or are told to begin anew, cost little meanwhile, and hold up nobody else.
+"""Slow watchers catch up or get 410 Gone, use little memory, and do not delay other watchers.
 
-A short form runs always. ``make soak`` has more of them, and more to tell.
+``make soak`` runs more watchers and more writes.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
-import os
-import sys
 from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from tests.soak.client import Connection, Process, connected, serving
+from tests.support import LONG_SOAK
+from tests.support.connection import Connection, connected
+from tests.support.crds import build_crd, create_crd
+from tests.support.server_process import ServerProcess, server_process
 
-LONG = os.environ.get("CRDKIT_SOAK") == "long"
-SLOW, WRITES, SIZE = (50, 6_000, 20_000) if LONG else (8, 300, 60_000)
-"""How many pause, and what is written meanwhile: the long form's is more than is kept for anybody."""
+SLOW_WATCHERS, WRITES, OBJECT_BYTES = (50, 6_000, 20_000) if LONG_SOAK else (8, 300, 60_000)
+"""The long run writes more than a watch may buffer."""
 KINDS = 4
-STEPS = 5
-"""The slow ones read a little in so many pauses, so that they are at different places when the others have read all."""
-SIP = 300_000
-"""Bytes that they read at a time."""
-MOST = (128 if LONG else 45) * 1024
-"""KiB that memory may grow by: the history, and a little for each. All that is written, once for each slow watcher, would be much more."""
-GONE, CUT = 410, -1
-DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-
-
-def definition(kind: str) -> dict[str, Any]:
-    schema = {"type": "object", "properties": {"text": {"type": "string"}}}
-    return {
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": f"{kind}s.slow.example.com"},
-        "spec": {
-            "group": "slow.example.com",
-            "scope": "Namespaced",
-            "names": {"plural": f"{kind}s", "singular": kind, "kind": kind.title(), "listKind": f"{kind.title()}List"},
-            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}],
-        },
-    }
+PAUSE_LENGTHS = 5
+"""The number of different pause lengths, which leave the slow watchers at different positions."""
+BURST_BYTES = 300_000
+MAX_GROWTH_KIB = (128 if LONG_SOAK else 45) * 1024
+"""Allows for the history and a small buffer per watcher, but not for a copy of every event per watcher."""
+GONE, DISCONNECTED = 410, -1
 
 
 def path(kind: str) -> str:
-    return f"/apis/slow.example.com/v1/namespaces/default/{kind}s"
+    return f"/apis/example.com/v1/namespaces/default/{kind}s"
 
 
 @dataclass
 class Watcher:
-    """What one was told: the revisions, and how it ended: `GONE`, or `CUT` off; 0 where it was told all."""
+    """The revisions a watcher received, and how its watch ended: `GONE`, `DISCONNECTED`, or 0 if it completed."""
 
     kind: str
     revisions: list[int] = field(default_factory=list)
     code: int = 0
 
-    def take(self, line: bytes) -> None:
+    def record(self, line: bytes) -> None:
         event = json.loads(line)
         if event["type"] == "ERROR":
             self.code = event["object"]["code"]
@@ -69,11 +51,11 @@ class Watcher:
 
 @dataclass
 class Run:
-    server: Process
+    server: ServerProcess
     written: dict[str, list[int]] = field(default_factory=dict)
-    going_on: dict[int, asyncio.Event] = field(default_factory=dict)
-    """When those go on who pause: after how many writes."""
-    over: bool = False
+    wakeups: dict[int, asyncio.Event] = field(default_factory=dict)
+    """Events that wake paused watchers, by write count."""
+    finished: bool = False
 
     @property
     def count(self) -> int:
@@ -81,103 +63,101 @@ class Run:
 
     async def write(self, kind: str) -> None:
         self.written[kind] = []
-        text = "x" * SIZE
+        text = "x" * OBJECT_BYTES
         async with connected(self.server) as connection:
             for number in range(WRITES // KINDS):
                 body = {
-                    "apiVersion": "slow.example.com/v1",
+                    "apiVersion": "example.com/v1",
                     "kind": kind.title(),
                     "metadata": {"name": f"n{number}"},
                     "text": text,
                 }
-                made = await connection.ask("POST", path(kind), body)
-                await connection.ask("DELETE", f"{path(kind)}/n{number}")
-                self.written[kind].append(int(made["metadata"]["resourceVersion"]))
-                self._let_go_on(self.count)
+                created = await connection.request_ok("POST", path(kind), body)
+                await connection.request_ok("DELETE", f"{path(kind)}/n{number}")
+                self.written[kind].append(int(created["metadata"]["resourceVersion"]))
+                self._wake(self.count)
 
     async def read_all(self, watcher: Watcher, since: str) -> None:
-        """Be told of everything as it happens."""
+        """Read every event without pausing."""
         async with connected(self.server) as connection:
             async for line in connection.lines(f"{path(watcher.kind)}?watch=1&resourceVersion={since}"):
-                watcher.take(line)
+                watcher.record(line)
                 if len(watcher.revisions) == 2 * (WRITES // KINDS):
                     return
 
     async def read_slowly(self, number: int, watcher: Watcher, since: str) -> None:
-        """Pause after each sip, each watcher at its own times, and read the rest once the writers have ended.
+        """Read in bursts until the writers finish, then read the rest.
 
-        Who pauses for a minute, on a busy machine, is cut off.
+        On a busy machine a pause can last long enough for the server to close the connection.
         """
         try:
-            await self._sip(number, watcher, since)
+            await self._read_in_bursts(number, watcher, since)
         except (OSError, EOFError):
-            watcher.code = CUT
+            watcher.code = DISCONNECTED
 
-    async def _sip(self, number: int, watcher: Watcher, since: str) -> None:
+    async def _read_in_bursts(self, number: int, watcher: Watcher, since: str) -> None:
         read = 0
         async with connected(self.server) as connection:
             async for line in connection.lines(f"{path(watcher.kind)}?watch=1&resourceVersion={since}"):
-                watcher.take(line)
+                watcher.record(line)
                 read += len(line)
                 if watcher.code or len(watcher.revisions) == 2 * (WRITES // KINDS):
                     return
-                if read > SIP:
+                if read > BURST_BYTES:
                     read = 0
                     await self._pause(number)
 
     async def _pause(self, number: int) -> None:
-        if not self.over:
-            await self.going_on.setdefault(
-                self.count + WRITES * (1 + number % STEPS) // STEPS // 2, asyncio.Event()
+        if not self.finished:
+            await self.wakeups.setdefault(
+                self.count + WRITES * (1 + number % PAUSE_LENGTHS) // PAUSE_LENGTHS // 2, asyncio.Event()
             ).wait()
 
-    def _let_go_on(self, count: int) -> None:
-        for when in [when for when in self.going_on if when <= count]:
-            self.going_on.pop(when).set()
+    def _wake(self, count: int) -> None:
+        for when in [when for when in self.wakeups if when <= count]:
+            self.wakeups.pop(when).set()
 
-    def end(self) -> None:
-        """Let all read the rest."""
-        self.over = True
-        self._let_go_on(2 * WRITES)
-
-
-async def define(connection: Connection, kind: str) -> str:
-    """Define a kind; gives the version to watch from."""
-    await connection.ask("POST", DEFINITIONS, definition(kind))
-    while True:
-        code, answer = await connection.exchange("GET", path(kind))
-        if code == 200:
-            version: str = answer["metadata"]["resourceVersion"]
-            return version
-        await asyncio.sleep(0.01)
+    def finish(self) -> None:
+        """Wake all watchers and stop pausing."""
+        self.finished = True
+        self._wake(2 * WRITES)
 
 
-@pytest.mark.timeout(1800 if LONG else 90)
-@pytest.mark.skipif(sys.platform == "win32", reason="asks ps for the memory of a process")
-async def test_watchers_that_pause_cost_little_and_miss_nothing(tmp_path: Path) -> None:
+async def install_kind(connection: Connection, kind: str) -> str:
+    """Create a CRD and return the resourceVersion to watch from."""
+    await create_crd(connection, build_crd(kind, {"text": {"type": "string"}}))
+    return (await connection.request_ok("GET", path(kind)))["metadata"]["resourceVersion"]
+
+
+@pytest.mark.timeout(1800 if LONG_SOAK else 90)
+async def test_slow_watchers_use_little_memory_and_skip_no_event(tmp_path: Path) -> None:
     kinds = [f"kind{number}" for number in range(KINDS)]
-    with serving(tmp_path, "--memory") as server:
+    with server_process(tmp_path, "--http", "--memory") as server:
         async with connected(server) as connection:
-            versions = [await define(connection, kind) for kind in kinds]
-        run, since, before = Run(server), versions[0], server.memory()
-        quick = [Watcher(kind) for kind in kinds]
-        slow = [Watcher(kinds[number % KINDS]) for number in range(SLOW)]
-        beside = [asyncio.create_task(run.read_slowly(number, watcher, since)) for number, watcher in enumerate(slow)]
-        reading = [asyncio.create_task(run.read_all(watcher, since)) for watcher in quick]
+            versions = [await install_kind(connection, kind) for kind in kinds]
+        run, since, before = Run(server), versions[0], server.memory_kib()
+        fast = [Watcher(kind) for kind in kinds]
+        slow = [Watcher(kinds[number % KINDS]) for number in range(SLOW_WATCHERS)]
+        slow_tasks = [
+            asyncio.create_task(run.read_slowly(number, watcher, since)) for number, watcher in enumerate(slow)
+        ]
+        fast_tasks = [asyncio.create_task(run.read_all(watcher, since)) for watcher in fast]
         await asyncio.gather(*(run.write(kind) for kind in kinds))
-        await asyncio.wait_for(asyncio.gather(*reading), 30)
-        most = server.memory() - before
-        run.end()
-        await asyncio.wait_for(asyncio.gather(*beside), 60)
-    told = {watcher.kind: watcher.revisions for watcher in quick}
-    ends = Counter(watcher.code for watcher in slow)
-    print(f"memory grew by {most // 1024} MiB; of {SLOW} {ends[GONE]} had to begin anew, {ends[CUT]} were cut off")
+        await asyncio.wait_for(asyncio.gather(*fast_tasks), 30)
+        growth = server.memory_kib() - before
+        run.finish()
+        await asyncio.wait_for(asyncio.gather(*slow_tasks), 60)
+    received = {watcher.kind: watcher.revisions for watcher in fast}
+    outcomes = Counter(watcher.code for watcher in slow)
+    print(
+        f"memory grew by {growth // 1024} MiB; of {SLOW_WATCHERS} {outcomes[GONE]} expired, {outcomes[DISCONNECTED]} were disconnected"
+    )
     for kind in kinds:
-        assert set(run.written[kind]) < set(told[kind]), "the quick ones are told all"
-        assert told[kind] == sorted(set(told[kind]))
+        assert set(run.written[kind]) < set(received[kind]), "fast watchers receive every event"
+        assert received[kind] == sorted(set(received[kind]))
     for watcher in slow:
-        assert watcher.revisions == told[watcher.kind][: len(watcher.revisions)], (
-            "none missing, none twice, up to where it ended"
+        assert watcher.revisions == received[watcher.kind][: len(watcher.revisions)], (
+            "no missing or duplicate events before the watch ended"
         )
-        assert watcher.code in (GONE, CUT) or len(watcher.revisions) == len(told[watcher.kind])
-    assert most < MOST
+        assert watcher.code in (GONE, DISCONNECTED) or len(watcher.revisions) == len(received[watcher.kind])
+    assert growth < MAX_GROWTH_KIB

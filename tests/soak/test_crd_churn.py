@@ -1,4 +1,4 @@
-"""Definitions that come and go leave nothing behind: no object of theirs, no entry in an index, no document, no series of metrics."""
+"""Deleting a CRD releases its objects, index entries, OpenAPI documents and metric series."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ from crdkit.schema.structural import Structural
 from crdkit.server.observability.metrics import SWEEP_EVERY
 from crdkit.server.openapi.handler import DocumentSource, EncodedDocument
 from crdkit.testing.server import Server
+from tests.support.crds import CRDS, MERGE
+from tests.support.waiting import wait_until
 
-DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-WATCHED = (
+TRACKED_TYPES = (
     CRD,
     CRDVersion,
     CustomResource,
@@ -26,11 +27,10 @@ WATCHED = (
     EncodedDocument,
     DocumentSource,
 )
-MERGE = "application/merge-patch+json"
 COUNT = 200
 
 
-def definition(number: int) -> dict[str, Any]:
+def numbered_crd(number: int) -> dict[str, Any]:
     spec = {
         "type": "object",
         "properties": {
@@ -59,21 +59,21 @@ def definition(number: int) -> dict[str, Any]:
     }
 
 
-def live(server: Server) -> Counter[str]:
-    """How many there are of all that is made for definitions, and of what is filed under them."""
+def count_live_objects(server: Server) -> Counter[str]:
+    """Count the live per-CRD objects, index entries, queued keys and stored objects."""
     gc.collect()
-    found = Counter(cls.__name__ for obj in gc.get_objects() for cls in WATCHED if isinstance(obj, cls))
+    counts = Counter(cls.__name__ for obj in gc.get_objects() for cls in TRACKED_TYPES if isinstance(obj, cls))
     registry: Any = server._server.registry
-    found["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
-    found["cleanups"] = sum(len(controller.queue) for controller in registry._crd_controllers.controllers)
-    found["stored"] = len(registry.cache)
-    return found
+    counts["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
+    counts["cleanups"] = sum(len(controller.queue) for controller in registry._crd_controllers.controllers)
+    counts["stored"] = len(registry.cache)
+    return counts
 
 
-def use(server: Server, number: int) -> None:
-    """Define a kind, do with it what clients do, and delete its definition."""
+def run_crd_lifecycle(server: Server, number: int) -> None:
+    """Create a CRD, use it as a client would, and delete it."""
     name, group, plural = f"kites{number}.g{number}.example.com", f"g{number}.example.com", f"kites{number}"
-    server.apply(definition(number))
+    server.apply(numbered_crd(number))
     namespace = server.request("GET", "/api/v1/namespaces/default").body
     owner = {"apiVersion": "v1", "kind": "Namespace", "name": "default", "uid": namespace["metadata"]["uid"]}
     kites = f"/apis/{group}/v1/namespaces/default/{plural}"
@@ -96,22 +96,21 @@ def use(server: Server, number: int) -> None:
     if number % 20 == 0:
         for path in ("/openapi/v2", "/metrics", "/apis"):
             assert server.request("GET", path).code == 200, path
-    assert server.request("DELETE", f"{DEFINITIONS}/{name}").code == 200
-    while server.request("GET", f"{DEFINITIONS}/{name}").code != 404:
-        pass
+    assert server.request("DELETE", f"{CRDS}/{name}").code == 200
+    wait_until(lambda: server.request("GET", f"{CRDS}/{name}").code == 404)
 
 
-def test_nothing_is_left_of_definitions_that_were_created_and_deleted() -> None:
+def test_deleted_crds_leak_nothing() -> None:
     with Server(tls=False) as server:
-        use(server, 0)
+        run_crd_lifecycle(server, 0)
         server.request("GET", "/openapi/v2")
-        before = live(server)
+        before = count_live_objects(server)
         for number in range(1, COUNT + 1):
-            use(server, number)
+            run_crd_lifecycle(server, number)
         server.request("GET", "/openapi/v2")
-        after = live(server)
+        after = count_live_objects(server)
         collector: Any = next(
-            one for one in server._server._controllers.controllers if type(one).__name__ == "GarbageCollector"
+            item for item in server._server._controllers.controllers if type(item).__name__ == "GarbageCollector"
         )
         assert (len(collector._index), len(collector._waitlist), len(collector.queue)) == (0, 0, 0)
         series = server.request("GET", "/metrics").body.count("_request_total{")

@@ -1,4 +1,4 @@
-"""An operator as people write them on kopf; test_kopf.py runs it as they do."""
+"""A typical kopf operator, run by test_kopf.py."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from kubernetes import client, config
 
 
 @kopf.on.startup()
-def prepare(settings: kopf.OperatorSettings, **_: Any) -> None:
+def configure(settings: kopf.OperatorSettings, **_: Any) -> None:
     config.load_kube_config()
     settings.posting.level = logging.INFO
     settings.persistence.finalizer = "example.com/kopf"
@@ -20,7 +20,7 @@ def prepare(settings: kopf.OperatorSettings, **_: Any) -> None:
 @kopf.on.create("widgets")
 @kopf.on.update("widgets")
 def label(spec: kopf.Spec, name: str, namespace: str, patch: kopf.Patch, body: kopf.Body, **_: Any) -> dict[str, Any]:
-    """Keep a ConfigMap beside each widget, and tell in its status what was done."""
+    """Maintain a ConfigMap for each Widget and report the result in the Widget's status."""
     child = {
         "apiVersion": "v1",
         "kind": "ConfigMap",

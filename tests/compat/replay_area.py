@@ -1,0 +1,52 @@
+"""Replay one area against a running server, and print as JSON whether each case matches its recording.
+
+The results equal those of ``replay.py``, which is imported unchanged with the recordings. This script is faster
+because it parses with libyaml and reads each file once. Use ``replay.py -v`` to see how a case differs.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import replay
+import yaml
+
+BASE_VERSION = "1.36"
+"""Responses of other versions are stored only where they differ from this one."""
+JOBS = 4
+
+
+def load_cases(area: str, kube: str, only: str) -> Iterator[tuple[replay.Case, list[Any]]]:
+    """Yield each recorded case whose key contains ``only``, with the expected result of each step."""
+    for topic in sorted((replay.HERE / "cases" / area).glob("*.yaml")):
+        recordings = json.loads(topic.with_suffix(".expect.json").read_bytes())
+        for spec in yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]:
+            case = replay.Case(area, topic.stem, spec)
+            if only in case.key and (by_version := recordings.get(case.name)):
+                yield case, by_version.get(kube, by_version.get(BASE_VERSION))
+
+
+def matches(server: replay.Server, case: replay.Case, expected: list[Any]) -> bool:
+    actual = case.run(server, 0)
+    return [replay.canonical(step) for step in actual] == [replay.canonical(step) for step in expected]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    for name in ("url", "kubeconfig", "kube", "area"):
+        parser.add_argument(name)
+    parser.add_argument("--only", default="")
+    options = parser.parse_args()
+    server = replay.Server(options.url, "admintoken", options.kubeconfig)
+    cases = list(load_cases(options.area, options.kube, options.only))
+    with ThreadPoolExecutor(JOBS) as pool:
+        futures = {case.key: pool.submit(matches, server, case, expected) for case, expected in cases}
+    print(json.dumps({key: future.result() for key, future in futures.items()}))
+
+
+if __name__ == "__main__":
+    main()

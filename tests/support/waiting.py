@@ -1,0 +1,36 @@
+"""Poll for a condition instead of sleeping for a fixed time."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import time
+from collections.abc import Callable
+from typing import Any
+
+TIMEOUT = 30.0
+POLL_INTERVAL = 0.005
+BUSY_POLL_SECONDS = 0.05
+
+
+def wait_until(condition: Callable[[], Any], *, seconds: float = TIMEOUT) -> Any:
+    """Call ``condition`` until it returns a true value, and return that value. Fail after ``seconds``."""
+    deadline = time.monotonic() + seconds
+    while not (result := condition()):
+        assert time.monotonic() < deadline, f"condition not met within {seconds} s"
+        time.sleep(POLL_INTERVAL)
+    return result
+
+
+async def eventually(condition: Callable[[], Any], *, seconds: float = TIMEOUT) -> Any:
+    """Wait like `wait_until`, but let other tasks run. ``condition`` may be a coroutine function."""
+    start = time.monotonic()
+    async with asyncio.timeout(seconds):
+        while True:
+            result = condition()
+            if inspect.iscoroutine(result):
+                result = await result
+            if result:
+                return result
+            # Most conditions need only a few iterations of the event loop.
+            await asyncio.sleep(0 if time.monotonic() - start < BUSY_POLL_SECONDS else POLL_INTERVAL)
