@@ -14,7 +14,7 @@ from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.offload import SMALL_JSON
 from crdkit.meta.version import V1_36
 from tests.conversion.doubles import V1, V1BETA1, FakeWebhook, conversion, converter, ferry
-from tests.threads import threads_of
+from tests.support.threads import threads_of
 
 Json = Any
 FAILED = "conversion webhook for example.com/v1beta1, Kind=Ferry failed: "

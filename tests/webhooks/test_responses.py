@@ -9,7 +9,7 @@ from crdkit.webhooks import responses
 from crdkit.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.responses import call_webhook
-from tests.threads import threads_of
+from tests.support.threads import threads_of
 
 
 class FakeCaller:

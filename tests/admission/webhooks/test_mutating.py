@@ -12,7 +12,7 @@ from crdkit.patch import json_patch
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import add, allow, configuration, patch, trace, webhook
 from tests.registry.conftest import MERGE, kiln
-from tests.threads import threads_of
+from tests.support.threads import threads_of
 
 Json = Any
 

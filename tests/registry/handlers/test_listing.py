@@ -16,7 +16,7 @@ from crdkit.registry.encoding.list_cache import MAX_BYTES
 from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.handlers import listing
 from tests.registry.conftest import MERGE, Api, Registry, kiln
-from tests.threads import threads_of
+from tests.support.threads import threads_of
 
 
 def names(body: Any) -> list[str]:
