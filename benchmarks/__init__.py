@@ -1,1 +1,1 @@
-"""How fast crdkit is: one benchmark per claim; ``python -m benchmarks`` runs them, and the tests run each once."""
+"""Performance benchmarks. Run them with ``python -m benchmarks``."""

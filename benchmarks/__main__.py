@@ -1,4 +1,4 @@
-"""``python -m benchmarks``: measure, and print each figure beside what we aim at and what a real API server does."""
+"""Run the benchmarks and print each result next to its goal and kube-apiserver's result."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, expressions, gateway, requests, starting, values
-from benchmarks.rows import Row, Skipped
+from benchmarks import conversion, expressions, gateway, requests, stages, startup
+from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
-    "starting": starting.measure,
+    "startup": startup.measure,
     "requests": requests.measure,
-    "steps": values.measure_steps,
-    "compiling": values.measure_compiling,
-    "storage": values.measure_storage,
+    "stages": stages.measure_stages,
+    "compiling": stages.measure_compiling,
+    "storage": stages.measure_storage,
     "expressions": expressions.measure,
     "gateway": gateway.measure,
     "conversion": conversion.measure,
@@ -25,46 +25,46 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
 
 
 def main() -> None:
-    """Run what is asked for; each figure is printed as soon as it is there."""
-    options = _options()
+    """Run the benchmarks selected on the command line."""
+    options = _parse_arguments()
     rows = []
     for name in options.only:
-        rows += _told(name, options.seconds)
+        rows += _run(name, options.seconds)
     if options.json:
         options.json.write_text(json.dumps([asdict(row) for row in rows], indent=1))
 
 
-def _told(name: str, seconds: float) -> list[Row]:
-    """The rows of a benchmark, printed below a head."""
+def _run(name: str, seconds: float) -> list[Row]:
+    """Run one benchmark, printing each row as it is measured, and return the rows."""
     rows: list[Row] = []
     try:
         for row in BENCHMARKS[name](seconds):
             if not rows:
-                print(f"\n{name:42}{'figure':>14} {'':9}{'ratio':>9}{'goal':>9}{'real':>9}")
-            print(_line(row), flush=True)
+                print(f"\n{name:42}{'result':>14} {'':9}{'ratio':>9}{'goal':>9}{'real':>9}")
+            print(_format_row(row), flush=True)
             rows.append(row)
-    except Skipped as why:
-        print(f"\n{name:42}skipped: {why}", flush=True)
+    except Skipped as reason:
+        print(f"\n{name:42}skipped: {reason}", flush=True)
     return rows
 
 
-def _options() -> argparse.Namespace:
+def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m benchmarks", description=__doc__)
-    parser.add_argument("only", nargs="*", default=list(BENCHMARKS), help=f"which of: {', '.join(BENCHMARKS)}")
-    parser.add_argument("--seconds", type=float, default=3.0, help="how long to measure each figure (default: 3)")
-    parser.add_argument("--json", type=Path, help="write the figures here, too")
+    parser.add_argument("only", nargs="*", default=list(BENCHMARKS), help=f"benchmarks to run: {', '.join(BENCHMARKS)}")
+    parser.add_argument("--seconds", type=float, default=3.0, help="how long to measure each row (default: 3)")
+    parser.add_argument("--json", type=Path, help="also write the results to this file")
     options = parser.parse_args()
     if unknown := set(options.only) - BENCHMARKS.keys():
         parser.error(f"no such benchmark: {', '.join(sorted(unknown))}")
     return options
 
 
-def _line(row: Row) -> str:
-    ratio = _figure(row.ratio)
-    return f"{row.name:42}{_figure(row.value):>14} {row.unit:9}{ratio:>9}{_figure(row.goal):>9}{_figure(row.real):>9}"
+def _format_row(row: Row) -> str:
+    value, ratio, goal, real = map(_format_number, (row.value, row.ratio, row.goal, row.real))
+    return f"{row.name:42}{value:>14} {row.unit:9}{ratio:>9}{goal:>9}{real:>9}"
 
 
-def _figure(value: float | None) -> str:
+def _format_number(value: float | None) -> str:
     return "" if value is None else f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
 
 

@@ -1,7 +1,7 @@
-"""CEL beside other engines for Python, in one sitting: the same expressions on the same object.
+"""Compare CEL evaluation with other Python engines, using the same expressions and object.
 
-Programs are compiled ahead. A server judges an object once, so each evaluation begins with plain JSON; what is left of the difference
-when others get the object already converted, which ours never does, is told too.
+Programs are compiled in advance. A server validates each object once, so every evaluation starts from decoded JSON. A
+separate row gives the other engines an object that is already converted to their value types.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from importlib.util import find_spec
 from typing import Any, Final
 
 from benchmarks import parcels
-from benchmarks.rows import Row, microseconds
+from benchmarks.results import Row, microseconds
 from crdkit.meta.version import DEFAULT
 from crdkit.schema.compiled import CompiledSchema
 
 Evaluate = Callable[[], Any]
 _RULES: Final = "x-kubernetes-validations"
-_WARM: Final = 100
-"""Evaluations after which code has been generated."""
+_WARMUP_RUNS: Final = 10_000
+"""Enough evaluations for crdkit to generate code for the cheapest expression."""
 
 EXPRESSIONS: Final = (
     "self.spec.fewest <= self.spec.pieces && self.spec.pieces <= self.spec.most",
@@ -53,8 +53,8 @@ EXPRESSIONS: Final = (
     "self.spec.stops.all(s, self.spec.stops.exists_one(o, o.number == s.number && o.mode == s.mode))",
     "self.spec.due > timestamp('2030-01-01T00:00:00Z')",
 )
-_TIMES: Final = frozenset(("self.spec.due > timestamp('2030-01-01T00:00:00Z')",))
-"""What other engines must be told that a text is a time in."""
+_USES_TIMESTAMPS: Final = frozenset(("self.spec.due > timestamp('2030-01-01T00:00:00Z')",))
+"""Expressions that need an explicit ``timestamp()`` in engines without a schema."""
 
 
 def _object() -> dict[str, Any]:
@@ -65,93 +65,96 @@ def _object() -> dict[str, Any]:
     return obj
 
 
-def crdkit_engine() -> Callable[[str], Evaluate]:
-    """Rules of the definition, held against an object as the server does it: with their costs counted."""
+def crdkit_engine(*, warm_up: bool) -> Callable[[str], Evaluate]:
+    """Return a compiler that evaluates expressions as CRD validation rules, including cost tracking."""
     obj = _object()
 
-    def compiled(text: str) -> Evaluate:
-        schema = {"type": "object", _RULES: [{"rule": text}], "properties": parcels.schema()["properties"]}
+    def compiled(expression: str) -> Evaluate:
+        schema = {"type": "object", _RULES: [{"rule": expression}], "properties": parcels.schema()["properties"]}
         for part in ("spec", "status"):
             schema["properties"][part].pop(_RULES, None)
         schema["properties"]["spec"]["properties"]["notes"].pop(_RULES)
         rules = CompiledSchema(schema, kube=DEFAULT).rules
         assert rules is not None
+        for _ in range(_WARMUP_RUNS if warm_up else 0):
+            rules.validate(obj)
         return lambda: not rules.validate(obj).errors
 
     return compiled
 
 
-def cel_python(*, converted: bool) -> Callable[[str], Evaluate]:
-    """https://pypi.org/project/cel-python/."""
-    import celpy  # noqa: PLC0415 (may not be there)
+def cel_python(*, preconverted: bool) -> Callable[[str], Evaluate]:
+    """Return a compiler for https://pypi.org/project/cel-python/."""
+    import celpy  # noqa: PLC0415 (optional dependency)
     from celpy.adapter import json_to_cel  # noqa: PLC0415
 
     obj, engine = _object(), celpy.Environment()
-    ahead = {"self": json_to_cel(obj)}
+    activation = {"self": json_to_cel(obj)}
 
-    def compiled(text: str) -> Evaluate:
-        program = engine.program(engine.compile(_for_untyped(text)))
-        return lambda: program.evaluate(ahead if converted else {"self": json_to_cel(obj)})
+    def compiled(expression: str) -> Evaluate:
+        program = engine.program(engine.compile(_for_untyped(expression)))
+        return lambda: program.evaluate(activation if preconverted else {"self": json_to_cel(obj)})
 
     return compiled
 
 
-def common_expression_language(*, converted: bool) -> Callable[[str], Evaluate]:
-    """https://pypi.org/project/common-expression-language/."""
-    import cel  # noqa: PLC0415 (may not be there)
+def common_expression_language(*, preconverted: bool) -> Callable[[str], Evaluate]:
+    """Return a compiler for https://pypi.org/project/common-expression-language/."""
+    import cel  # noqa: PLC0415 (optional dependency)
 
     obj = _object()
-    ahead = cel.Context(variables={"self": obj})
+    activation = cel.Context(variables={"self": obj})
 
-    def compiled(text: str) -> Evaluate:
-        program = cel.compile(_for_untyped(text))
-        return lambda: program.execute(ahead if converted else {"self": obj})
+    def compiled(expression: str) -> Evaluate:
+        program = cel.compile(_for_untyped(expression))
+        return lambda: program.execute(activation if preconverted else {"self": obj})
 
     return compiled
 
 
-def _for_untyped(text: str) -> str:
-    return text.replace("self.spec.due", "timestamp(self.spec.due)") if text in _TIMES else text
+def _for_untyped(expression: str) -> str:
+    return (
+        expression.replace("self.spec.due", "timestamp(self.spec.due)")
+        if expression in _USES_TIMESTAMPS
+        else expression
+    )
 
 
-OTHERS: Final = (
+OTHER_ENGINES: Final = (
     ("cel-python", "celpy", cel_python, 100, 20),
     ("common-expression-language", "cel", common_expression_language, 20, 5),
 )
-"""Engines: name, module, how to get it, and how many times faster than it we aim to be, on average (geometric) and at least."""
+"""For each engine: name, module, factory, and our goals for the geometric mean and the minimum speedup."""
 
 
 def measure(seconds: float) -> Iterator[Row]:
-    """Our own figure, and how many times longer others take, as far as they are installed."""
+    """Measure crdkit's evaluation time and its speedup over each installed engine."""
     each = seconds / 10
-    ours = _timed(crdkit_engine(), each)
-    yield Row("an expression (geometric mean)", _mean(ours), "µs")
-    for name, module, engine, mean, least in OTHERS:
+    ours = _time_expressions(crdkit_engine(warm_up=seconds >= 1), each)
+    yield Row("an expression (geometric mean)", _geometric_mean(ours), "µs")
+    for name, module, engine, mean, minimum in OTHER_ENGINES:
         if find_spec(module) is None:
             continue
-        ratios = _ratios(ours, _timed(engine(converted=False), each))
-        yield Row(f"{name} takes longer, on average", _mean(ratios), "times", goal=mean)
-        yield Row(f"{name} takes longer, at least", min(ratios), "times", goal=least)
-        ratios = _ratios(ours, _timed(engine(converted=True), each))
-        yield Row(f"{name}, converted ahead", _mean(ratios), "times")
+        ratios = _ratios(ours, _time_expressions(engine(preconverted=False), each))
+        yield Row(f"{name} takes longer, on average", _geometric_mean(ratios), "times", goal=mean)
+        yield Row(f"{name} takes longer, at least", min(ratios), "times", goal=minimum)
+        ratios = _ratios(ours, _time_expressions(engine(preconverted=True), each))
+        yield Row(f"{name}, preconverted", _geometric_mean(ratios), "times")
 
 
 def _ratios(ours: list[float], theirs: list[float]) -> list[float]:
     return [other / own for own, other in zip(ours, theirs, strict=True)]
 
 
-def _timed(engine: Callable[[str], Evaluate], seconds: float) -> list[float]:
-    took = []
-    for text in EXPRESSIONS:
-        evaluate = engine(text)
-        for _ in range(_WARM):
-            found = evaluate()
-            if not found:
-                msg = f"{text}: {found!r}"
-                raise RuntimeError(msg)
-        took.append(microseconds(evaluate, seconds))
-    return took
+def _time_expressions(engine: Callable[[str], Evaluate], seconds: float) -> list[float]:
+    samples = []
+    for expression in EXPRESSIONS:
+        evaluate = engine(expression)
+        if not (result := evaluate()):
+            raise RuntimeError(f"{expression}: {result!r}")
+        samples.append(microseconds(evaluate, seconds))
+    return samples
 
 
-def _mean(values: list[float]) -> float:
+def _geometric_mean(values: list[float]) -> float:
     return math.exp(sum(math.log(value) for value in values) / len(values))

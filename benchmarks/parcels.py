@@ -1,6 +1,6 @@
-"""The definition and the object that are measured: the size and the features of a usual public one.
+"""The CRD and custom resource used by the benchmarks, similar in size and features to typical public ones.
 
-Nested objects, lists that are maps and sets, defaults, patterns, formats, enums, rules that look at the object before, status and scale.
+The schema has nested objects, map and set lists, defaults, patterns, formats, enums and transition rules.
 """
 
 from __future__ import annotations
@@ -12,26 +12,32 @@ from typing import Any, Final
 
 GROUP: Final = "bench.crdkit.dev"
 NAME: Final = f"parcels.{GROUP}"
-DEFINITIONS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 PARCELS: Final = f"/apis/{GROUP}/v1/namespaces/default/parcels"
 
 Schema = dict[str, Any]
 
 
-def _object(properties: Schema, **more: Any) -> Schema:
-    return {"type": "object", "properties": properties, **more}
+def _object(properties: Schema, **keywords: Any) -> Schema:
+    return {"type": "object", "properties": properties, **keywords}
 
 
-def _map_list(keys: list[str], item: Schema, **more: Any) -> Schema:
-    return {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": keys, "items": item, **more}
+def _map_list(keys: list[str], item: Schema, **keywords: Any) -> Schema:
+    return {
+        "type": "array",
+        "x-kubernetes-list-type": "map",
+        "x-kubernetes-list-map-keys": keys,
+        "items": item,
+        **keywords,
+    }
 
 
-def _text(longest: int, **more: Any) -> Schema:
-    return {"type": "string", "maxLength": longest, **more}
+def _string(max_length: int, **keywords: Any) -> Schema:
+    return {"type": "string", "maxLength": max_length, **keywords}
 
 
-def _whole(least: int, most: int, **more: Any) -> Schema:
-    return {"type": "integer", "minimum": least, "maximum": most, **more}
+def _integer(minimum: int, maximum: int, **keywords: Any) -> Schema:
+    return {"type": "integer", "minimum": minimum, "maximum": maximum, **keywords}
 
 
 def _amounts() -> Schema:
@@ -42,19 +48,19 @@ def _amounts() -> Schema:
 def _spec() -> Schema:
     fields = {
         "service": {"type": "string", "enum": ["letter", "standard", "express"], "default": "letter"},
-        "carrier": _text(253, minLength=1, pattern="^[a-z0-9./:@_-]+$"),
-        "pieces": _whole(0, 1000, format="int32"),
+        "carrier": _string(253, minLength=1, pattern="^[a-z0-9./:@_-]+$"),
+        "pieces": _integer(0, 1000, format="int32"),
         "fewest": {"type": "integer", "default": 0},
         "most": {"type": "integer", "default": 100},
-        "pickups": _text(64, pattern=r"^(\S+\s+){4}\S+$"),
+        "pickups": _string(64, pattern=r"^(\S+\s+){4}\S+$"),
         "due": {"type": "string", "format": "date-time"},
-        "patience": {"type": "string", "format": "duration", "default": "30s"},
+        "deadline": {"type": "string", "format": "duration", "default": "30s"},
         "gate": {"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer"}, {"type": "string"}]},
-        "insurance": _object({"share": _whole(0, 100, default=10), "policy": _text(64)}),
+        "insurance": _object({"share": _integer(0, 100, default=10), "policy": _string(64)}),
         "notes": _map_list(
             ["name"],
             _object(
-                {"name": _text(63), "text": _text(1024), "private": {"type": "boolean", "default": False}},
+                {"name": _string(63), "text": _string(1024), "private": {"type": "boolean", "default": False}},
                 required=["name"],
             ),
             maxItems=64,
@@ -64,16 +70,16 @@ def _spec() -> Schema:
             ["number", "mode"],
             _object(
                 {
-                    "number": _whole(1, 65535),
+                    "number": _integer(1, 65535),
                     "mode": {"type": "string", "default": "ROAD", "enum": ["ROAD", "RAIL", "AIR"]},
-                    "name": _text(15),
+                    "name": _string(15),
                 },
                 required=["number"],
             ),
             maxItems=16,
         ),
-        "regions": {"type": "array", "maxItems": 32, "x-kubernetes-list-type": "set", "items": _text(32)},
-        "handling": {"type": "object", "maxProperties": 32, "additionalProperties": _text(63)},
+        "regions": {"type": "array", "maxItems": 32, "x-kubernetes-list-type": "set", "items": _string(32)},
+        "handling": {"type": "object", "maxProperties": 32, "additionalProperties": _string(63)},
         "size": _object({"limits": _amounts(), "actual": _amounts()}),
         "extra": {"type": "object", "x-kubernetes-preserve-unknown-fields": True},
     }
@@ -94,10 +100,10 @@ def _spec() -> Schema:
 def _status() -> Schema:
     condition = _object(
         {
-            "type": _text(316),
+            "type": _string(316),
             "status": {"type": "string", "enum": ["True", "False", "Unknown"]},
-            "reason": _text(1024),
-            "message": _text(32768),
+            "reason": _string(1024),
+            "message": _string(32768),
             "lastTransitionTime": {"type": "string", "format": "date-time"},
         },
         required=["type", "status"],
@@ -113,7 +119,7 @@ def _status() -> Schema:
 
 
 @cache
-def _schema_text() -> str:
+def _schema_json() -> str:
     rules = [{"rule": "!has(self.status) || !has(self.status.pieces) || self.status.pieces >= 0"}]
     return json.dumps(
         _object({"spec": _spec(), "status": _status()}, required=["spec"], **{"x-kubernetes-validations": rules})
@@ -121,13 +127,13 @@ def _schema_text() -> str:
 
 
 def schema() -> Schema:
-    """The schema of parcels."""
-    found: Schema = json.loads(_schema_text())
-    return found
+    """Return a new copy of the Parcel schema."""
+    decoded: Schema = json.loads(_schema_json())
+    return decoded
 
 
-def definition() -> Schema:
-    """The definition of parcels."""
+def crd() -> Schema:
+    """Return the Parcel CRD."""
     version = {
         "name": "v1",
         "served": True,
@@ -198,14 +204,14 @@ _PARCEL: Final[Schema] = {
 
 
 def parcel(name: str = "a-parcel") -> Schema:
-    """A new parcel, with a field that is dropped."""
-    made = copy.deepcopy(_PARCEL)
-    made["metadata"]["name"] = name
-    return made
+    """Return a new Parcel that includes one unknown field to prune."""
+    obj = copy.deepcopy(_PARCEL)
+    obj["metadata"]["name"] = name
+    return obj
 
 
-def parcel_text(name: str = "NAME", *, pieces: int = 3) -> str:
-    """The same as JSON; ``pieces`` beyond 10 are against the rules."""
-    made = parcel(name)
-    made["spec"]["pieces"] = pieces
-    return json.dumps(made, separators=(",", ":"))
+def parcel_json(name: str = "NAME", *, pieces: int = 3) -> str:
+    """Return a Parcel as JSON. More than 10 ``pieces`` violate a validation rule."""
+    obj = parcel(name)
+    obj["spec"]["pieces"] = pieces
+    return json.dumps(obj, separators=(",", ":"))

@@ -22,7 +22,7 @@ spec:
             required: [color]
             properties:
               color:
-                description: What it is dyed in.
+                description: The color of the shirt.
                 type: string
               size:
                 type: string

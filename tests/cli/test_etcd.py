@@ -11,8 +11,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.storage.errors import StorageError
-from tests.cli.test_serve import get, serving
+from tests.cli.test_serve import get
 from tests.storage.etcd import Etcd, needs_etcd
+from tests.support.server_process import ServerProcess, server_process
 
 
 def crdkit(*arguments: str) -> tuple[int, str]:
@@ -22,8 +23,8 @@ def crdkit(*arguments: str) -> tuple[int, str]:
     return process.returncode, process.stdout + process.stderr
 
 
-def namespaces(address: dict[str, str]) -> list[str]:
-    _, body = get(address, "/api/v1/namespaces")
+def namespaces(server: ServerProcess) -> list[str]:
+    _, body = get(server, "/api/v1/namespaces")
     return [item["metadata"]["name"] for item in json.loads(body)["items"]]
 
 
@@ -33,8 +34,8 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
     (tmp_path / "two").mkdir()
     etcd_flags = ("--etcd-endpoints", etcd.endpoint)
     with (
-        serving(tmp_path / "one", "--http", *etcd_flags) as (_, one),
-        serving(tmp_path / "two", "--http", "--etcd-shared", *etcd_flags) as (_, two),
+        server_process(tmp_path / "one", "--http", *etcd_flags) as one,
+        server_process(tmp_path / "two", "--http", "--etcd-shared", *etcd_flags) as two,
     ):
         assert namespaces(one) == namespaces(two) != []
         code, message = crdkit("backup", str(tmp_path / "backup"), *etcd_flags)
@@ -48,7 +49,7 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         assert namespaces(one) == namespaces(two)
     # Restore the etcd backup to a data directory.
     assert crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"))[0] == 0
-    with serving(tmp_path / "three", "--http") as (_, three):
+    with server_process(tmp_path / "three", "--http") as three:
         assert "kube-system" in namespaces(three)
         code, message = crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace")
         assert code == 1

@@ -6,63 +6,30 @@ import base64
 import json
 import os
 import signal
+import socket
 import ssl
 import stat
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 from crdkit.server.http import certificates
-
-TIMEOUT = 20.0
-
-
-@contextmanager
-def serving(directory: Path, *options: str) -> Iterator[tuple[subprocess.Popen[str], dict[str, str]]]:
-    ready = directory / "ready.json"
-    ready.unlink(missing_ok=True)
-    command = [
-        sys.executable,
-        "-m",
-        "crdkit",
-        "serve",
-        "--port",
-        "0",
-        "--data-dir",
-        str(directory),
-        "--ready-file",
-        str(ready),
-        *options,
-    ]
-    process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    try:
-        end = time.monotonic() + TIMEOUT
-        while not ready.exists():
-            assert process.poll() is None, process.communicate()
-            assert time.monotonic() < end
-            time.sleep(0.01)
-        yield process, json.loads(ready.read_text())
-    finally:
-        if process.poll() is None:
-            process.send_signal(signal.SIGTERM)
-        process.communicate(timeout=TIMEOUT)
+from tests.support.server_process import ServerProcess, server_process
+from tests.support.waiting import TIMEOUT
 
 
 def get(
-    address: dict[str, str], path: str, *, ca_file: Path | None = None, token: str | None = None
+    server: ServerProcess, path: str, *, ca_file: Path | None = None, token: str | None = None
 ) -> tuple[int, bytes]:
     context = ssl.create_default_context(cafile=ca_file) if ca_file else None
-    headers = {"Authorization": f"Bearer {token or address['token']}"}
+    headers = {"Authorization": f"Bearer {token or server.token}"}
     try:
         with urllib.request.urlopen(
-            urllib.request.Request(address["url"] + path, headers=headers), context=context
+            urllib.request.Request(server.url + path, headers=headers), context=context
         ) as response:
             return response.status, response.read()
     except urllib.error.HTTPError as error:
@@ -71,26 +38,26 @@ def get(
 
 
 def test_serves_tls_and_writes_a_private_kubeconfig(tmp_path: Path) -> None:
-    with serving(tmp_path, "--memory") as (_, address):
-        assert get(address, "/healthz", ca_file=tmp_path / "certificates" / "ca.crt") == (200, b"ok")
-        kubeconfig = Path(address["kubeconfig"])
+    with server_process(tmp_path, "--memory") as server:
+        assert get(server, "/healthz", ca_file=tmp_path / "certificates" / "ca.crt") == (200, b"ok")
+        kubeconfig = Path(server.kubeconfig)
         assert stat.S_IMODE(kubeconfig.stat().st_mode) == 0o600
         config = json.loads(kubeconfig.read_text())
-        assert config["clusters"][0]["cluster"]["server"] == address["url"]
-        assert config["users"][0]["user"]["token"] == address["token"]
+        assert config["clusters"][0]["cluster"]["server"] == server.url
+        assert config["users"][0]["user"]["token"] == server.token
 
 
 def test_objects_and_credentials_survive_a_restart(tmp_path: Path) -> None:
     body = json.dumps({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kept"}}).encode()
-    with serving(tmp_path) as (_, first):
+    with server_process(tmp_path) as first:
         ca_file = tmp_path / "certificates" / "ca.crt"
         original = ca_file.read_bytes()
-        headers = {"Authorization": f"Bearer {first['token']}", "Content-Type": "application/json"}
-        request = urllib.request.Request(f"{first['url']}/api/v1/namespaces", data=body, headers=headers)
+        headers = {"Authorization": f"Bearer {first.token}", "Content-Type": "application/json"}
+        request = urllib.request.Request(f"{first.url}/api/v1/namespaces", data=body, headers=headers)
         with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=ca_file)) as response:
             assert response.status == 201
-    with serving(tmp_path) as (_, second):
-        assert second["token"] == first["token"]
+    with server_process(tmp_path) as second:
+        assert second.token == first.token
         assert ca_file.read_bytes() == original
         assert get(second, "/api/v1/namespaces/kept", ca_file=ca_file)[0] == 200
 
@@ -98,30 +65,28 @@ def test_objects_and_credentials_survive_a_restart(tmp_path: Path) -> None:
 def test_users_come_from_a_token_file(tmp_path: Path) -> None:
     tokens = tmp_path / "tokens.csv"
     tokens.write_text('alicetoken,alice,alice-uid,"dev,ops"\n')
-    with serving(tmp_path, "--memory", "--http", "--token-file", str(tokens)) as (_, address):
-        code, body = get(address, "/api/v1/namespaces", token="alicetoken")
+    with server_process(tmp_path, "--memory", "--http", "--token-file", str(tokens)) as server:
+        code, body = get(server, "/api/v1/namespaces", token="alicetoken")
         assert (code, json.loads(body)["message"]) == (
             403,
             'namespaces is forbidden: User "alice" cannot list resource "namespaces" in API group "" at the cluster scope',
         )
-        assert get(address, "/version", token="nobody")[0] == 401
+        assert get(server, "/version", token="nobody")[0] == 401
 
 
 def test_banner_shows_the_kubeconfig(tmp_path: Path) -> None:
-    with serving(tmp_path, "--memory") as (process, address):
-        process.send_signal(signal.SIGTERM)
-        output, errors = process.communicate(timeout=TIMEOUT)
-        assert process.returncode == 0
+    with server_process(tmp_path, "--memory") as server:
+        output, errors = server.stop(signal.SIGTERM)
+        assert server.process.returncode == 0
         assert errors == ""
-        assert f"Kubeconfig: {address['kubeconfig']}" in output
-        assert f"export KUBECONFIG={address['kubeconfig']}" in output
+        assert f"Kubeconfig: {server.kubeconfig}" in output
+        assert f"export KUBECONFIG={server.kubeconfig}" in output
 
 
 @pytest.mark.parametrize(("mode", "step"), [("RBAC", "curl -H"), ("AlwaysAllow", "kubectl get crds")])
 def test_plain_http_banner_suggests_a_working_client(tmp_path: Path, mode: str, step: str) -> None:
-    with serving(tmp_path, "--memory", "--http", "--authorization-mode", mode) as (process, _):
-        process.send_signal(signal.SIGTERM)
-        output, _ = process.communicate(timeout=TIMEOUT)
+    with server_process(tmp_path, "--memory", "--http", "--authorization-mode", mode) as server:
+        output, _ = server.stop(signal.SIGTERM)
         assert step in output
 
 
@@ -142,11 +107,12 @@ def test_memory_mode_has_its_own_default_directory(tmp_path: Path) -> None:
 
 
 def test_json_is_one_line(tmp_path: Path) -> None:
-    with serving(tmp_path, "--memory", "--http", "--json") as (process, address):
-        process.send_signal(signal.SIGINT)
-        output, _ = process.communicate(timeout=TIMEOUT)
-        assert [json.loads(line) for line in output.splitlines()] == [address]
-        assert not (tmp_path / "ready.json").exists()
+    with server_process(tmp_path, "--memory", "--http", "--json") as server:
+        output, _ = server.stop(signal.SIGINT)
+        assert [json.loads(line) for line in output.splitlines()] == [
+            {"url": server.url, "token": server.token, "kubeconfig": server.kubeconfig}
+        ]
+        assert not server.ready_file.exists()
 
 
 def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
@@ -159,25 +125,25 @@ def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
 
 
 def test_kube_version_option(tmp_path: Path) -> None:
-    with serving(tmp_path, "--memory", "--http", "--kube-version", "1.33") as (_, address):
-        assert json.loads(get(address, "/version")[1])["minor"] == "33"
+    with server_process(tmp_path, "--memory", "--http", "--kube-version", "1.33") as server:
+        assert json.loads(get(server, "/version")[1])["minor"] == "33"
 
 
 def test_in_memory_servers_can_share_a_directory(tmp_path: Path) -> None:
-    with serving(tmp_path, "--memory") as (_, first), serving(tmp_path, "--memory") as (_, second):
-        port = second["url"].rpartition(":")[2]
-        assert first["kubeconfig"] == str(tmp_path / "kubeconfig")
-        assert second["kubeconfig"] == str(tmp_path / f"kubeconfig-{port}")
-        assert first["url"] in Path(first["kubeconfig"]).read_text()
-        assert second["url"] in Path(second["kubeconfig"]).read_text()
-        assert first["token"] == second["token"]
+    with server_process(tmp_path, "--memory") as first, server_process(tmp_path, "--memory") as second:
+        port = second.url.rpartition(":")[2]
+        assert first.kubeconfig == str(tmp_path / "kubeconfig")
+        assert second.kubeconfig == str(tmp_path / f"kubeconfig-{port}")
+        assert first.url in Path(first.kubeconfig).read_text()
+        assert second.url in Path(second.kubeconfig).read_text()
+        assert first.token == second.token
 
 
 def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
-    with serving(tmp_path, "--http") as (process, _):
+    with server_process(tmp_path, "--http") as server:
         command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(tmp_path)]
         done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
-    expected = f"the data directory {tmp_path / 'store'} is in use by another process (pid {process.pid}); choose another with --data-dir"
+    expected = f"the data directory {tmp_path / 'store'} is in use by another process (pid {server.pid}); choose another with --data-dir"
     assert (done.returncode, done.stderr) == (1, f"Error: {expected}\n")
 
 
@@ -213,8 +179,8 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
 )
 def test_startup_errors_have_no_traceback(tmp_path: Path, options: list[str], message: str) -> None:
     (tmp_path / "broken.csv").write_text("token\n")
-    with serving(tmp_path, "--memory", "--http") as (_, address):
-        paths = {"tmp": str(tmp_path), "taken": address["url"].rpartition(":")[2]}
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        paths = {"tmp": str(tmp_path), "taken": listener.getsockname()[1]}
         command = [sys.executable, "-m", "crdkit", "serve", "--memory", "--data-dir", str(tmp_path / "other")]
         command += [option.format(**paths) for option in options]
         done = subprocess.run(
@@ -229,12 +195,11 @@ def test_serves_a_provided_certificate(tmp_path: Path) -> None:
     certificates.generate(tmp_path / "tls", ["127.0.0.1"])
     ca_file, key_file, chain = tmp_path / "tls" / "ca.crt", tmp_path / "tls" / "server.crt", tmp_path / "chain.pem"
     chain.write_bytes(key_file.read_bytes() + ca_file.read_bytes())
-    with serving(tmp_path, "--memory", "--tls-cert-file", str(chain), "--tls-private-key-file", str(key_file)) as (
-        _,
-        address,
-    ):
-        assert get(address, "/healthz", ca_file=ca_file) == (200, b"ok")
-        cluster = json.loads(Path(address["kubeconfig"]).read_text())["clusters"][0]["cluster"]
+    with server_process(
+        tmp_path, "--memory", "--tls-cert-file", str(chain), "--tls-private-key-file", str(key_file)
+    ) as server:
+        assert get(server, "/healthz", ca_file=ca_file) == (200, b"ok")
+        cluster = json.loads(Path(server.kubeconfig).read_text())["clusters"][0]["cluster"]
     bundle = base64.b64decode(cluster["certificate-authority-data"])
     assert ca_file.read_bytes() in bundle
     assert b"PRIVATE KEY" not in bundle

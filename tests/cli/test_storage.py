@@ -9,17 +9,18 @@ import urllib.request
 
 import pytest
 
-from tests.cli.test_serve import TIMEOUT, serving
 from tests.server.conftest import KITES, kite, kite_crd
+from tests.support.server_process import server_process
+from tests.support.waiting import TIMEOUT
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 EVENTS = "/api/v1/namespaces/default/events"
 
 
-def call(address, path, body=None):
+def call(server, path, body=None):
     """Send a GET, or a POST with a body, and return the first line of the response as JSON."""
-    headers = {"Authorization": f"Bearer {address['token']}", "Content-Type": "application/json"}
-    request = urllib.request.Request(address["url"] + path, body and json.dumps(body).encode(), headers)
+    headers = {"Authorization": f"Bearer {server.token}", "Content-Type": "application/json"}
+    request = urllib.request.Request(server.url + path, body and json.dumps(body).encode(), headers)
     with urllib.request.urlopen(request, timeout=TIMEOUT) as response:
         return json.loads(response.readline())
 
@@ -30,11 +31,11 @@ def run(directory, *arguments):
 
 
 def test_watch_from_before_a_memory_restart_is_expired(tmp_path):
-    with serving(tmp_path, "--http", "--memory") as (process, address):
-        version = call(address, CRDS, kite_crd())["metadata"]["resourceVersion"]
-        process.kill()
-    with serving(tmp_path, "--http", "--memory") as (_, address):
-        event = call(address, f"{CRDS}?watch=1&resourceVersion={version}")
+    with server_process(tmp_path, "--http", "--memory") as server:
+        version = call(server, CRDS, kite_crd())["metadata"]["resourceVersion"]
+        server.process.kill()
+    with server_process(tmp_path, "--http", "--memory") as server:
+        event = call(server, f"{CRDS}?watch=1&resourceVersion={version}")
     assert (event["type"], event["object"]["code"]) == ("ERROR", 410)
 
 
@@ -43,9 +44,9 @@ def test_events_expire_without_controllers(tmp_path, store, request):
     options = ["--memory"] if store == "memory" else []
     if store == "etcd":
         options = ["--etcd-endpoints", request.getfixturevalue("etcd").endpoint, "--etcd-prefix", "/event-ttl"]
-    with serving(tmp_path, "--http", "--no-controllers", "--event-ttl", "100ms", *options) as (_, address):
-        created = call(address, EVENTS, {"metadata": {"name": "a"}, "involvedObject": {"namespace": "default"}})
-        event = call(address, f"{EVENTS}?watch=1&resourceVersion={created['metadata']['resourceVersion']}")
+    with server_process(tmp_path, "--http", "--no-controllers", "--event-ttl", "100ms", *options) as server:
+        created = call(server, EVENTS, {"metadata": {"name": "a"}, "involvedObject": {"namespace": "default"}})
+        event = call(server, f"{EVENTS}?watch=1&resourceVersion={created['metadata']['resourceVersion']}")
     assert (event["type"], event["object"]["metadata"]["name"]) == ("DELETED", "a")
 
 
@@ -57,9 +58,9 @@ def test_invalid_event_ttl(tmp_path, ttl):
 
 
 def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
-    with serving(tmp_path, "--http") as (_, address):
-        call(address, CRDS, kite_crd())
-        call(address, KITES, kite("a"))
+    with server_process(tmp_path, "--http") as server:
+        call(server, CRDS, kite_crd())
+        call(server, KITES, kite("a"))
     database = tmp_path / "store" / "state.db"
     database.write_bytes(database.read_bytes().replace(b'"KiteList"', b"\"KiteList'"))
     key = "/registry/apiextensions.k8s.io/customresourcedefinitions/kites.example.com"
@@ -70,6 +71,6 @@ def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
     assert run(tmp_path, "repair", "--dry-run").returncode == 1
     assert run(tmp_path, "repair").stdout.startswith(f"Removed {key};")
 
-    with serving(tmp_path, "--http") as (_, address):
-        call(address, CRDS, kite_crd())
-        assert call(address, f"{KITES}/a")["spec"] == {"lines": 2}
+    with server_process(tmp_path, "--http") as server:
+        call(server, CRDS, kite_crd())
+        assert call(server, f"{KITES}/a")["spec"] == {"lines": 2}

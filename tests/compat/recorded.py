@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -20,20 +21,26 @@ RETRIES: Final = 3
 MAX_RETRIED_CASES: Final = 2
 WITH_CONTROLLERS: Final = "controllers"
 """The only area recorded with kube-controller-manager running. It exists only for 1.36."""
-CODEGEN_AREAS: Final = ("admission", "rules", "values")
-"""The areas that cover schema validation and CEL evaluation."""
 
 
 @dataclass(frozen=True)
 class Run:
-    """One area, replayed for one Kubernetes version. ``codegen`` overrides ``CRDKIT_CODEGEN``."""
+    """One area, replayed for one Kubernetes version."""
 
     kube: str
     area: str
-    codegen: str = ""
+
+    @property
+    def codegen(self) -> str:
+        """The server's CRDKIT_CODEGEN, unless the environment overrides it.
+
+        The recordings are too short to reach generated code by default. They are replayed once for each Kubernetes
+        version anyway, so alternating the mode covers both implementations at no extra cost.
+        """
+        return os.environ.get("CRDKIT_CODEGEN") or ("never", "always")[KUBE_VERSIONS.index(self.kube) % 2]
 
     def __str__(self) -> str:
-        return f"{self.kube}-{self.area}" + (f"-codegen-{self.codegen}" if self.codegen else "")
+        return f"{self.kube}-{self.area}"
 
 
 def runs() -> list[Run]:
@@ -47,11 +54,6 @@ def runs() -> list[Run]:
     ]
 
 
-def codegen_runs() -> list[Run]:
-    """Return runs that force code generation on and off. Most cases are too short to trigger it by themselves."""
-    return [Run(KUBE_VERSIONS[0], area, mode) for area in CODEGEN_AREAS for mode in ("always", "never")]
-
-
 def passing() -> frozenset[str]:
     """Return the cases that must pass, in the form ``1.36 values/numbers/float``."""
     return frozenset(PASSING.read_text().splitlines())
@@ -62,7 +64,7 @@ def replay(run: Run, *, only: str = "") -> dict[str, bool]:
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     if run.area != WITH_CONTROLLERS:
         options.append("--no-controllers")
-    env = {"CRDKIT_CODEGEN": run.codegen} if run.codegen else {}
+    env = {"CRDKIT_CODEGEN": run.codegen}
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:
         command = [sys.executable, str(HERE / "replay_area.py"), server.url, server.kubeconfig, run.kube, run.area]
         result = subprocess.run([*command, "--only", only], capture_output=True, text=True, timeout=900, check=False)

@@ -8,6 +8,6 @@ from tests.compat import recorded
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("run", recorded.runs() + recorded.codegen_runs(), ids=str)
+@pytest.mark.parametrize("run", recorded.runs(), ids=str)
 def test_cases_that_passed_still_pass(run: recorded.Run) -> None:
     assert recorded.regressions(run) == []

@@ -97,7 +97,8 @@ class Workload:
             aclosing(connection.lines(f"{path(kind)}?watch=1&resourceVersion={since}")) as lines,
         ):
             async for line in lines:
-                revisions.append(int(json.loads(line)["object"]["metadata"]["resourceVersion"]))
+                metadata = json.loads(line)["object"]["metadata"]
+                revisions.append(int(metadata["resourceVersion"]))
 
     async def churn_crds(self) -> None:
         """Repeatedly create a CRD, use it, read its discovery and OpenAPI documents, and delete it."""

@@ -21,6 +21,7 @@ from crdkit.resources.registry import Registry
 from crdkit.server.app import Application
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
+from tests.support.waiting import eventually
 
 
 @pytest.fixture
@@ -33,8 +34,7 @@ async def url() -> AsyncIterator[str]:
     listening = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(uvicorn.Config(application, log_level="error"))
     serving = asyncio.create_task(server.serve([listening]))
-    while not server.started:  # noqa: ASYNC110 (uvicorn has no event for it)
-        await asyncio.sleep(0.01)
+    await eventually(lambda: server.started)
     yield f"http://127.0.0.1:{listening.getsockname()[1]}"
     server.should_exit = True
     await serving

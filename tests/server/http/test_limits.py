@@ -14,7 +14,8 @@ import pytest
 
 from crdkit.server.http import listener, protocol
 from crdkit.testing.server import Server
-from tests.server.conftest import Client, wait_until
+from tests.server.conftest import Client
+from tests.support.waiting import wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 Connect = Callable[..., Client]

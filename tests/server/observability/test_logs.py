@@ -18,7 +18,8 @@ from crdkit.server.observability.access_log import AccessLog
 from crdkit.server.observability.audit_log import AuditLog
 from crdkit.server.observability.log_writer import LogWriter, RotatingFile
 from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
-from tests.server.conftest import KITES, wait_until
+from tests.server.conftest import KITES
+from tests.support.waiting import wait_until
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+Z")
 

@@ -1,4 +1,4 @@
-"""What becomes of one object in a create, step by step, in this process; and how fast storage takes what comes of it."""
+"""In-process timings of the stages of a create, of schema compilation and of storage writes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from benchmarks import parcels
-from benchmarks.rows import Row, microseconds
+from benchmarks.results import Row, microseconds
 from crdkit.crd.model import CRD
 from crdkit.gocompat import json
 from crdkit.managedfields import kinds
@@ -24,67 +24,67 @@ from crdkit.storage.sqlite import SqliteDriver
 from crdkit.storage.types import ABSENT, Driver
 
 _NOW = "2031-01-01T00:00:00Z"
-_AT_ONCE = 16
+_WRITERS = 16
 
 
-class Steps:
-    """The steps of a create. Those that change the object do it to one that has been through them, which is most of the work."""
+class Stages:
+    """The stages of a create. Stages that mutate run on an object that is already pruned and defaulted."""
 
     def __init__(self) -> None:
         self._schema = CompiledSchema(parcels.schema(), kube=DEFAULT)
         self._manager = _manager()
-        self._text = json.encode(parcels.parcel())
-        self._bare = parcels.parcel()
-        self._obj = self._completed()
+        self._body = json.encode(parcels.parcel())
+        self._old = parcels.parcel()
+        self._obj = self._pruned_and_defaulted()
 
-    def _completed(self) -> JsonObject:
+    def _pruned_and_defaulted(self) -> JsonObject:
         obj = parcels.parcel()
         assert self._schema.coerce(obj) == ["spec.unknown"]
         self._schema.apply_defaults(obj)
         return obj
 
     def all(self) -> dict[str, Callable[[], Any]]:
-        """Each step, by its name."""
+        """Return a function for each stage, by name."""
         rules = self._schema.rules
         assert rules is not None
         return {
-            "decode": lambda: json.decode_strict(self._text),
+            "decode": lambda: json.decode_strict(self._body),
             "prune": lambda: self._schema.coerce(self._obj),
             "default": lambda: self._schema.apply_defaults(self._obj),
             "validate": lambda: self._schema.validate(self._obj),
             "rules": lambda: rules.validate(self._obj),
-            "validate, changed": lambda: self._schema.validate(self._obj, self._bare),
-            "rules, changed": lambda: rules.validate(self._obj, self._bare),
-            "ownership": self._own,
+            "validate, changed": lambda: self._schema.validate(self._obj, self._old),
+            "rules, changed": lambda: rules.validate(self._obj, self._old),
+            "managedFields": self._track_fields,
             "encode": lambda: json.encode(self._obj, sort=True),
         }
 
-    def _own(self) -> None:
+    def _track_fields(self) -> None:
         self._obj["metadata"].pop("managedFields", None)
         self._manager.create(self._obj, "bench", _NOW)
 
 
 def _manager() -> FieldManager:
-    definition = CRD(decode_crd(parcels.definition(), DEFAULT), 1, DEFAULT)
-    version = definition.version("v1")
+    crd = CRD(decode_crd(parcels.crd(), DEFAULT), 1, DEFAULT)
+    version = crd.version("v1")
     assert version is not None
     return kinds.custom(version)
 
 
-def measure_steps(seconds: float) -> Iterator[Row]:
-    """Microseconds of each step of a create, and of all of them."""
+def measure_stages(seconds: float) -> Iterator[Row]:
+    """Measure each stage of a create, and their sum, in microseconds."""
     total = 0.0
-    for name, step in Steps().all().items():
-        took = microseconds(step, seconds / 5)
-        total += 0 if name.endswith("changed") else took
-        yield Row(name, took, "µs")
-    yield Row("a create's steps together", total, "µs", goal=100)
+    for name, stage in Stages().all().items():
+        elapsed = microseconds(stage, seconds / 5)
+        total += 0 if name.endswith("changed") else elapsed
+        yield Row(name, elapsed, "µs")
+    yield Row("all stages of a create", total, "µs", goal=100)
 
 
 def measure_compiling(seconds: float) -> Iterator[Row]:
-    """Milliseconds from a schema to its first judged object, once the expression language is loaded."""
+    """Measure the milliseconds from a schema to its first validated object, excluding imports."""
 
-    def compile_and_judge() -> None:
+    def compile_and_validate() -> None:
         schema, obj = CompiledSchema(parcels.schema(), kube=DEFAULT), parcels.parcel()
         schema.coerce(obj)
         schema.apply_defaults(obj)
@@ -92,11 +92,11 @@ def measure_compiling(seconds: float) -> Iterator[Row]:
         assert schema.rules is not None
         assert not schema.rules.validate(obj).errors
 
-    yield Row("schema to first object", microseconds(compile_and_judge, seconds) / 1000, "ms", goal=15)
+    yield Row("schema to first object", microseconds(compile_and_validate, seconds) / 1000, "ms", goal=15)
 
 
 def measure_storage(seconds: float) -> Iterator[Row]:
-    """Puts a second by 16 writers at a time; the second figure has every put on the disk when it is answered."""
+    """Measure puts per second with 16 concurrent writers, in memory and with durable commits to SQLite."""
     yield Row("puts in memory", asyncio.run(_puts(_in_memory, seconds)), "/s")
     yield Row("puts on disk", asyncio.run(_puts(_on_disk, seconds)), "/s")
 
@@ -109,20 +109,20 @@ async def _on_disk(directory: Path) -> Driver:
     return await SqliteDriver.open(directory / "store")
 
 
-async def _puts(opened: Callable[[Path], Any], seconds: float) -> float:
+async def _puts(open_driver: Callable[[Path], Any], seconds: float) -> float:
     value = json.encode(parcels.parcel())
     with tempfile.TemporaryDirectory() as directory:
-        driver = await opened(Path(directory))
-        began = time.perf_counter()
+        driver = await open_driver(Path(directory))
+        start = time.perf_counter()
 
         async def write(writer: int) -> int:
             count = 0
-            while not count or time.perf_counter() - began < seconds:
+            while not count or time.perf_counter() - start < seconds:
                 await driver.put(f"/registry/bench/{writer}/{count}", value, expected=ABSENT)
                 count += 1
             return count
 
-        counts = await asyncio.gather(*(write(writer) for writer in range(_AT_ONCE)))
-        took = time.perf_counter() - began
+        counts = await asyncio.gather(*(write(writer) for writer in range(_WRITERS)))
+        elapsed = time.perf_counter() - start
         await driver.close()
-    return sum(counts) / took
+    return sum(counts) / elapsed

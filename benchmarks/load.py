@@ -1,4 +1,4 @@
-"""Loads: one kind of request, sent over some connections as fast as it is answered. By wrk if it is there, else by a driver of our own."""
+"""Measure request throughput with wrk, or with `benchmarks.load_generator` if wrk is not installed."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from benchmarks.parcels import parcel_text
-from benchmarks.serving import Site
+from benchmarks.parcels import parcel_json
+from benchmarks.server import Address
 
 MERGE_PATCH: Final = "application/merge-patch+json"
 _ROOT: Final = Path(__file__).resolve().parent.parent
@@ -36,7 +36,8 @@ request = function()
 end
 done = function(summary)
   local e = summary.errors
-  io.write(string.format("RESULT %d %d %d\\n", summary.requests, summary.duration, e.status + e.connect + e.read + e.timeout))
+  local errors = e.status + e.connect + e.read + e.timeout
+  io.write(string.format("RESULT %d %d %d\\n", summary.requests, summary.duration, errors))
 end
 """
 _RESULT = re.compile(r"RESULT (\d+) (\d+) (\d+)")
@@ -54,43 +55,43 @@ async def app(scope, receive, send):
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """What is asked: NAME is a new name each time, PICK one of the seeds, COUNT a number that grows."""
+    """A request template. NAME becomes a unique name, PICK the name of a seeded object, and COUNT a counter."""
 
     method: str
     path: str
     body: str = ""
     content_type: str = "application/json"
     connections: int = 16
-    refused: bool = False
-    """Whether refusals are what is expected."""
+    rejected: bool = False
+    """Whether error responses are expected."""
 
 
 @dataclass(frozen=True, slots=True)
 class Rate:
-    """How a load was answered."""
+    """The throughput of a load and its number of error responses."""
 
     per_second: float
-    refused: int
+    rejected: int
 
 
-def drive(site: Site, load: Load, *, seconds: float, seeds: int = 1) -> Rate:
-    """Put a load on a server."""
+def run_load(address: Address, load: Load, *, seconds: float, seeds: int = 1) -> Rate:
+    """Send a load to a server that holds ``seeds`` seeded objects."""
     tag = f"w{next(_tags)}"
-    by = _by_wrk if shutil.which("wrk") and seconds >= 1 else _by_driver
-    return by(site, load, seconds, {"seeds": str(seeds), "tag": tag})
+    run = _run_wrk if shutil.which("wrk") and seconds >= 1 else _run_generator
+    return run(address, load, seconds, {"seeds": str(seeds), "tag": tag})
 
 
-def _by_wrk(site: Site, load: Load, seconds: float, words: dict[str, str]) -> Rate:
+def _run_wrk(address: Address, load: Load, seconds: float, variables: dict[str, str]) -> Rate:
     script = _WRK
-    words |= {
+    variables |= {
         "method": load.method,
         "path": load.path,
         "body": load.body,
         "content_type": load.content_type,
-        "token": site.token,
+        "token": address.token,
     }
-    for word, value in words.items():
-        script = script.replace(f"@{word}@", value)
+    for name, value in variables.items():
+        script = script.replace(f"@{name}@", value)
     with tempfile.NamedTemporaryFile("w", suffix=".lua") as file:
         file.write(script)
         file.flush()
@@ -103,22 +104,22 @@ def _by_wrk(site: Site, load: Load, seconds: float, words: dict[str, str]) -> Ra
             "30s",
             "-s",
             file.name,
-            site.url,
+            address.url,
         )
-        told = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603
-    found = _RESULT.search(told.stdout)
-    assert found, told.stdout + told.stderr
-    return Rate(int(found[1]) / (int(found[2]) / 1e6), int(found[3]))
+        process = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603
+    match = _RESULT.search(process.stdout)
+    assert match, process.stdout + process.stderr
+    return Rate(int(match[1]) / (int(match[2]) / 1e6), int(match[3]))
 
 
-def _by_driver(site: Site, load: Load, seconds: float, words: dict[str, str]) -> Rate:
-    order = {
-        **words,
-        "seeds": int(words["seeds"]),
-        "host": site.host,
-        "port": site.port,
-        "encrypted": site.encrypted,
-        "token": site.token,
+def _run_generator(address: Address, load: Load, seconds: float, variables: dict[str, str]) -> Rate:
+    config = {
+        **variables,
+        "seeds": int(variables["seeds"]),
+        "host": address.host,
+        "port": address.port,
+        "tls": address.tls,
+        "token": address.token,
         "method": load.method,
         "path": load.path,
         "body": load.body,
@@ -126,15 +127,15 @@ def _by_driver(site: Site, load: Load, seconds: float, words: dict[str, str]) ->
         "connections": load.connections,
         "seconds": seconds,
     }
-    command = (sys.executable, "-m", "benchmarks.driver", json.dumps(order))
-    told = subprocess.run(command, capture_output=True, text=True, check=True, cwd=_ROOT)  # noqa: S603
-    result = json.loads(told.stdout)
-    return Rate(result["answers"] / result["seconds"], result["refused"])
+    command = (sys.executable, "-m", "benchmarks.load_generator", json.dumps(config))
+    process = subprocess.run(command, capture_output=True, text=True, check=True, cwd=_ROOT)  # noqa: S603
+    result = json.loads(process.stdout)
+    return Rate(result["responses"] / result["seconds"], result["rejected"])
 
 
 @contextmanager
-def bare_server() -> Iterator[Site]:
-    """An application that does nothing, on uvicorn, without TLS: the measure of a machine."""
+def bare_server() -> Iterator[Address]:
+    """Run an empty ASGI application on uvicorn without TLS, as a baseline for this machine."""
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "bare_app.py").write_text(_BARE_APP)
         options = (
@@ -154,15 +155,15 @@ def bare_server() -> Iterator[Site]:
         assert process.stderr is not None
         try:
             port = next(
-                found[1] for line in process.stderr if (found := re.search(r"running on http://[^:]+:(\d+)", line))
+                match[1] for line in process.stderr if (match := re.search(r"running on http://[^:]+:(\d+)", line))
             )
-            yield Site("127.0.0.1", int(port), "", encrypted=False)
+            yield Address("127.0.0.1", int(port), "", tls=False)
         finally:
             process.terminate()
             process.wait()
             process.stderr.close()
 
 
-def calibrate(bare: Site, seconds: float) -> float:
-    """How many posts a second a bare server answers now; rates are told as ratios to it."""
-    return drive(bare, Load("POST", "/x", parcel_text()), seconds=seconds).per_second
+def calibrate(bare: Address, seconds: float) -> float:
+    """Return the baseline server's current POST rate, to which other rates are compared."""
+    return run_load(bare, Load("POST", "/x", parcel_json()), seconds=seconds).per_second

@@ -1,6 +1,6 @@
-"""A conversion webhook that takes its time for each call and little else: a program, so that its work is not the server's.
+"""A conversion webhook with a fixed latency, run as a separate process.
 
-It is told what to do as one JSON object on its command line, and tells the port on which it listens.
+It takes its configuration as a JSON argument and prints the port it listens on.
 """
 
 from __future__ import annotations
@@ -14,12 +14,13 @@ from typing import Any, Final, cast
 import httptools
 import orjson
 import uvloop
+from typing_extensions import override
 
-_MADE: Final = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+_RESPONSE: Final = b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
 
 
-def converted(body: bytes) -> bytes:
-    """The answer to a review: the same objects under the version wanted."""
+def convert(body: bytes) -> bytes:
+    """Return a ConversionReview response that changes only each object's apiVersion."""
     review = orjson.loads(body)
     request = review["request"]
     objects = request["objects"]
@@ -30,7 +31,7 @@ def converted(body: bytes) -> bytes:
 
 
 class Connection(asyncio.Protocol):
-    """Answers one review after the other, each some seconds after it came. httptools calls the methods that begin with ``on_``."""
+    """Responds to each ConversionReview after a fixed delay."""
 
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
@@ -38,30 +39,34 @@ class Connection(asyncio.Protocol):
         self._parser = httptools.HttpRequestParser(self)
         self._body = bytearray()
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
 
+    @override
     def data_received(self, data: bytes) -> None:
         self._parser.feed_data(data)
 
     def on_body(self, body: bytes) -> None:
+        """Buffer part of the request body. Called by httptools."""
         self._body += body
 
     def on_message_complete(self) -> None:
-        self._loop.call_later(self._seconds, self._answer, bytes(self._body))
+        """Schedule the response. Called by httptools."""
+        self._loop.call_later(self._seconds, self._respond, bytes(self._body))
         self._body.clear()
 
-    def _answer(self, body: bytes) -> None:
-        answer = converted(body)
-        self._transport.write(_MADE % (len(answer), answer))
+    def _respond(self, body: bytes) -> None:
+        response = convert(body)
+        self._transport.write(_RESPONSE % (len(response), response))
 
 
-async def serve(order: dict[str, Any]) -> None:
-    """Serve until the process is ended."""
+async def serve(config: dict[str, Any]) -> None:
+    """Serve until the process is terminated."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(order["certificate"])
+    context.load_cert_chain(config["certificate"])
     server = await asyncio.get_running_loop().create_server(
-        lambda: Connection(order["seconds"]), "127.0.0.1", 0, ssl=context
+        lambda: Connection(config["seconds"]), "127.0.0.1", 0, ssl=context
     )
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
