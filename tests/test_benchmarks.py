@@ -52,7 +52,7 @@ def test_startup_benchmark():
 def test_request_benchmarks():
     rows = {row.name: row for row in requests.measure(0.1, seeds=8)}
     assert [*rows] == [*requests.SCENARIOS, "watch fan-out", "memory after load"]
-    assert all(row.value > 0 for row in rows.stages())
+    assert all(row.value > 0 for row in rows.values())
 
 
 def test_conversion_benchmark():

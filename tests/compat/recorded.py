@@ -66,8 +66,10 @@ def replay(run: Run, *, only: str = "") -> dict[str, bool]:
         options.append("--no-controllers")
     env = {"CRDKIT_CODEGEN": run.codegen}
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:
-        command = [sys.executable, str(HERE / "replay_area.py"), server.url, server.kubeconfig, run.kube, run.area]
-        result = subprocess.run([*command, "--only", only], capture_output=True, text=True, timeout=900, check=False)
+        command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
+        result = subprocess.run(
+            [*command, "--only", only], cwd=HERE.parents[1], capture_output=True, text=True, timeout=900, check=False
+        )
     assert result.returncode == 0, result.stderr[-4000:]
     return {f"{run.kube} {case}": matched for case, matched in json.loads(result.stdout).items()}
 

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import argparse
 import json
+import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import replay
 import yaml
+
+from tests.compat import replay
 
 BASE_VERSION = "1.36"
 """Responses of other versions are stored only where they differ from this one."""
@@ -41,6 +43,7 @@ def main() -> None:
         parser.add_argument(name)
     parser.add_argument("--only", default="")
     options = parser.parse_args()
+    sys.path.append(str(replay.HERE))  # replay.py imports webhooks.py as a top-level module
     server = replay.Server(options.url, "admintoken", options.kubeconfig)
     cases = list(load_cases(options.area, options.kube, options.only))
     with ThreadPoolExecutor(JOBS) as pool:
