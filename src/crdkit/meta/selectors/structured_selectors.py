@@ -64,7 +64,7 @@ def to_string(selector: JsonObject) -> str:
 
 
 def _requirement_matches(requirement: JsonObject, labels: Mapping[str, str]) -> bool:
-    key, operator = requirement["key"], requirement["operator"]
+    key, operator = requirement["key"], str(requirement["operator"])
     if operator in ("Exists", "DoesNotExist"):
         return (key in labels) == (operator == "Exists")
     return (labels.get(key) in (requirement.get("values") or ())) == (operator == "In")
