@@ -76,7 +76,7 @@ def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     assert crdkit("validate", crds, unknown, "--field-validation", "warn").exit_code == 0
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore").stdout == ""
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore", "--strict-kinds").exit_code == 1
-    assert "supported versions are 1.36, 1.33" in crdkit("validate", crds, "--kube-version", "1.2").stderr
+    assert "supported versions are 1.33, 1.34" in crdkit("validate", crds, "--kube-version", "1.2").stderr
 
 
 def test_output_formats(crds: Path, bad: Path) -> None:

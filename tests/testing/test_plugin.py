@@ -68,7 +68,7 @@ def test_server_is_not_imported_unless_used(tmp_path: Path) -> None:
         ("crdkit_crds = kits.yaml", "crdkit_crds: {here}/kits.yaml does not exist"),
         (
             "crdkit_kube_version = 1.2",
-            "crdkit_kube_version: unsupported Kubernetes version '1.2': supported versions are 1.36, 1.33",
+            "crdkit_kube_version: unsupported Kubernetes version '1.2': supported versions are 1.33, 1.34, 1.35, 1.36, 1.37",
         ),
     ],
 )

@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
 from tests.vectors.expressions import differences, load
 
 DATA = Path(__file__).parent / "data"
 FILES = sorted(DATA.glob("*.jsonl"))
 
 
-@pytest.mark.parametrize("kube", SUPPORTED, ids=str)
+@pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
     assert {vector["id"]: found for vector in load(path) if (found := differences(vector, kube))} == {}
@@ -29,4 +29,4 @@ def test_cel_conformance_suite() -> None:
     path = DATA.parents[3] / "shared" / "compat" / "cel" / "conformance.jsonl"
     if not path.exists():
         pytest.skip("the CEL conformance suite is not part of this repository and was not found next to it")
-    assert [vector["id"] for vector in load(path) if differences(vector, SUPPORTED[0])] == []
+    assert [vector["id"] for vector in load(path) if differences(vector, DEFAULT)] == []

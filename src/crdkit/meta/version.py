@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final, NamedTuple
 
 from crdkit.meta.features import Feature
@@ -26,16 +27,20 @@ class KubeVersion(NamedTuple):
         return KubeVersion(self.major, self.minor - 1)
 
     @classmethod
-    def parse(cls, text: str) -> KubeVersion:
-        """Parse a version such as ``"1.36"``. Raises `ValueError` unless it is supported."""
+    def parse(cls, value: str) -> KubeVersion:
+        """Parse ``1.34``, ``v1.34.3`` or ``1.34.x``, ignoring the patch level. Raises `ValueError` if unsupported."""
+        match = re.fullmatch(r"v?([0-9]+\.[0-9]+)(?:\.(?:x|[0-9]+(?:[-+][0-9A-Za-z.+-]+)?))?", value)
         for version in SUPPORTED:
-            if text == str(version):
+            if match and match[1] == str(version):
                 return version
         supported = ", ".join(str(version) for version in SUPPORTED)
-        raise ValueError(f"unsupported Kubernetes version {text!r}: supported versions are {supported}")
+        raise ValueError(f"unsupported Kubernetes version {value!r}: supported versions are {supported}")
 
 
 V1_33: Final = KubeVersion(1, 33)
+V1_34: Final = KubeVersion(1, 34)
+V1_35: Final = KubeVersion(1, 35)
 V1_36: Final = KubeVersion(1, 36)
-SUPPORTED: Final = (V1_36, V1_33)
+V1_37: Final = KubeVersion(1, 37)
+SUPPORTED: Final = (V1_33, V1_34, V1_35, V1_36, V1_37)
 DEFAULT: Final = V1_36

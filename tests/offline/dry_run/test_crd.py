@@ -68,9 +68,9 @@ def test_rejects_a_v1beta1_crd() -> None:
 
 
 def test_rejects_an_unsupported_kube_version() -> None:
-    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.5': supported versions are 1.36, 1.33"):
+    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.5': supported versions are 1.33, 1.34"):
         crdkit.load(make_crd(), kube_version="1.5")
-    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.30': supported versions are 1.36, 1.33"):
+    with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1.30': supported versions are 1.33, 1.34"):
         crdkit.load(make_crd(), kube_version=crdkit.KubeVersion(1, 30))
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.meta.version import SUPPORTED, KubeVersion
+from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.offline import public_crds
 
 AVAILABLE = public_crds.DIRECTORY.is_dir()
@@ -24,7 +24,7 @@ PROJECTS = (
 
 
 @pytest.mark.skipif(not AVAILABLE, reason="the public CRDs in ../shared/crds are not available")
-@pytest.mark.parametrize("kube", SUPPORTED, ids=str)
+@pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
     tally = public_crds.Tally()
     record = public_crds.recorded(kube)

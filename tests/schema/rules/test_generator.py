@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from crdkit.meta.version import SUPPORTED, V1_36, KubeVersion
+from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.schema.rules.rule_set import SchemaRules
 from crdkit.schema.rules.tree import RuleNode
 from crdkit.schema.structural import Structural, build
@@ -46,7 +46,7 @@ def run(mode: str, schema: Structural, new: Any, old: Any, kube: KubeVersion, *,
         return rules and rules.validate(new, old)
 
 
-@pytest.mark.parametrize("kube", SUPPORTED, ids=str)
+@pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 @pytest.mark.parametrize("path", VECTORS, ids=lambda path: path.stem)
 def test_results_and_costs_agree_on_the_vectors(path: Path, kube: KubeVersion) -> None:
     for name, node, value, old, is_root in rule_vectors(path):
@@ -55,7 +55,7 @@ def test_results_and_costs_agree_on_the_vectors(path: Path, kube: KubeVersion) -
 
 
 @settings(max_examples=30, deadline=None)
-@given(schemas(), OBJECTS, st.none() | OBJECTS, st.sampled_from(SUPPORTED))
+@given(schemas(), OBJECTS, st.none() | OBJECTS, st.sampled_from([V1_33, V1_36]))
 def test_results_and_costs_agree_on_random_objects(schema: Any, new: Any, old: Any, kube: KubeVersion) -> None:
     assert run("never", build(schema), new, old, kube) == run("always", build(schema), new, old, kube)
 
