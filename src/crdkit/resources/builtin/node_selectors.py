@@ -1,0 +1,62 @@
+"""Validation of node selectors, which pods and persistent volumes use for node affinity."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+
+
+def validate_node_selector(selector: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a NodeSelector."""
+    terms, path = selector.get("nodeSelectorTerms") or (), path / "nodeSelectorTerms"
+    if not terms:
+        yield errors.required(path, "must have at least one node selector term")
+    for index, term in enumerate(terms):
+        yield from validate_node_selector_term(term, path.index(index), kube)
+
+
+def validate_node_selector_term(
+    term: JsonObject, path: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
+) -> Iterator[FieldError]:
+    """Validate a NodeSelectorTerm. ``allow_invalid_values`` accepts values that no label can have."""
+    for index, requirement in enumerate(term.get("matchExpressions", ())):
+        item_path, key, values = (
+            (path / "matchExpressions").index(index),
+            requirement["key"],
+            requirement.get("values", ()),
+        )
+        if requirement["operator"] not in ("Gt", "Lt"):
+            yield from structured_selectors.validate_operator(requirement, item_path)
+        elif len(values) != 1:
+            yield errors.required(
+                item_path / "values", "must be specified single value when `operator` is 'Lt' or 'Gt'"
+            )
+        for message in names.label_key(key, kube):
+            yield errors.invalid(item_path / "key", key, message)
+        for position, value in enumerate(() if allow_invalid_values else values):
+            for message in names.label_value(value, kube):
+                yield errors.invalid((item_path / "values").index(position), value, message)
+    for index, requirement in enumerate(term.get("matchFields", ())):
+        yield from _validate_field_requirement(requirement, (path / "matchFields").index(index))
+
+
+def _validate_field_requirement(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    values = requirement.get("values", ())
+    if requirement["operator"] not in ("In", "NotIn"):
+        yield errors.invalid(path / "operator", requirement["operator"], "not a valid selector operator")
+    elif len(values) != 1:
+        detail = "must be only one value when `operator` is 'In' or 'NotIn' for node field selector"
+        yield errors.required(path / "values", detail)
+    if requirement["key"] != "metadata.name":
+        yield errors.invalid(path / "key", requirement["key"], "not a valid field selector key")
+        return
+    for index, value in enumerate(values):
+        for message in names.dns1123_subdomain(value):
+            yield errors.invalid((path / "values").index(index), value, message)

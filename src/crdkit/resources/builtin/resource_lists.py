@@ -1,0 +1,119 @@
+"""Resource lists: maps from resource names such as ``cpu`` to quantities, in the string form that decoding leaves."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from crdkit.gocompat import fmt
+from crdkit.gocompat.lru import cache_short_strings
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.quantity import Quantity, parse_quantity
+from crdkit.meta.validation import names
+from crdkit.meta.version import DEFAULT, KubeVersion
+
+ResourceList = dict[str, str]
+
+HUGE_PAGES: Final = "hugepages-"
+COMPUTE_RESOURCES: Final = ("cpu", "memory", "ephemeral-storage")
+_OBJECT_COUNTS: Final = frozenset((
+    "pods", "resourcequotas", "services", "replicationcontrollers", "secrets", "configmaps", "persistentvolumeclaims",
+    "services.nodeports", "services.loadbalancers",
+))  # fmt: skip
+_STANDARD: Final = frozenset((
+    *(prefix + name for prefix in ("", "requests.", "limits.") for name in COMPUTE_RESOURCES),
+    "storage", "requests.storage", *_OBJECT_COUNTS,
+))  # fmt: skip
+_MILLI: Final = -3
+_MAX_EXPONENT: Final = 100
+
+quantity: Final = cache_short_strings(parse_quantity)
+"""Parse a decoded quantity. The result is shared and must not be modified."""
+
+
+def _bounded(value: str) -> Quantity:
+    """Parse a quantity for arithmetic, saturating absurd exponents so that they are never expanded."""
+    parsed = quantity(value)
+    if abs(parsed.exponent) <= _MAX_EXPONENT:
+        return parsed
+    return Quantity(parsed.sign(), _MAX_EXPONENT, parsed.format)
+
+
+def milli_value(value: str) -> int:
+    """Return a quantity in thousandths, rounded away from zero."""
+    parsed = _bounded(value)
+    shift = parsed.exponent - _MILLI
+    magnitude: int = -(-abs(parsed.number) * 10 ** max(shift, 0) // 10 ** max(-shift, 0))
+    return magnitude * parsed.sign()
+
+
+def round_up(resources: ResourceList | None) -> None:
+    """Round each quantity up to a multiple of 1m in place, which is the default of every resource list."""
+    if resources:
+        for name, value in resources.items():
+            if (parsed := quantity(value)).exponent < _MILLI:
+                resources[name] = str(Quantity(milli_value(value), _MILLI, parsed.format))
+
+
+def add_lists(total: ResourceList, other: Mapping[str, str]) -> None:
+    """Add the quantities of ``other`` to ``total`` in place."""
+    for name, value in other.items():
+        total[name] = str(_bounded(total[name]).add(_bounded(value))) if name in total else value
+
+
+def max_lists(largest: ResourceList, other: Mapping[str, str]) -> None:
+    """Raise the quantities of ``largest`` to those of ``other`` in place."""
+    for name, value in other.items():
+        if name not in largest or quantity(value).compare(quantity(largest[name])) > 0:
+            largest[name] = value
+
+
+def is_native(name: str) -> bool:
+    """Return whether Kubernetes defines a resource name."""
+    return "/" not in name or "kubernetes.io/" in name
+
+
+def is_extended(name: str) -> bool:
+    """Return whether a name is a valid extended resource, such as ``example.com/gpu``."""
+    return not (is_native(name) or name.startswith("requests.") or names.label_key(f"requests.{name}", DEFAULT))
+
+
+def is_integer(name: str) -> bool:
+    """Return whether a resource is counted in whole numbers."""
+    return name in _OBJECT_COUNTS or is_extended(name)
+
+
+def validate_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate that a resource name is standard or domain-qualified."""
+    if messages := names.label_key(name, kube):
+        yield from (errors.invalid(path, name, message) for message in messages)
+    elif "/" not in name and name not in _STANDARD and not name.removeprefix("requests.").startswith(HUGE_PAGES):
+        yield errors.invalid(path, name, "must be a standard resource type or fully qualified")
+
+
+def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate that a container can request a resource."""
+    if name in COMPUTE_RESOURCES:
+        return
+    yield from validate_resource_name(name, path, kube)
+    if "/" not in name and not name.startswith(HUGE_PAGES):
+        yield errors.invalid(path, name, "must be a standard resource for containers")
+    elif not is_native(name) and not is_extended(name):
+        yield errors.invalid(path, name, "doesn't follow extended resource name standard")
+
+
+def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterator[FieldError]:
+    """Validate that a quantity is not negative, and is whole if the resource is counted."""
+    if quantity(value).number < 0:
+        yield errors.invalid(path, value, "must be greater than or equal to 0")
+    if is_integer(name) and milli_value(value) % 1000:
+        yield errors.invalid(path, _quantity_struct(value), "must be an integer")
+
+
+def _quantity_struct(value: str) -> fmt.Typed:
+    parsed = quantity(value)
+    amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
+    rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'
+    return fmt.Typed(value, f"resource.Quantity{{{amount}, {rest}}}")

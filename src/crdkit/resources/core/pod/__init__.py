@@ -1,0 +1,1 @@
+"""Pods and their subresources. Workloads share the rules for pod templates through `template`."""

@@ -1,0 +1,69 @@
+"""The total requests and limits of a pod, and its quality of service class."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.resource_lists import HUGE_PAGES, ResourceList, add_lists, max_lists, quantity
+
+CPU_AND_MEMORY: Final = ("cpu", "memory")
+
+
+def is_sidecar(init_container: JsonObject) -> bool:
+    """Return whether an init container keeps running beside the pod's containers."""
+    return init_container.get("restartPolicy") == "Always"
+
+
+def is_pod_level_resource(name: str) -> bool:
+    """Return whether a resource may appear in ``spec.resources``."""
+    return name in CPU_AND_MEMORY or name.startswith(HUGE_PAGES)
+
+
+def container_total(spec: JsonObject, section: str) -> ResourceList:
+    """Return the peak of the containers' ``requests`` or ``limits``, during initialization or after it (KEP-753)."""
+    total: ResourceList = {}
+    sidecars: ResourceList = {}
+    init_peak: ResourceList = {}
+    for container in spec.get("containers") or ():
+        add_lists(total, container["resources"].get(section, {}))
+    for container in spec.get("initContainers", ()):
+        own = container["resources"].get(section, {})
+        if is_sidecar(container):
+            add_lists(total, own)
+            add_lists(sidecars, own)
+        else:
+            running = dict(own)
+            add_lists(running, {name: sidecars[name] for name in own if name in sidecars})
+            max_lists(init_peak, running)
+    max_lists(total, init_peak)
+    return total
+
+
+def pod_requests(spec: JsonObject) -> ResourceList:
+    """Return the effective requests of a pod, including its overhead."""
+    total: ResourceList = container_total(spec, "requests") | spec.get("resources", {}).get("requests", {})
+    add_lists(total, spec.get("overhead", {}))
+    return total
+
+
+def pod_limits(spec: JsonObject) -> ResourceList:
+    """Return the effective limits of a pod. Overhead counts only for resources that are limited."""
+    total: ResourceList = container_total(spec, "limits") | spec.get("resources", {}).get("limits", {})
+    overhead = spec.get("overhead", {})
+    add_lists(total, {name: overhead[name] for name in overhead if quantity(total.get(name, "0")).number})
+    return total
+
+
+def qos_class(spec: JsonObject) -> str:
+    """Return Guaranteed, Burstable or BestEffort. See https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/."""
+    holders = [spec] if "resources" in spec else [*(spec.get("containers") or ()), *spec.get("initContainers", ())]
+    pairs = [
+        [quantity(holder["resources"].get(section, {}).get(name, "0")) for section in ("requests", "limits")]
+        for holder in holders
+        for name in CPU_AND_MEMORY
+    ]
+    if not any(request.number > 0 or limit.number > 0 for request, limit in pairs):
+        return "BestEffort"
+    guaranteed = all(limit.number > 0 and request.compare(limit) == 0 for request, limit in pairs)
+    return "Guaranteed" if guaranteed else "Burstable"

@@ -1,0 +1,118 @@
+"""The defaults of pod specs, and the further defaults that only Pods get."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Final
+
+from crdkit.gocompat.lru import cache_short_strings
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.resource_lists import round_up
+from crdkit.resources.core.pod.traversal import HOOKS, PROBES, all_containers
+
+_SPEC: Final = {
+    "restartPolicy": "Always",
+    "terminationGracePeriodSeconds": 30,
+    "dnsPolicy": "ClusterFirst",
+    "schedulerName": "default-scheduler",
+}
+_CONTAINER: Final = {"terminationMessagePath": "/dev/termination-log", "terminationMessagePolicy": "File"}
+_PROBE: Final = {"timeoutSeconds": 1, "periodSeconds": 10, "successThreshold": 1, "failureThreshold": 3}
+_MEMBERS: Final[Mapping[str, JsonObject]] = {
+    "httpGet": {"path": "/", "scheme": "HTTP"},
+    "grpc": {"service": ""},
+    "fieldRef": {"apiVersion": "v1"},
+    "fileKeyRef": {"optional": False},
+    "serviceAccountToken": {"expirationSeconds": 3600},
+}
+"""The defaults of the members of handlers, environment variable sources and projections."""
+_VOLUME_SOURCES: Final[Mapping[str, JsonObject]] = {
+    **{source: {"defaultMode": 0o644} for source in ("secret", "configMap", "downwardAPI", "projected")},
+    "hostPath": {"type": ""},
+    "iscsi": {"iscsiInterface": "default"},
+    "rbd": {"pool": "rbd", "user": "admin", "keyring": "/etc/ceph/keyring"},
+    "azureDisk": {"cachingMode": "ReadWrite", "fsType": "ext4", "readOnly": False, "kind": "Shared"},
+    "scaleIO": {"storageMode": "ThinProvisioned", "fsType": "xfs"},
+}
+
+_HOST: Final = r"(?:[a-zA-Z0-9]++(?:(?:\.|-++)[a-zA-Z0-9]++)*+|\[[a-fA-F0-9:]++\])(?::[0-9]++)?"
+_IMAGE: Final = re.compile(
+    rf"(?![a-f0-9]{{64}}\Z)(?:{_HOST}/)?(?P<path>[a-z0-9]++(?:(?:__|[._/]|-++)[a-z0-9]++)*+)"
+    r"(?P<latest>:latest)?(?(latest)(?:@(?:sha256:[a-f0-9]{64}|sha384:[a-f0-9]{96}|sha512:[a-f0-9]{128}))?)"
+)
+"""A valid image reference whose tag is "latest", or that has neither a tag nor a digest."""
+_MAX_IMAGE_PATH: Final = 255
+
+
+def set_spec_defaults(spec: JsonObject) -> None:
+    """Apply the defaults that Pods and pod templates share, in place."""
+    _fill(spec, _SPEC)
+    spec.setdefault("securityContext", {})
+    if account := spec.get("serviceAccountName") or spec.get("serviceAccount"):
+        spec["serviceAccountName"] = spec["serviceAccount"] = account
+    for volume in spec.get("volumes", ()):
+        _set_volume_defaults(volume)
+    for container in all_containers(spec):
+        _set_container_defaults(container)
+    round_up(spec.get("overhead"))
+    _round_requirements(spec)
+
+
+def set_source_defaults(volume: JsonObject) -> None:
+    """Apply the defaults of the source in a Volume or a PersistentVolumeSpec, in place."""
+    _fill_members(volume, _VOLUME_SOURCES)
+
+
+def _fill(obj: JsonObject, defaults: Mapping[str, object]) -> None:
+    for name, value in defaults.items():
+        if obj.get(name) is None:
+            obj[name] = value
+
+
+def _fill_members(union: JsonObject, defaults: Mapping[str, JsonObject] = _MEMBERS) -> None:
+    for name in union.keys() & defaults.keys():
+        _fill(union[name], defaults[name])
+
+
+def _round_requirements(holder: JsonObject) -> None:
+    if resources := holder.get("resources"):
+        round_up(resources.get("limits"))
+        round_up(resources.get("requests"))
+
+
+@cache_short_strings
+def _pull_policy(image: str) -> str:
+    match = _IMAGE.fullmatch(image)
+    return "Always" if match and len(match["path"]) <= _MAX_IMAGE_PATH else "IfNotPresent"
+
+
+def _set_container_defaults(container: JsonObject) -> None:
+    _fill(container, _CONTAINER)
+    container.setdefault("imagePullPolicy", _pull_policy(container.get("image", "")))
+    _round_requirements(container)
+    for port in container.get("ports", ()):
+        port.setdefault("protocol", "TCP")
+    for variable in container.get("env", ()):
+        if "valueFrom" in variable:
+            _fill_members(variable["valueFrom"])
+    for name in container.keys() & PROBES:
+        _fill(container[name], _PROBE)
+        _fill_members(container[name])
+    for name in container.get("lifecycle", {}).keys() & HOOKS:
+        _fill_members(container["lifecycle"][name])
+
+
+def _set_volume_defaults(volume: JsonObject) -> None:
+    if len(volume) == 1:
+        volume["emptyDir"] = {}
+    set_source_defaults(volume)
+    for holder in (volume, *(volume.get("projected", {}).get("sources") or ())):
+        _fill_members(holder)
+        for item in holder.get("downwardAPI", {}).get("items", ()):
+            _fill_members(item)
+    if (image := volume.get("image")) is not None:
+        image.setdefault("pullPolicy", _pull_policy(image.get("reference", "")))
+    if claim := volume.get("ephemeral", {}).get("volumeClaimTemplate"):
+        claim["spec"].setdefault("volumeMode", "Filesystem")
+        _round_requirements(claim["spec"])

@@ -1,0 +1,42 @@
+"""Iteration over the parts of a pod spec, with their field paths."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import Json, JsonObject
+
+CONTAINER_LISTS: Final = ("initContainers", "containers", "ephemeralContainers")
+PROBES: Final = ("livenessProbe", "readinessProbe", "startupProbe")
+HOOKS: Final = ("postStart", "preStop")
+REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
+PREFERRED: Final = "preferredDuringSchedulingIgnoredDuringExecution"
+
+
+def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, FieldPath]]:
+    """Return each item of the list ``parent[name]`` with its path. ``path`` is that of the parent."""
+    if not (values := parent.get(name)):
+        return []
+    path /= name
+    return [(value, path.index(index)) for index, value in enumerate(values)]
+
+
+def all_containers(spec: JsonObject) -> list[JsonObject]:
+    """Return the init, regular and ephemeral containers of a pod spec."""
+    return [container for name in CONTAINER_LISTS for container in spec.get(name) or ()]
+
+
+def containers_with_paths(spec: JsonObject, path: FieldPath) -> list[tuple[JsonObject, FieldPath]]:
+    """Return `all_containers`, each with its path."""
+    return [item for name in CONTAINER_LISTS for item in items(spec, name, path)]
+
+
+def pod_affinity_terms(spec: JsonObject, path: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:
+    """Yield the required and preferred terms of pod affinity and anti-affinity, each with its path."""
+    for name in ("podAffinity", "podAntiAffinity"):
+        if affinity := spec.get("affinity", {}).get(name):
+            yield from items(affinity, REQUIRED, path / "affinity" / name)
+            for weighted, item_path in items(affinity, PREFERRED, path / "affinity" / name):
+                yield weighted["podAffinityTerm"], item_path / "podAffinityTerm"
