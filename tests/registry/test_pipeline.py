@@ -11,6 +11,7 @@ from crdkit.meta.version import V1_33, V1_36
 from crdkit.registry import metadata
 from crdkit.registry.encoding.patch_types import STRATEGIC_PATCH
 from crdkit.registry.handlers.patchers import PATCHERS
+from crdkit.resources.custom.codec import CustomCodec
 from crdkit.resources.custom.resource import CustomResource
 from crdkit.resources.custom.strategy import CustomStrategy
 from crdkit.storage.types import ABSENT, Entry, Event, EventKind
@@ -167,3 +168,13 @@ async def test_delete_collection_yields_to_other_requests(api: Api) -> None:
     deletion = asyncio.create_task(api.ask("deletecollection", **CONFIG_MAPS))
     await until(lambda: 0 < len(api.registry.cache.list(prefix).entries) < 3000)
     assert len((await deletion).body["items"]) == 3000
+
+
+async def test_body_that_defaults_expand_is_decoded_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    numbers = {"type": "array", "items": {"type": "integer"}, "default": [1] * 200}
+    spec = {"type": "array", "items": {"type": "object", "properties": {"numbers": numbers}}}
+    await api.define(schema={"type": "object", "properties": {"spec": spec}})
+    calls = spy(monkeypatch, CustomCodec, "decode")
+    assert (await api.ask("create", body=kiln("few", spec=[{}]))).code == 201
+    assert (await api.ask("create", body=kiln("many", spec=[{}] * 200))).code == 201
+    assert calls == [("decode", True), ("decode", False)]

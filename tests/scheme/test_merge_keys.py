@@ -24,8 +24,8 @@ METADATA = {"metadata.ownerReferences": "uid", "metadata.finalizers": ""}
     ],
 )
 def test_merge_keys(kind: BuiltinKind, own: dict[str, str]) -> None:
-    assert merge_keys(kind, DEFAULT) == {**METADATA, **own}
+    assert merge_keys(kind.type_name, DEFAULT) == {**METADATA, **own}
 
 
 def test_types_that_contain_themselves_end() -> None:
-    assert merge_keys(kinds.CUSTOM_RESOURCE_DEFINITION, DEFAULT).items() >= METADATA.items()
+    assert merge_keys(kinds.CUSTOM_RESOURCE_DEFINITION.type_name, DEFAULT).items() >= METADATA.items()

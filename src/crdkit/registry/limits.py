@@ -15,9 +15,11 @@ MAX_GRPC_MESSAGE_BYTES: Final = 2 * 1024 * 1024
 """The etcd client rejects larger requests without sending them."""
 MAX_INLINE_VALUES: Final = 2000
 """The number of JSON values that every stage handles quickly, even if all of them are invalid."""
+MAX_INLINE_DEFAULTS: Final = 20_000
+"""The limit for values added by defaults, which is higher because they are valid."""
 
 
-def needs_thread(request: Request, stored: bytes = b"") -> bool:
+def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1) -> bool:
     """Return whether a write is too expensive for the event loop, given its body and the stored object.
 
     The cost depends on the number of values more than on bytes, so this estimates that number from separators.
@@ -28,7 +30,7 @@ def needs_thread(request: Request, stored: bytes = b"") -> bool:
     if "yaml" in request.content_type and (b"&" in body or (len(body) > SMALL_YAML and not body.startswith(b'{"'))):
         return True  # YAML is slow to parse, and aliases expand it. Most apply configurations are really JSON.
     values = len(body) // 4 if "protobuf" in request.content_type else max(map(body.count, b",[{"))
-    return values + stored.count(b",") > MAX_INLINE_VALUES
+    return values + stored.count(b",") > MAX_INLINE_VALUES or values * default_growth > MAX_INLINE_DEFAULTS
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:

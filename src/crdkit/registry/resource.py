@@ -95,6 +95,10 @@ class Resource(ABC):
         """Return whether `decode` would leave the pipeline's result as it is. May return false negatives."""
         return True
 
+    def default_growth(self) -> int:
+        """Estimate the largest factor by which defaults multiply the number of values in an object."""
+        return 1
+
     def preconditions(self) -> list[Precondition]:
         """Return the keys that must be unchanged when a write commits. Raises `ResourceChanged`."""
         return []

@@ -52,7 +52,7 @@ class Store:
         entry = None if is_create else self.cache.get(info.key(request.namespace, request.name))
         earlier_warnings, names_left = len(request.warnings), _MAX_NAME_ATTEMPTS
         while True:
-            use_thread = limits.needs_thread(request, entry.value if entry else b"")
+            use_thread = limits.needs_thread(request, entry.value if entry else b"", endpoint.resource.default_growth())
             ctx = WriteContext(info, request, options, self.cluster, use_thread, endpoint.resource.preconditions())
             try:
                 return await self._attempt(ctx, endpoint, build, entry)

@@ -101,6 +101,11 @@ class CompiledSchema:
         """Set defaults for missing fields. Raises `StatusError` (413) if they make the object far too large."""
         self._defaulter.apply(obj)
 
+    @property
+    def default_growth(self) -> int:
+        """An estimate of the largest factor by which defaults multiply the number of values in an object."""
+        return self._defaulter.growth
+
     @cached_property
     def has_embedded(self) -> bool:
         """Whether the schema uses ``x-kubernetes-embedded-resource``."""

@@ -20,7 +20,7 @@ MAX_ADDED_BYTES: Final = 3 << 20
 class Defaulter:
     """The defaults at and below a schema node. Subtrees without defaults are left out and never visited."""
 
-    __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values")
+    __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values", "growth")
 
     def __init__(self, schema: Structural) -> None:
         self._schema = schema
@@ -31,6 +31,11 @@ class Defaulter:
         self._items = self._child(schema.items)
         self._values = self._child(schema.values)
         self._has_nested = bool(children or self._items or self._values)
+        own = sum(json.encode(schema.properties[name].default).count(b",") + 1 for name in self._defaulted)
+        nested = max((child.growth for child in (*children.values(), self._items, self._values) if child), default=0)
+        default_values = json.encode(schema.default).count(b",") + 1 if schema.has_default else 1
+        self.growth: int = default_values * max(1, own, nested)
+        """An estimate of how many JSON values a single value at or below this node can become."""
 
     @staticmethod
     def _child(schema: Structural | None) -> Defaulter | None:

@@ -6,14 +6,13 @@ from collections.abc import Iterator, Mapping
 from functools import cache
 
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.kinds import BuiltinKind
 from crdkit.scheme.types import json_fields
 
 
 @cache
-def merge_keys(kind: BuiltinKind, kube: KubeVersion) -> Mapping[str, str]:
+def merge_keys(type_name: str, kube: KubeVersion) -> Mapping[str, str]:
     """Map the path of each merged list (``webhooks.matchConditions``) to its merge key, which is empty for scalars."""
-    return dict(_merged_lists(kind.type_name, kube, "", ()))
+    return dict(_merged_lists(type_name, kube, "", ()))
 
 
 def _merged_lists(name: str, kube: KubeVersion, prefix: str, ancestors: tuple[str, ...]) -> Iterator[tuple[str, str]]:

@@ -20,7 +20,6 @@ from crdkit.registry.encoding import bodies
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.patch_types import JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.options import IGNORE
-from crdkit.scheme.kinds import find_kind
 from crdkit.scheme.merge_keys import merge_keys
 
 _MAX_OPERATIONS: Final = 10_000
@@ -168,7 +167,7 @@ class _StrategicPatcher(Patcher):
     def _merge(self, original: JsonObject, patch: JsonObject) -> JsonObject:
         try:
             return strategic_merge.apply_patch(
-                deep_copy(original), patch, merge_keys(find_kind(self._codec.api_version, self._codec.kind), self._kube)
+                deep_copy(original), patch, merge_keys(self._codec.type_name, self._kube)
             )
         except MalformedPatch as error:
             raise bad_request(str(error)) from error

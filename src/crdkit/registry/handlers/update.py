@@ -20,8 +20,9 @@ from crdkit.registry.store import Store
 async def update(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Replace an object or subresource with the request body. Raises `StatusError`."""
     options = write_options(request, store.kube)
+    use_thread = limits.needs_thread(request, default_growth=endpoint.resource.default_growth())
     # A bad body is rejected before the stored object is read. The pipeline modifies it, so a retry decodes it again.
-    unused = [await run_in_thread_if(limits.needs_thread(request), _decode, endpoint, request, options)]
+    unused = [await run_in_thread_if(use_thread, _decode, endpoint, request, options)]
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         view = unused.pop() if unused else await ctx.run(_decode, endpoint, replace(request, warnings=[]), options)

@@ -15,7 +15,6 @@ from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.serialization import Encoded, Serialization
 from crdkit.registry.info import ResourceInfo
@@ -71,6 +70,10 @@ class CustomResource(Resource):
             for version in self.crd.served_versions
             if not subresource or (version.has_status if subresource == "status" else version.scale is not None)
         ]
+
+    @override
+    def default_growth(self) -> int:
+        return self.served.compiled.default_growth
 
     @override
     def preconditions(self) -> list[Precondition]:

@@ -90,7 +90,8 @@ def _get(obj: JsonObject, path: str, expected: type[T]) -> T | None:
         value = value[name]
     if type(value) is not expected:
         raise _type_error(names, value, _GO_TYPES[expected])
-    return expected(value)
+    result: T = value
+    return result
 
 
 def _type_error(names: Sequence[str], value: Json, expected: str) -> AccessError:
