@@ -9,7 +9,7 @@ import pytest
 from crdkit.managedfields import kinds
 from crdkit.managedfields.manager import FieldManager
 from crdkit.meta.version import V1_36
-from crdkit.scheme.kinds import kinds as builtin_kinds
+from crdkit.scheme.kinds import all_kinds as builtin_kinds
 from tests.managedfields.scenarios import rejection, run
 
 NOW = "2026-01-01T00:00:00Z"

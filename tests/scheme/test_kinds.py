@@ -15,7 +15,6 @@ from crdkit.scheme.kinds import (
     TOKEN_REVIEW,
     BuiltinKind,
     all_kinds,
-    kinds,
 )
 
 
@@ -36,7 +35,7 @@ def test_storage_version_hash(kind: BuiltinKind, expected: str) -> None:
 
 
 def test_older_versions_serve_fewer_kinds() -> None:
-    missing = {kind.plural for kind in kinds(V1_36)} - {kind.plural for kind in kinds(V1_33)}
+    missing = {kind.plural for kind in all_kinds(V1_36)} - {kind.plural for kind in all_kinds(V1_33)}
     assert missing == {"mutatingadmissionpolicies", "mutatingadmissionpolicybindings", "storageversionmigrations"}
 
 

@@ -9,6 +9,7 @@ from typing import Any, ParamSpec, Protocol, TypeVar
 from crdkit.auth.access_control import AccessControl
 from crdkit.meta.offload import BudgetExceeded, run_by_size, run_coroutine_in_thread
 from crdkit.meta.records import record
+from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.registry.encoding.applied_values import AppliedValues
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions
@@ -25,6 +26,9 @@ class Cluster(Protocol):
 
     cache: Cache
     access_control: AccessControl
+    options: ClusterOptions
+    controllers: bool
+    """Whether the built-in controllers run."""
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
         """Return the resource that serves a kind, or None if it is not served."""

@@ -7,6 +7,7 @@ from typing import Final
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 
 ALL_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 
@@ -28,6 +29,7 @@ class ResourceInfo:
     verbs: tuple[str, ...] = ALL_VERBS
     go_package: str = ""
     """The package of kube-apiserver's internal type, which some errors name. Empty for custom resources."""
+    cluster_options: ClusterOptions = DEFAULT_OPTIONS
 
     @property
     def api_version(self) -> str:

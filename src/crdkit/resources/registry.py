@@ -14,6 +14,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.admission import AdmissionChain
+from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.registry.encoding.cache_sweeper import sweep_periodically
 from crdkit.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.registry.handlers.action import ActionEndpoint, perform_action
@@ -29,7 +30,7 @@ from crdkit.resources.apiextensions.crd_resource import CRDResource
 from crdkit.resources.bootstrap import create_bootstrap_objects
 from crdkit.resources.builtin.resource import BuiltinResource
 from crdkit.resources.policy_params import Params
-from crdkit.scheme.kinds import MIGRATION, BuiltinKind, kinds
+from crdkit.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 
@@ -75,9 +76,11 @@ class Registry:
         access_control: AccessControl | None = None,
         conversion: ConverterFactory | None = None,
         apis: RuntimeConfig | None = None,
+        options: ClusterOptions = DEFAULT_OPTIONS,
     ) -> None:
         self.cache = cache
         self.kube = kube
+        self.options = options
         self.controllers = controllers
         self.access_control = access_control or AccessControl()
         conversion = conversion or ConverterFactory()
@@ -85,7 +88,7 @@ class Registry:
         self.crds = CRDIndex(cache, self.crd_resource, conversion)
         # Without controllers nothing would carry out a migration.
         serves_migrations = (apis or RuntimeConfig()).is_enabled(MIGRATION, default=controllers)
-        self._kinds = [kind for kind in kinds(kube) if kind.kind != MIGRATION.kind or serves_migrations]
+        self._kinds = [kind for kind in all_kinds(kube) if kind.kind != MIGRATION.kind or serves_migrations]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
         self.admission = Admission(
             cache, kube, conversion.caller, self.access_control.authorizer, source=Params(cache, self.find_kind)
@@ -95,7 +98,9 @@ class Registry:
         self._sweeper: asyncio.Task[None] | None = None
 
     def _create_resource(self, kind: BuiltinKind) -> BuiltinResource:
-        return self.crd_resource if kind.kind == self.crd_resource.info.kind else BuiltinResource(kind, self.kube)
+        if kind.kind == self.crd_resource.info.kind:
+            return self.crd_resource
+        return BuiltinResource(kind, self.kube, self.options)
 
     async def start(self, crd_controllers: CRDReconciler) -> None:
         """Load the stored CRDs and admission configuration, create the bootstrap objects and start background work."""

@@ -12,11 +12,10 @@ from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decoding import normalize
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, KINDS
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, all_kinds
 from crdkit.scheme.protobuf import envelope
 from crdkit.scheme.types import type_name_for_kind
 
-_BUILTIN_PREFIXES: Final = tuple(kind.prefix for kind in KINDS if kind.prefix)
 _ENCRYPTED: Final = b"k8s:enc:"
 
 
@@ -25,11 +24,12 @@ class StoredValueDecoder:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
+        self._builtin_prefixes = tuple(kind.prefix for kind in all_kinds(kube) if kind.prefix)
 
     def handles(self, key: str) -> bool:
         """Report whether a key belongs to a served built-in kind or to a custom resource, whose group has a dot."""
         group = key.removeprefix("/registry/").partition("/")[0]
-        return key.startswith(_BUILTIN_PREFIXES) or ("." in group and group != "apiregistration.k8s.io")
+        return key.startswith(self._builtin_prefixes) or "." in group
 
     def decode(self, key: str, value: bytes) -> bytes:
         """Convert a stored value to JSON. Raises `ValueError` if it is corrupt, encrypted or of an unknown kind."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import hashlib
-from dataclasses import replace
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -135,7 +134,7 @@ CONFIG_MAP: Final = find_kind("v1", "ConfigMap")
 EVENT: Final = find_kind("v1", "Event")
 NAMESPACE: Final = find_kind("v1", "Namespace")
 SECRET: Final = find_kind("v1", "Secret")
-SERVICE_ACCOUNT: Final = replace(find_kind("v1", "ServiceAccount"), subresources=())  # /token is not served
+SERVICE_ACCOUNT: Final = find_kind("v1", "ServiceAccount")
 EVENTS_V1_EVENT: Final = find_kind("events.k8s.io/v1", "Event")
 SELF_SUBJECT_REVIEW: Final = find_kind("authentication.k8s.io/v1", "SelfSubjectReview")
 TOKEN_REVIEW: Final = find_kind("authentication.k8s.io/v1", "TokenReview")
@@ -156,38 +155,3 @@ VALIDATING_WEBHOOKS: Final = find_kind("admissionregistration.k8s.io/v1", "Valid
 CUSTOM_RESOURCE_DEFINITION: Final = find_kind("apiextensions.k8s.io/v1", "CustomResourceDefinition")
 LEASE: Final = find_kind("coordination.k8s.io/v1", "Lease")
 MIGRATION: Final = find_kind("storagemigration.k8s.io/v1beta1", "StorageVersionMigration")
-
-KINDS: Final = (
-    CONFIG_MAP,
-    EVENT,
-    NAMESPACE,
-    SECRET,
-    SERVICE_ACCOUNT,
-    EVENTS_V1_EVENT,
-    SELF_SUBJECT_REVIEW,
-    TOKEN_REVIEW,
-    LOCAL_SUBJECT_ACCESS_REVIEW,
-    SELF_SUBJECT_ACCESS_REVIEW,
-    SELF_SUBJECT_RULES_REVIEW,
-    SUBJECT_ACCESS_REVIEW,
-    CLUSTER_ROLE_BINDING,
-    CLUSTER_ROLE,
-    ROLE_BINDING,
-    ROLE,
-    MUTATING_POLICY,
-    MUTATING_POLICY_BINDING,
-    MUTATING_WEBHOOKS,
-    VALIDATING_POLICY,
-    VALIDATING_POLICY_BINDING,
-    VALIDATING_WEBHOOKS,
-    CUSTOM_RESOURCE_DEFINITION,
-    LEASE,
-    MIGRATION,
-)
-"""The kinds that crdkit serves, in discovery order."""
-
-
-def kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
-    """Return the built-in kinds that crdkit serves for a Kubernetes version."""
-    available = {kind.type_name for kind in all_kinds(kube)}
-    return tuple(kind for kind in KINDS if kind.type_name in available)

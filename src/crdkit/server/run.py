@@ -115,6 +115,7 @@ class Server:
             ),
             conversion=ConverterFactory(caller, settings.conversion_batch_size),
             apis=settings.apis,
+            options=settings.cluster,
         )
         await self.registry.start(CRDControllers(self.registry))
         on_close(self.registry.stop)

@@ -11,6 +11,7 @@ from crdkit.auth.user import User
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.server.http.tls import ServingCertificate
 from crdkit.storage.etcd.settings import EtcdSettings
@@ -43,6 +44,7 @@ class Settings:
     kube: KubeVersion = DEFAULT
     apis: RuntimeConfig = field(default_factory=RuntimeConfig)
     """Enables or disables optional built-in APIs."""
+    cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""

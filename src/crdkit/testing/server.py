@@ -18,7 +18,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
-from crdkit.scheme.kinds import kinds
+from crdkit.scheme.kinds import all_kinds
 from crdkit.server.directories import CERTIFICATES, default_cache_directory
 from crdkit.server.endpoints import target
 from crdkit.server.endpoints.messages import Headers, HttpRequest
@@ -246,7 +246,7 @@ class Server:
         return f"{root}{namespace}/{plural}", metadata.get("name", "")
 
     def _plural(self, group: str, version: str, kind: str) -> tuple[str, bool]:
-        for builtin in kinds(self._kube):
+        for builtin in all_kinds(self._kube):
             if (builtin.group, builtin.version, builtin.kind) == (group, version, kind):
                 return builtin.plural, builtin.namespaced
         for crd in self._server.registry.crds.all():

@@ -8,7 +8,7 @@ from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_36
-from crdkit.scheme.kinds import kinds
+from crdkit.scheme.kinds import all_kinds
 from crdkit.server.discovery.handler import DiscoveryHandler
 from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
 from tests.server.kites import FakeCRDLister, kite, version
@@ -18,7 +18,7 @@ V2_BETA = V2.replace("v=v2", "v=v2beta1")
 
 
 def handler(lister: FakeCRDLister | None = None) -> DiscoveryHandler:
-    return DiscoveryHandler(lister or FakeCRDLister(kite()), kinds(V1_36), V1_36, address="127.0.0.1:6443")
+    return DiscoveryHandler(lister or FakeCRDLister(kite()), all_kinds(V1_36), V1_36, address="127.0.0.1:6443")
 
 
 def http_request(path: str, accept: str = "", method: str = "GET", **more: str) -> HttpRequest:

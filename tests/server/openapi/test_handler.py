@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.gocompat import json
 from crdkit.meta.version import V1_36
-from crdkit.scheme.kinds import kinds
+from crdkit.scheme.kinds import all_kinds
 from crdkit.server.endpoints.messages import Headers, HttpRequest, HttpResponse, Query
 from crdkit.server.openapi.handler import OpenAPIHandler
 from tests.server.kites import FakeCRDLister, kite, version
@@ -18,7 +18,7 @@ GNOSTIC = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
 def make_handler(shelf: FakeCRDLister | None = None) -> OpenAPIHandler:
-    return OpenAPIHandler(shelf or FakeCRDLister(kite()), kinds(V1_36), V1_36)
+    return OpenAPIHandler(shelf or FakeCRDLister(kite()), all_kinds(V1_36), V1_36)
 
 
 async def get(openapi: OpenAPIHandler, path: str, accept: str = "", query: str = "", **headers: str) -> HttpResponse:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from crdkit.cli import options
+from crdkit.cli.cluster_flags import cluster_flags
 from crdkit.cli.etcd import etcd_options
 from crdkit.server.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory, write_private
 
@@ -77,6 +78,7 @@ Examples:
     default=None,
     help="Run controllers such as garbage collection and namespace deletion.  [default: on, except with --etcd-shared]",
 )
+@cluster_flags
 @options.services
 @click.option(
     "--conversion-batch-size",
@@ -124,13 +126,15 @@ def _settings(flags: SimpleNamespace) -> Settings:
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.auth.authentication import TokenFileError, read_token_file
+    from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
     from crdkit.scheme.runtime_config import RuntimeConfig
     from crdkit.server.settings import Settings
     from crdkit.webhooks.services import ServiceResolver
 
     try:
         tokens = read_token_file(flags.token_file) if flags.token_file else {}
-    except TokenFileError as error:
+        check_plugin_names(flags.cluster)
+    except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
     return Settings(
         directory=directory,
@@ -149,6 +153,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
         conversion_batch_size=flags.conversion_batch_size,
+        cluster=flags.cluster,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
     )

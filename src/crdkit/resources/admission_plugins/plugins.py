@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.registry.admission import AdmissionPlugin
+from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.registry.context import Cluster
 from crdkit.registry.resource import Endpoint
 
@@ -15,6 +16,39 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 
+_UNIMPLEMENTED: Final = """
+    AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit
+    ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
+    NamespaceExists NodeRestriction OwnerReferencesPermissionEnforcement PodNodeSelector PodTolerationRestriction
+    PodTopologyLabels ServiceAccount
+"""
+"""The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
+_ALWAYS_ON: Final = frozenset(
+    {"MutatingAdmissionPolicy", "MutatingAdmissionWebhook", "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook"}
+)
+
+
+class PluginNameError(ValueError):
+    """An admission plugin cannot be enabled or disabled as requested."""
+
+
+def check_plugin_names(options: ClusterOptions) -> None:
+    """Check the plugins that the options enable and disable. Raises `PluginNameError`."""
+    enabled, disabled = set(options.enable_admission_plugins), set(options.disable_admission_plugins)
+    implemented = set(map(_plugin_name, PLUGINS)) | _ALWAYS_ON
+    for problem, names in (
+        ("are unknown", (enabled | disabled) - implemented - set(_UNIMPLEMENTED.split())),
+        ("are both enabled and disabled", enabled & disabled),
+        ("are not implemented", enabled - implemented),
+        ("cannot be disabled", disabled & _ALWAYS_ON),
+    ):
+        if names:
+            raise PluginNameError(f"these admission plugins {problem}: {', '.join(sorted(names))}")
+
+
+def _plugin_name(reference: str) -> str:
+    return reference.partition(":")[2]
+
 
 class AdmissionPlugins:
     """The plugin instances of one server."""
@@ -22,11 +56,15 @@ class AdmissionPlugins:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._instances: dict[str, AdmissionPlugin] = {}
+        disabled = set(cluster.options.disable_admission_plugins)
+        if not cluster.controllers and "ServiceAccount" not in cluster.options.enable_admission_plugins:
+            disabled.add("ServiceAccount")  # It would reject every pod, since nothing creates the default account.
+        self._enabled = {name: paths for name, paths in PLUGINS.items() if _plugin_name(name) not in disabled}
 
     def for_endpoint(self, endpoint: Endpoint) -> list[AdmissionPlugin]:
         """Return the plugins that see creates and updates through an endpoint."""
         path = f"{endpoint.resource.info.group_resource}/{endpoint.subresource}".rstrip("/")
-        return [self._load(name) for name, paths in PLUGINS.items() if path in paths or "*" in paths]
+        return [self._load(name) for name, paths in self._enabled.items() if path in paths or "*" in paths]
 
     def _load(self, name: str) -> AdmissionPlugin:
         if name not in self._instances:

@@ -14,6 +14,7 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.versions import ConversionFailed, Versions
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.encoding.serialization import Encoded
@@ -34,7 +35,7 @@ class BuiltinResource(Resource):
 
     patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
-    def __init__(self, kind: BuiltinKind, kube: KubeVersion) -> None:
+    def __init__(self, kind: BuiltinKind, kube: KubeVersion, options: ClusterOptions = DEFAULT_OPTIONS) -> None:
         self._versions = {row.api_version: row for row in all_kinds(kube) if row.kind == kind.kind}
         # Where kube-apiserver stores a version that it does not serve, we store the served one, which it can read too.
         self._stored_kind = self._versions.get(kind.stored_as, kind)
@@ -51,6 +52,7 @@ class BuiltinResource(Resource):
                 stored_api_version=self._stored_kind.api_version,
                 verbs=kind.verbs,
                 go_package=internal_package(kind.group),
+                cluster_options=options,
             )
         )
         self.builtin_kind = kind

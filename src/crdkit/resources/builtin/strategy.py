@@ -59,6 +59,7 @@ class BuiltinStrategy(Strategy):
     def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
         super().__init__(info)
         self.kind = kind
+        self.options = info.cluster_options
         self.has_status = any(subresource.name == "status" for subresource in kind.subresources)
 
     # Hooks for the main resource

@@ -7,10 +7,11 @@ from typing import Final, NamedTuple, Protocol
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.crd.versions import sort_by_priority
-from crdkit.scheme.kinds import STATUS_VERBS, BuiltinKind, storage_version_hash
+from crdkit.scheme.kinds import BuiltinKind, Subresource, storage_version_hash
 
 _CUSTOM_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
+_SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
 
 class CRDLister(Protocol):
@@ -37,8 +38,7 @@ class APIResource(NamedTuple):
     short_names: Sequence[str]
     categories: Sequence[str]
     storage_version_hash: str
-    subresources: dict[str, Sequence[str]]
-    """The verbs of each subresource."""
+    subresources: Sequence[Subresource]
 
 
 Catalog = dict[str, dict[str, list[APIResource]]]
@@ -72,13 +72,13 @@ def _builtin_resource(kind: BuiltinKind) -> APIResource:
         kind.short_names,
         kind.categories,
         kind.storage_version_hash,
-        {subresource.name: subresource.verbs for subresource in kind.subresources},
+        kind.subresources,
     )
 
 
 def _custom_resource(version: CRDVersion) -> APIResource:
     crd, storage = version.crd, version.crd.storage_version
-    subresources = {"status": version.has_status, "scale": version.scale is not None}
+    subresources = {Subresource("status"): version.has_status, _SCALE: version.scale is not None}
     return APIResource(
         crd.names.plural,
         crd.names.singular,
@@ -88,5 +88,5 @@ def _custom_resource(version: CRDVersion) -> APIResource:
         crd.names.short_names,
         crd.names.categories,
         storage_version_hash(crd.group, storage.name, crd.spec_names.kind) if storage.served else "",
-        {name: STATUS_VERBS for name, enabled in subresources.items() if enabled},
+        [subresource for subresource, enabled in subresources.items() if enabled],
     )

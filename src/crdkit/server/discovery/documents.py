@@ -6,14 +6,12 @@ See https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.scheme.kinds import Subresource
 from crdkit.server.discovery.catalog import APIResource, Catalog
-
-_SCALE: Final = {"group": "autoscaling", "version": "v1", "kind": "Scale"}
 
 
 def api_versions(address: str) -> JsonObject:
@@ -59,14 +57,20 @@ def _entries(resource: APIResource) -> Iterator[JsonObject]:
         "verbs": list(resource.verbs),
         **_optional_fields(resource, storageVersionHash=resource.storage_version_hash),
     }
-    for name, verbs in resource.subresources.items():
+    for subresource in resource.subresources:
         yield {
-            "name": f"{resource.plural}/{name}",
+            "name": f"{resource.plural}/{subresource.name}",
             "singularName": "",
             "namespaced": resource.namespaced,
-            **(_SCALE if name == "scale" else {"kind": resource.kind}),
-            "verbs": list(verbs),
+            **_subresource_kind(resource, subresource),
+            "verbs": list(subresource.verbs),
         }
+
+
+def _subresource_kind(resource: APIResource, subresource: Subresource) -> JsonObject:
+    """Return a subresource's kind, with its group and version if they differ from the resource's."""
+    group, _, version = subresource.api_version.rpartition("/")
+    return ({"group": group, "version": version} if version else {}) | {"kind": subresource.kind or resource.kind}
 
 
 def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject:
@@ -93,8 +97,8 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject
 def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:
     kind = {"group": group, "version": version, "kind": resource.kind}
     subresources = [
-        {"subresource": name, "responseKind": _SCALE if name == "scale" else kind, "verbs": list(verbs)}
-        for name, verbs in resource.subresources.items()
+        {"subresource": each.name, "responseKind": kind | _subresource_kind(resource, each), "verbs": list(each.verbs)}
+        for each in resource.subresources
     ]
     return {
         "resource": resource.plural,

@@ -1,0 +1,32 @@
+"""The kube-apiserver options that change how built-in kinds behave."""
+
+from __future__ import annotations
+
+from ipaddress import IPv4Network, IPv6Network
+from pathlib import Path
+from typing import Final
+
+from crdkit.meta.records import record
+
+
+@record(kw_only=True)
+class ClusterOptions:
+    """Each field has the name and meaning of a kube-apiserver flag. Strategies read them from ``self.options``."""
+
+    enable_admission_plugins: tuple[str, ...] = ()
+    disable_admission_plugins: tuple[str, ...] = ()
+    allow_privileged: bool = True
+    service_cluster_ip_range: tuple[IPv4Network | IPv6Network, ...] = (IPv4Network("10.0.0.0/16"),)
+    """One network, or one of each IP family with the primary family first."""
+    service_node_port_range: range = range(30000, 32768)
+    service_account_issuer: tuple[str, ...] = ("https://kubernetes.default.svc",)
+    """New tokens have the first issuer; all are accepted."""
+    service_account_signing_key_file: Path | None = None
+    """None uses a generated key, which is kept in the store."""
+    service_account_key_file: tuple[Path, ...] = ()
+    """Keys that verify tokens, in addition to the signing key."""
+    api_audiences: tuple[str, ...] = ()
+    """Empty means the issuers."""
+
+
+DEFAULT_OPTIONS: Final = ClusterOptions()
