@@ -1,6 +1,6 @@
 """The setting that selects between interpreted and generated code for schemas and CEL expressions.
 
-Generated Python runs several times faster than the interpreters, but compiling it costs as much as hundreds of
+Generated Python runs several times faster than the interpreters, but compiling it costs as much as many
 interpreted runs. Both give the same results; ``always`` and ``never`` exist for testing and troubleshooting.
 """
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from crdkit.meta.errors import ErrorKind, FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.schema import pruning
 from crdkit.schema.correlation import Correlated
@@ -145,6 +146,12 @@ class CompiledSchema:
 
     def _duplicates(self, obj: JsonObject, old: JsonObject | None, *, inline: bool) -> list[FieldError]:
         """Report duplicates in set and map lists, unless the old object already had one anywhere."""
+        if old is not None:
+            obj = {
+                name: value
+                for name, value in obj.items()
+                if name != "metadata" and not deep_equal(value, old.get(name))
+            }
         errors = limit_errors(self._unique_lists.validate(obj), self.kube, inline=inline)
         return [] if errors and any(self._unique_lists.validate(old)) else errors
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import repeat
 from typing import Final
 
 from crdkit.meta.types import Json, JsonObject
@@ -12,86 +13,92 @@ _KEY_TYPES: Final = frozenset((str, int, float, bool))
 
 
 class Correlated:
-    """A value and its old value. Fields correlate by name, map list items by key, and other list items not at all.
+    """A value and its old value. Fields correlate by name, map list items by key, and other list items not at all."""
 
-    Children and comparisons are cached, so comparing at every level of an object takes linear time in total.
-    """
+    __slots__ = ("_comparison", "_old_items", "old", "schema", "value")
 
-    __slots__ = ("_children", "_old_items", "_unchanged", "old", "schema", "value")
-
-    def __init__(self, schema: Structural, value: Json, old: Json) -> None:
+    def __init__(self, schema: Structural, value: Json, old: Json, comparison: _Comparison | None = None) -> None:
         self.schema = schema
         self.value = value
         self.old = old
-        self._children: dict[str | int, Correlated | None] = {}
-        self._unchanged: bool | None = None
-        self._old_items: dict[object, JsonObject] | None = None
+        self._comparison = comparison or _Comparison()
+        self._old_items: list[Json] | None = None
 
     def child(self, step: str | int) -> Correlated | None:
         """Return a field or item of the new value, or None if it has no old value or no schema."""
-        if step not in self._children:
-            self._children[step] = self._field(step) if isinstance(step, str) else self._item(step)
-        return self._children[step]
-
-    def _field(self, name: str) -> Correlated | None:
-        schema = self.schema.properties.get(name) or self.schema.values
-        if schema is None or type(self.old) is not dict or name not in self.old:
-            return None
-        return Correlated(schema, self.value[name], self.old[name])
-
-    def _item(self, index: int) -> Correlated | None:
-        if self.schema.items is None or self.schema.list_type != "map" or type(self.old) is not list:
-            return None
-        if self._old_items is None:
-            # Reversed, so that the first of several items with the same key wins.
-            self._old_items = {key: item for item in reversed(self.old) if (key := self._key(item)) is not None}
-        old = self._old_items.get(self._key(self.value[index]))
-        return None if old is None else Correlated(self.schema.items, self.value[index], old)
-
-    def _key(self, item: Json) -> object:
-        """Return the identity of a map list item, or None if a key field is missing or not a scalar."""
-        if type(item) is not dict:
-            return None
-        names, parts = self.schema.list_map_keys, []
-        for name in names:
-            part = item.get(name)
-            if type(part) not in _KEY_TYPES:
-                return None
-            # kube-apiserver formats composite keys as a string, which rounds floats to six decimals.
-            parts.append((type(part), f"{part:f}" if type(part) is float and len(names) > 1 else part))
-        return tuple(parts)
+        schema = None
+        old: Json = ABSENT
+        if isinstance(step, str):
+            if type(self.old) is dict:
+                schema, old = self.schema.properties.get(step) or self.schema.values, self.old.get(step, ABSENT)
+        elif self.schema.list_type == "map" and type(self.old) is list:
+            if self._old_items is None:
+                self._old_items = _match_items(self.value, self.old, self.schema.list_map_keys)
+            schema, old = self.schema.items, self._old_items[step]
+        return None if schema is None or old is ABSENT else Correlated(schema, self.value[step], old, self._comparison)
 
     def is_unchanged(self) -> bool:
         """Return whether the value equals the old one, ignoring the order of map lists.
 
-        As in kube-apiserver, a field without a schema always counts as changed.
+        As in kube-apiserver, a field without a schema or a map list item without a key always counts as changed.
         """
-        if self._unchanged is None:
-            self._unchanged = self._compare()
-        return self._unchanged
+        return self._comparison.equal(self.schema, self.value, self.old)
 
-    def _compare(self) -> bool:
-        value, old = self.value, self.old
-        if type(value) is not type(old):
-            return False
-        if type(value) is dict:
-            return len(value) == len(old) and self._compare_fields(value, old)
-        if type(value) is list and self.schema.list_type == "map":
-            return len(value) == len(old) and all(map(self._is_child_unchanged, range(len(value))))
-        return value is old or deep_equal(value, old)
 
-    def _compare_fields(self, obj: JsonObject, old: JsonObject) -> bool:
-        if not obj.keys() <= self.schema.properties.keys() and self.schema.values is None:
+class _Comparison:
+    """Compares the parts of two objects. Results are cached, so asking at every level takes linear time in total."""
+
+    def __init__(self) -> None:
+        self._results: dict[tuple[int, int, int], bool] = {}
+
+    def equal(self, schema: Structural | None, value: Json, old: Json) -> bool:
+        kind = type(value)
+        if schema is None or kind is not type(old):
             return False
+        if kind is not dict and kind is not list:
+            return bool(value == old)
+        key = id(schema), id(value), id(old)
+        result = self._results.get(key)
+        if result is None:
+            compare = self._equal_fields if kind is dict else self._equal_items
+            result = self._results[key] = len(value) == len(old) and compare(schema, value, old)
+        return result
+
+    def _equal_fields(self, schema: Structural, obj: JsonObject, old: JsonObject) -> bool:
+        properties = schema.properties
         for name, value in obj.items():
-            kind = type(value)
-            if kind is dict or kind is list:
-                if not self._is_child_unchanged(name):
+            child = properties.get(name) or schema.values
+            if type(value) is str:  # The most common case needs no call.
+                if child is None or value != old.get(name):
                     return False
-            elif value != old.get(name, ABSENT) or kind is not type(old[name]):
+            elif not self.equal(child, value, old.get(name, ABSENT)):
                 return False
         return True
 
-    def _is_child_unchanged(self, step: str | int) -> bool:
-        child = self.child(step)
-        return child is not None and child.is_unchanged()
+    def _equal_items(self, schema: Structural, items: list[Json], old: list[Json]) -> bool:
+        if schema.list_type != "map":
+            return items is old or deep_equal(items, old)
+        return all(map(self.equal, repeat(schema.items), items, _match_items(items, old, schema.list_map_keys)))
+
+
+def _match_items(items: list[Json], old: list[Json], key_fields: tuple[str, ...]) -> list[Json]:
+    """Return, for each item of a map list, the first old item with the same key or else `ABSENT`."""
+    old_keys = [_key(item, key_fields) for item in old]
+    by_key = dict(zip(reversed(old_keys), reversed(old), strict=True))
+    by_key.pop(None, None)
+    keys = old_keys if items is old else [_key(item, key_fields) for item in items]
+    return [by_key.get(key, ABSENT) for key in keys]
+
+
+def _key(item: Json, key_fields: tuple[str, ...]) -> object:
+    """Return the identity of a map list item, or None if a key field is missing or not a scalar."""
+    if type(item) is not dict:
+        return None
+    parts = []
+    for name in key_fields:
+        part = item.get(name)
+        if type(part) not in _KEY_TYPES:
+            return None
+        # kube-apiserver formats composite keys as a string, which rounds floats to six decimals.
+        parts.append((type(part), f"{part:f}" if type(part) is float and len(key_fields) > 1 else part))
+    return tuple(parts)

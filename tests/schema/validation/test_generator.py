@@ -25,7 +25,7 @@ def test_generated_code_agrees_with_the_interpreter(case):
 
 
 @pytest.mark.parametrize(
-    ("mode", "runs", "generated"), [("always", 1, 1), ("auto", 500, 0), ("auto", 2000, 1), ("never", 2000, 0)]
+    ("mode", "runs", "generated"), [("always", 1, 1), ("auto", 100, 0), ("auto", 2000, 1), ("never", 2000, 0)]
 )
 def test_the_setting_decides_when_code_is_generated(mode, runs, generated, monkeypatch):
     monkeypatch.setenv("CRDKIT_CODEGEN", mode)

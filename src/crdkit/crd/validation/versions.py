@@ -18,7 +18,6 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.schema.checks import check_schema
 
 

@@ -8,7 +8,6 @@ from collections.abc import Callable
 from typing import Final, TypeAlias
 
 from crdkit.gocompat import duration
-from crdkit.gocompat.numeric import parse_decimal
 from crdkit.gocompat.strfmt import is_base64, is_date, is_date_time, is_uuid
 from crdkit.meta.validation import names
 from crdkit.schema.formats import addresses, mail
@@ -22,23 +21,12 @@ def _matches(pattern: str) -> Predicate:
     return lambda string: fullmatch(string) is not None
 
 
-_AMOUNT_AND_UNIT: Final = re.compile(r"(?<![0-9])([0-9]++)[\t\n\f\r ]*+([A-Za-zµ]++)")
-_UNIT_NAMES: Final = frozenset(("ns", "us", "µs", "ms", "s", "m", "h", "hr", "d", "w", "wk"))
-_UNIT_PREFIXES: Final = ("nano", "micro", "milli", "sec", "min", "hour", "day", "week")
-
-
 def _is_duration(string: str) -> bool:
     """Accept a Go duration, or any string that contains an amount and a unit, such as ``about 2 weeks``."""
     try:
-        duration.parse(string)
+        duration.parse_lenient(string)
     except duration.DurationError:
-        has_unit = False
-        for match in _AMOUNT_AND_UNIT.finditer(string):
-            if parse_decimal(match[1]) >= 1 << 63:
-                return False
-            unit = match[2].lower()
-            has_unit = has_unit or unit in _UNIT_NAMES or unit.startswith(_UNIT_PREFIXES)
-        return has_unit
+        return False
     return True
 
 

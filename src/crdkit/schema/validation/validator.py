@@ -16,8 +16,8 @@ from crdkit.schema.structural import Structural
 from crdkit.schema.validation.generator import Predicate, generate_predicate
 from crdkit.schema.validation.interpreter import NodeValidator
 
-_GENERATE_AFTER: Final = 1000
-"""Generating code takes as long as interpreting a few hundred values, and few test suites write that many."""
+_GENERATE_AFTER: Final = 250
+"""Generating code takes about as long as interpreting a hundred values."""
 
 
 class Validator:
