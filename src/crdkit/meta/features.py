@@ -16,20 +16,20 @@ class Feature(enum.Enum):
     JSON_ERROR_VALUES = "1.34", "Field errors show null and composite values as JSON instead of Go syntax."
     SINGULAR_LIMIT_UNITS = "1.34", 'A limit of one reads "1 byte" or "1 item".'
     SHORT_ERROR_DETAILS = "1.34", "Error details do not repeat the field name or the error type."
-    LABEL_LENGTH_IN_BYTES = "1.34", 'Label length errors say "bytes" instead of "characters".'
-    LABEL_KEY_WORDING = "1.34", 'Errors say "a valid label key" instead of "a qualified name".'
+    LABEL_LENGTH_IN_BYTES = "1.35", 'Label length errors say "bytes" instead of "characters".'
+    LABEL_KEY_WORDING = "1.35", 'Errors say "a valid label key" instead of "a qualified name".'
     NESTED_DECODE_ERROR_PATHS = "1.35", "JSON type errors name embedded structs and fields inside custom-decoded types."
     RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
     SCALE_SCHEME_LOCATIONS = "1.36", "Scale decoding errors cite the Go source lines of release 1.36."
 
     # CRDs and schemas
-    NAME_FORMATS = "1.34", "The string formats k8s-short-name and k8s-long-name are validated."
-    TYPED_FORMATS = "1.34", "A format applies only to its own type, and numbers must fit their format."
-    SYMMETRIC_INTEGER_TOLERANCE = "1.34", "The tolerance for floats that count as integers applies on both sides."
-    STRUCTURAL_DOCUMENTATION = "1.34", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
+    NAME_FORMATS = "1.35", "The string formats k8s-short-name and k8s-long-name are validated."
+    TYPED_FORMATS = "1.36", "A format applies only to its own type, and numbers must fit their format."
+    SYMMETRIC_INTEGER_TOLERANCE = "1.36", "The tolerance for floats that count as integers applies on both sides."
+    STRUCTURAL_DOCUMENTATION = "1.36", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
     UNKNOWN_FORMAT_WARNINGS = "1.36", "Writing a CRD with an unrecognized format returns a warning."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
-    DELETED_CRD_IS_TERMINATING = "1.36", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
+    DELETED_CRD_IS_TERMINATING = "1.37", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
 
     # CEL
     CEL_SEMVER = "1.33", "The semver library is available."
@@ -41,11 +41,11 @@ class Feature(enum.Enum):
     # Requests
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
     WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
-    EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
-    BAD_DELETE_OPTIONS_ARE_400 = "1.34", "An undecodable DeleteOptions body is 400 instead of 500."
+    EXACT_LIST_WAITS = "1.35", "A list at an exact future resourceVersion waits for it before failing."
+    BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
     JSON_PATCH_REJECTS_SCALAR_ROOT = (
-        "1.34",
+        "1.35",
         "Replacing the whole document with a scalar fails instead of being ignored.",
     )
     NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
@@ -62,7 +62,7 @@ class Feature(enum.Enum):
 
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
-    CONSTRAINED_IMPERSONATION = "1.35", "The constrained impersonation verbs are tried before the legacy verb."
+    CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
 
     def __init__(self, release: str, description: str) -> None:
