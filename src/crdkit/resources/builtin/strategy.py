@@ -23,8 +23,9 @@ from crdkit.registry.info import ResourceInfo
 from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
-from crdkit.registry.strategy import Strategy, copy_field, equal_except
+from crdkit.registry.strategy import Strategy, copy_field
 from crdkit.scheme.decoding import decode, normalize
+from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.kinds import BuiltinKind
 
 
@@ -75,7 +76,8 @@ class BuiltinStrategy(Strategy):
 
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
         """Return whether an update increments the generation, if the kind tracks one."""
-        return not equal_except(new, old, "metadata", "status")
+        ignored = dict.fromkeys(("metadata", "status"))
+        return not semantic_equal(self.kind.type_name, new | ignored, old | ignored, self.kube)
 
     def validate_name(self, name: str) -> list[str]:
         """Return the reasons why a name is invalid."""

@@ -1,0 +1,37 @@
+"""Checks that the fields of many built-in kinds share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.equality import semantic_equal
+from crdkit.scheme.error_values import error_value
+
+SPEC: Final = ROOT / "spec"
+STATUS: Final = ROOT / "status"
+
+
+def non_negative(struct: JsonObject, path: FieldPath, *names: str) -> Iterator[FieldError]:
+    """Yield an error for each of the named integer fields of a struct that is negative."""
+    for name in names:
+        if (struct.get(name) or 0) < 0:
+            yield errors.invalid(path / name, struct[name], "must be greater than or equal to 0")
+
+
+def one_of(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[str]) -> Iterator[FieldError]:
+    """Yield an error if a struct has the named field and its value is not supported."""
+    if name in struct and struct[name] not in supported:
+        yield errors.not_supported(path / name, struct[name], supported)
+
+
+def immutable(expression: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Yield an error if a value of a type such as ``*meta.v1.LabelSelector`` has changed."""
+    pointer_changed = expression.startswith("*") and (new is None) != (old is None)
+    if pointer_changed or not semantic_equal(expression.removeprefix("*"), new, old, kube):
+        yield errors.invalid(path, error_value(expression, new, kube), "field is immutable")

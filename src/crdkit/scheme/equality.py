@@ -1,0 +1,41 @@
+"""Semantic equality of built-in values, which decides whether an update changes a field."""
+
+from __future__ import annotations
+
+from crdkit.meta.quantity import parse_quantity
+from crdkit.meta.types import Json
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.types import CUSTOM, PRIMITIVES, STRUCT, Field, get_type, json_fields, split_container
+
+
+def semantic_equal(expression: str, first: Json, second: Json, kube: KubeVersion) -> bool:
+    """Return whether two decoded values of a type such as ``[]core.v1.Container`` mean the same.
+
+    Quantities are compared by amount. None equals the type's zero value, except in a pointer field.
+    """
+    if first == second:
+        return True
+    if expression == "resource.Quantity":
+        return parse_quantity(first or "0").compare(parse_quantity(second or "0")) == 0
+    if expression in PRIMITIVES:
+        return not first and not second
+    container, element = split_container(expression)
+    if container:
+        return _items_equal(element, first or {}, second or {}, kube)
+    underlying = get_type(expression, kube).underlying
+    if underlying == STRUCT:
+        fields = json_fields(expression, kube).values()
+        return all(_fields_equal(field, first or {}, second or {}, kube) for field in fields)
+    return underlying != CUSTOM and semantic_equal(underlying, first, second, kube)
+
+
+def _items_equal(element: str, first: Json, second: Json, kube: KubeVersion) -> bool:
+    left, right = (dict(enumerate(items)) if isinstance(items, list) else items for items in (first, second))
+    return left.keys() == right.keys() and all(semantic_equal(element, left[key], right[key], kube) for key in left)
+
+
+def _fields_equal(field: Field, first: Json, second: Json, kube: KubeVersion) -> bool:
+    left, right = first.get(field.name), second.get(field.name)
+    if field.pointer and (left is None) != (right is None):
+        return False
+    return semantic_equal(field.type, left, right, kube)
