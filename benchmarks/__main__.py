@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, expressions, gateway, requests, stages, startup
+from benchmarks import conversion, expressions, gateway, requests, stages, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
@@ -21,6 +21,8 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "expressions": expressions.measure,
     "gateway": gateway.measure,
     "conversion": conversion.measure,
+    "validate": tools.measure_validate,
+    "testing": tools.measure_test_server,
 }
 
 

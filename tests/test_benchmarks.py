@@ -7,12 +7,14 @@ import shutil
 import pytest
 
 from benchmarks import __main__ as command
-from benchmarks import conversion, expressions, gateway, load, requests, stages, startup
+from benchmarks import conversion, expressions, gateway, load, requests, stages, startup, tools
 
 SECONDS = 0.01
 
 
-@pytest.mark.parametrize("measure", [stages.measure_stages, stages.measure_compiling, stages.measure_storage])
+@pytest.mark.parametrize(
+    "measure", [stages.measure_stages, stages.measure_compiling, stages.measure_storage, tools.measure_test_server]
+)
 def test_in_process_benchmarks(measure):
     assert all(row.value > 0 for row in measure(SECONDS))
 
@@ -36,6 +38,11 @@ def test_skipped_benchmark_is_reported(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr("sys.argv", ["benchmarks", "gateway"])
     command.main()
     assert " ".join(capsys.readouterr().out.split()) == "gateway skipped: the Gateway API CRDs are not available"
+
+
+def test_validate_benchmark():
+    (row,) = tools.measure_validate(SECONDS, objects=2)
+    assert row.value > 0
 
 
 def test_startup_benchmark():

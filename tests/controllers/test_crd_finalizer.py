@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from crdkit.controllers import crd_finalizer
 from crdkit.meta.version import DEFAULT
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, running, until
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, running
+from tests.support.waiting import eventually
 
 
 async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
@@ -15,6 +16,6 @@ async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
         await api.define()
         await api.ask("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
         await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
-        await until(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
+        await eventually(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
         assert (await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
-        await until(lambda: not registry.crds.all())
+        await eventually(lambda: not registry.crds.all())

@@ -9,7 +9,8 @@ import pytest
 
 from crdkit.controllers.namespaces import NamespaceController, RemainingContent, conditions, with_conditions
 from crdkit.resources.registry import Registry
-from tests.registry.conftest import Api, kiln, kube, registry, until
+from tests.registry.conftest import Api, kiln, kube, registry
+from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
 __all__ = ["kube", "registry"]
@@ -64,7 +65,7 @@ async def test_namespace_is_deleted_with_its_content(
     await populate(api, "n")
     response = await api.ask("delete", "n", of=NAMESPACES)
     assert (response.code, response.body["status"]["phase"]) == (200, "Terminating")
-    await until(lambda: b"SomeResourcesRemain" in registry.cache.get("/registry/namespaces/n").value)  # type: ignore[union-attr]
+    await eventually(lambda: b"SomeResourcesRemain" in registry.cache.get("/registry/namespaces/n").value)  # type: ignore[union-attr]
     assert (await api.ask("get", "free", namespace="n")).code == 404
     rejected = await api.ask("create", body=kiln("late"), namespace="n")
     assert rejected.message == (
@@ -73,7 +74,7 @@ async def test_namespace_is_deleted_with_its_content(
     await api.ask(
         "patch", "held", {"metadata": {"finalizers": None}}, type="application/merge-patch+json", namespace="n"
     )
-    await until(lambda: registry.cache.get("/registry/namespaces/n") is None)
+    await eventually(lambda: registry.cache.get("/registry/namespaces/n") is None)
 
 
 async def test_namespace_stays_terminating_without_the_controller(api: Api) -> None:

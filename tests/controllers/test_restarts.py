@@ -13,7 +13,8 @@ from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.sqlite import SqliteDriver
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, until
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
 KILNS = "/registry/example.com/kilns/"
@@ -49,7 +50,7 @@ async def test_crd_deletion_resumes(store: Path) -> None:
         assert (await api.ask("delete", "kilns.example.com", of=DEFINITIONS)).code == 200
         assert api.registry.cache.get(CRD_KEY) is not None
     async with running(store) as api:
-        await until(lambda: api.registry.cache.get(CRD_KEY) is None)
+        await eventually(lambda: api.registry.cache.get(CRD_KEY) is None)
         assert not api.registry.cache.list(KILNS).entries
 
 
@@ -58,11 +59,11 @@ async def test_crd_keeps_waiting_for_finalizers(store: Path) -> None:
         await api.define()
         await api.ask("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}))
         await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
-        await until(lambda: b'"deletionTimestamp"' in api.registry.cache.list(KILNS).entries[0].value)
+        await eventually(lambda: b'"deletionTimestamp"' in api.registry.cache.list(KILNS).entries[0].value)
     async with running(store) as api:
         response = await api.ask("patch", "held", {"metadata": {"finalizers": None}}, type=MERGE)
         assert response.code == 200
-        await until(lambda: api.registry.cache.get(CRD_KEY) is None)
+        await eventually(lambda: api.registry.cache.get(CRD_KEY) is None)
 
 
 async def test_namespace_deletion_resumes(store: Path) -> None:
@@ -74,7 +75,7 @@ async def test_namespace_deletion_resumes(store: Path) -> None:
         await api.ask("create", body=kiln(), namespace="n")
         await api.ask("delete", "n", of=NAMESPACES)
     async with running(store) as api:
-        await until(lambda: api.registry.cache.get("/registry/namespaces/n") is None)
+        await eventually(lambda: api.registry.cache.get("/registry/namespaces/n") is None)
         assert not api.registry.cache.list(KILNS).entries
 
 
@@ -93,4 +94,4 @@ async def test_garbage_collection_resumes(store: Path, policy: str) -> None:
         await api.ask("create", body=kiln("dependent", metadata={"ownerReferences": [owner]}))
         await api.ask("delete", "owner", query=f"propagationPolicy={policy}")
     async with running(store) as api:
-        await until(lambda: not api.registry.cache.list(KILNS).entries)
+        await eventually(lambda: not api.registry.cache.list(KILNS).entries)

@@ -18,7 +18,8 @@ from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.conversion.doubles import FakeWebhook, conversion
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, until
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.support.waiting import eventually
 
 Json = Any
 MIGRATIONS = ("storagemigration.k8s.io", "v1beta1", "storageversionmigrations")
@@ -130,7 +131,7 @@ async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webho
     await switch(api)
     webhook.held["a"] = asyncio.Event()
     await create_migration(api)
-    await until(lambda: webhook.reviews)
+    await eventually(lambda: webhook.reviews)
     assert await crd_migration_status(api) == (["v1beta1", "v1"], "Migration m is running", 2)
     await switch(api, "v1beta1")
     webhook.held["a"].set()
@@ -164,7 +165,7 @@ async def test_migration_resumes_after_a_restart():
         await switch(api)
         webhook.held["b"] = asyncio.Event()
         await create_migration(api)
-        await until(lambda: webhook.converted[-1:] == ["b"])
+        await eventually(lambda: webhook.converted[-1:] == ["b"])
         assert [item["type"] for item in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
             "Running"
         ]
@@ -214,7 +215,7 @@ async def test_resources_without_a_crd(api, group, resource, outcomes):
 
 async def test_deleted_migration_does_not_block_the_next(api):
     await create_migration(api)
-    await until(lambda: b"Running" in api.registry.cache.get(StorageMigrationController.prefix + "m").value)
+    await eventually(lambda: b"Running" in api.registry.cache.get(StorageMigrationController.prefix + "m").value)
     assert (await api.ask("delete", "m", of=MIGRATIONS)).code == 200
     await create_migration(api, "next")
     assert await outcome(api, "next") == [COMPLETED, failed("resource does not exist in discovery")]

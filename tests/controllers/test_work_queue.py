@@ -12,7 +12,7 @@ from crdkit.controllers.work_queue import WorkQueue
 from crdkit.storage.errors import Unavailable
 from crdkit.storage.fencing import fence, fenced
 from crdkit.storage.types import ABSENT, Precondition
-from tests.registry.conftest import until
+from tests.support.waiting import eventually
 
 
 class Reconciler:
@@ -48,7 +48,7 @@ async def test_each_key_is_processed_once_by_a_limited_number_of_workers(queue, 
     await queue.drain()
     assert not reconciler.calls
     queue.start()
-    await until(lambda: reconciler.calls)
+    await eventually(lambda: reconciler.calls)
     assert reconciler.calls == Counter("abc")
     reconciler.release.set()
     await queue.drain()
@@ -58,9 +58,9 @@ async def test_each_key_is_processed_once_by_a_limited_number_of_workers(queue, 
 async def test_key_added_during_processing_is_processed_once_more(queue, reconciler):
     queue.start()
     queue.add("a")
-    await until(lambda: reconciler.calls)
+    await eventually(lambda: reconciler.calls)
     queue.add("a", "a", "b")
-    await until(lambda: reconciler.calls["b"])
+    await eventually(lambda: reconciler.calls["b"])
     assert reconciler.calls["a"] == 1
     reconciler.release.set()
     await queue.drain()
@@ -85,7 +85,7 @@ async def test_failures_are_retried_with_backoff(queue, reconciler, error, has_t
     reconciler.release.set()
     queue.start()
     queue.add("a")
-    await until(lambda: not len(queue))
+    await eventually(lambda: not len(queue))
     assert caplog.messages == [f"test: retrying a in {delay} seconds: not yet" for delay in (0.001, 0.002)]
     assert [bool(record.exc_info) for record in caplog.records] == [has_traceback, False]
     assert not queue._backoff
@@ -96,7 +96,7 @@ async def test_workers_inherit_the_fence_of_start(queue, reconciler):
     with fence(leadership):
         queue.start()
     queue.add("a")
-    await until(lambda: reconciler.calls)
+    await eventually(lambda: reconciler.calls)
     assert reconciler.preconditions == (leadership,)
 
 
@@ -104,6 +104,6 @@ async def test_stop_cancels_running_and_delayed_work(queue, reconciler):
     queue.start()
     queue.add("a")
     queue.add_after("b", 3600)
-    await until(lambda: reconciler.calls)
+    await eventually(lambda: reconciler.calls)
     await queue.stop()
     assert not len(queue)

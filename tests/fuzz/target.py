@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import http.client
-import json
 import string
-import subprocess
-import sys
 import tempfile
 import threading
 from collections.abc import Iterator
@@ -17,6 +14,7 @@ from urllib.parse import quote
 import psutil
 
 from tests.fuzz.mutations import Request
+from tests.support.server_process import server_process
 
 TOKENS = Path(__file__).parents[1] / "compat" / "tokens.csv"
 ADMIN = {"Authorization": "Bearer admintoken"}
@@ -92,19 +90,18 @@ class Target:
 @contextmanager
 def running_target(max_stall: float) -> Iterator[Target]:
     """Start an in-memory server on loopback, with a thread that probes it for stalls."""
-    with tempfile.TemporaryDirectory() as directory:
-        log = Path(directory) / "log"
-        command = [sys.executable, "-m", "crdkit", "serve", "--memory", "--http", "--port", "0", "--json"]
-        command += ["--token-file", str(TOKENS), "--data-dir", directory]
-        with log.open("wb") as stderr, subprocess.Popen(command, stdout=subprocess.PIPE, stderr=stderr) as process:
-            address = json.loads(process.stdout.readline())["url"].removeprefix("http://")
-            target, stop = Target(address, process.pid, log, max_stall), threading.Event()
-            prober = threading.Thread(target=target.probe, args=(stop,))
-            prober.start()
-            try:
-                yield target
-            finally:
-                stop.set()
-                prober.join()
-                target.connection.close()
-                process.kill()
+    options = ("--memory", "--http", "--token-file", str(TOKENS))
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        server_process(Path(directory), *options, check_log=False) as server,
+    ):
+        target, stop = Target(f"{server.host}:{server.port}", server.pid, server.log, max_stall), threading.Event()
+        prober = threading.Thread(target=target.probe, args=(stop,))
+        prober.start()
+        try:
+            yield target
+        finally:
+            stop.set()
+            prober.join()
+            target.connection.close()
+            server.process.kill()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any
@@ -19,6 +19,7 @@ from crdkit.registry.request import Query, Request, Response, ResponseFormat, Wa
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
+from tests.support.waiting import eventually
 
 Json = Any
 GROUP = "example.com"
@@ -117,9 +118,11 @@ class Api:
 
     async def until(self, code: int, verb: str, name: str = "", **options: Json) -> None:
         """Repeat a request until the response has the given code."""
-        async with asyncio.timeout(5):
-            while (await self.ask(verb, name, **dict(options))).code != code:  # noqa: ASYNC110 (polling)
-                await asyncio.sleep(0)
+
+        async def has_code() -> bool:
+            return (await self.ask(verb, name, **options)).code == code
+
+        await eventually(has_code)
 
     async def watch(
         self, query: str = "", *, count: int, form: tuple[str, str] = ("", "v1"), **options: Json
@@ -137,13 +140,6 @@ class Api:
         result = await self.registry.handle(request)
         assert isinstance(result, WatchResponse)
         return await take(result.events, count)
-
-
-async def until(condition: Callable[[], object]) -> None:
-    """Yield to other tasks until a condition holds."""
-    async with asyncio.timeout(5):
-        while not condition():  # noqa: ASYNC110 (there is no event to wait for)
-            await asyncio.sleep(0)
 
 
 async def take(events: AsyncIterator[bytes], count: int) -> list[Json]:

@@ -15,7 +15,8 @@ from crdkit.resources.custom.codec import CustomCodec
 from crdkit.resources.custom.resource import CustomResource
 from crdkit.resources.custom.strategy import CustomStrategy
 from crdkit.storage.types import ABSENT, Entry, Event, EventKind
-from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, definition, kiln, until
+from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, definition, kiln
+from tests.support.waiting import eventually
 
 APPLY = "application/apply-patch+yaml"
 CONFIG_MAPS = {"of": ("", "v1", "configmaps"), "namespace": "default"}
@@ -122,7 +123,7 @@ async def test_create_under_a_deleted_crd_that_a_finalizer_holds(api: Api, code:
     name = (await api.define()).body["metadata"]["name"]
     await api.ask("patch", name, {"metadata": {"finalizers": ["example.com/f"]}}, type=MERGE, of=DEFINITIONS)
     await api.ask("delete", name, of=DEFINITIONS)
-    await until(lambda: api.registry.crds.get(name).raw["metadata"]["finalizers"] == ["example.com/f"])
+    await eventually(lambda: api.registry.crds.get(name).raw["metadata"]["finalizers"] == ["example.com/f"])
     assert (await api.ask("create", body=kiln())).code == code
 
 
@@ -166,7 +167,7 @@ async def test_delete_collection_yields_to_other_requests(api: Api) -> None:
     for index in range(3000):
         await api.registry.cache.put(f"{prefix}default/c{index}", b'{"metadata":{"name":"c"}}', expected=ABSENT)
     deletion = asyncio.create_task(api.ask("deletecollection", **CONFIG_MAPS))
-    await until(lambda: 0 < len(api.registry.cache.list(prefix).entries) < 3000)
+    await eventually(lambda: 0 < len(api.registry.cache.list(prefix).entries) < 3000)
     assert len((await deletion).body["items"]) == 3000
 
 

@@ -15,6 +15,7 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.driver import EtcdDriver
 from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
 from tests.storage.etcd import Etcd, needs_etcd
+from tests.support.waiting import eventually
 
 pytestmark = needs_etcd
 
@@ -95,7 +96,7 @@ async def test_crd_deletion_leaves_no_concurrently_created_objects(apis: list[Sh
                 return
 
     workers = [asyncio.create_task(write(worker)) for worker in range(4)]
-    await asyncio.sleep(0.2)
+    await eventually(lambda: codes.count(201) >= 20)
     assert (await here.ask("delete", "kilns.example.com", of=DEFINITIONS)).code == 200
     await asyncio.gather(*workers)
     await here.until(404, "get", "kilns.example.com", of=DEFINITIONS)

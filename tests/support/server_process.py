@@ -59,8 +59,13 @@ class ServerProcess:
 
 
 @contextmanager
-def server_process(data_dir: Path, *options: str, env: dict[str, str] | None = None) -> Iterator[ServerProcess]:
-    """Start a server on a free port and wait until it is ready. On exit, stop it and fail if it logged a traceback."""
+def server_process(
+    data_dir: Path, *options: str, env: dict[str, str] | None = None, check_log: bool = True
+) -> Iterator[ServerProcess]:
+    """Start a server on a free port and wait until it is ready. Stop it on exit.
+
+    With ``check_log``, print its log at the end and fail if that contains a traceback.
+    """
     with tempfile.TemporaryDirectory() as scratch:
         log, ready_file = Path(scratch, "stderr"), Path(scratch, "ready.json")
         command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--data-dir", str(data_dir)]
@@ -79,6 +84,6 @@ def server_process(data_dir: Path, *options: str, env: dict[str, str] | None = N
                 process.wait(TIMEOUT)
             finally:
                 process.kill()
-                errors = log.read_text()
+                errors = log.read_text() if check_log else ""
                 print(errors, end="", file=sys.stderr)  # pytest shows this if the test fails
         assert "Traceback" not in errors, errors

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from crdkit.meta.version import DEFAULT
 from crdkit.registry.encoding import cache_sweeper
-from tests.registry.conftest import Api, kiln, running, until
+from tests.registry.conftest import Api, kiln, running
+from tests.support.waiting import eventually
 
 
 async def test_objects_encoded_after_their_deletion_are_evicted(monkeypatch):
@@ -18,4 +19,4 @@ async def test_objects_encoded_after_their_deletion_are_evicted(monkeypatch):
         snapshot = f"resourceVersion={registry.cache.revision}&resourceVersionMatch=Exact&labelSelector=name"
         for verb, query, count in (("deletecollection", "labelSelector=name+in+(a,b)", 2), ("list", snapshot, 3)):
             assert len((await api.ask(verb, query=query)).body["items"]) == count
-            await until(lambda: set(resource.cached_keys()) == {"/registry/example.com/kilns/default/kept"})
+            await eventually(lambda: set(resource.cached_keys()) == {"/registry/example.com/kilns/default/kept"})

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import pytest
 
 from crdkit.meta.types import JsonObject
 from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
+from tests.support.waiting import eventually
 
 NAME = f"kilns.{GROUP}"
 HOLD = {"finalizers": ["example.com/hold"]}
@@ -116,8 +115,11 @@ async def test_crd_deletion_waits_for_finalizers(api: Api) -> None:
     await api.ask("create", body=kiln(metadata=HOLD))
     await api.ask("delete", NAME, of=DEFINITIONS)
     assert (await api.ask("get", "a")).code == 200
-    await asyncio.sleep(0.01)
-    held = await api.ask("get", NAME, of=DEFINITIONS)
-    assert held.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionInProgress"
+
+    async def deletion_in_progress() -> bool:
+        response = await api.ask("get", NAME, of=DEFINITIONS)
+        return response.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionInProgress"
+
+    await eventually(deletion_in_progress)
     await api.ask("patch", "a", {"metadata": {"finalizers": []}}, type=MERGE)
     await api.until(404, "get", NAME, of=DEFINITIONS)

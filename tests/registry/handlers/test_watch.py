@@ -7,7 +7,8 @@ import asyncio
 import pytest
 
 from crdkit.registry.handlers import watch as watching
-from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, Json, Registry, kiln, until
+from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, Json, Registry, kiln
+from tests.support.waiting import eventually
 
 
 def summarize(events: list[dict[str, object]]) -> list[tuple[object, object]]:
@@ -119,7 +120,7 @@ async def start_watch(api: Api, registry: Registry) -> asyncio.Task[list[Json]]:
     watching = asyncio.create_task(api.watch(count=10))
     resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None
-    await until(lambda: resource.watches)
+    await eventually(lambda: resource.watches)
     return watching
 
 
@@ -136,7 +137,7 @@ async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) ->
 
     resource.render_at = counted  # type: ignore[method-assign, assignment]
     watches = [asyncio.create_task(api.watch(count=1)) for _ in range(10)]
-    await until(lambda: len(resource.watches) == 10)
+    await eventually(lambda: len(resource.watches) == 10)
     await api.ask("create", body=kiln())
     assert [summarize(events) for events in await asyncio.gather(*watches)] == [[("ADDED", "a")]] * 10
     assert len(encoded) == 2  # The create's response and the event.

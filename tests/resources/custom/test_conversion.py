@@ -17,7 +17,8 @@ from crdkit.storage.memory import MemoryDriver
 from crdkit.webhooks import transport
 from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln, until
+from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
+from tests.support.waiting import eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
 Json = Any
@@ -142,7 +143,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
     webhook.held["hung"] = asyncio.Event()
     waiting = [asyncio.create_task(api.ask("get", "hung")), asyncio.create_task(api.ask("list"))]
     watching = asyncio.create_task(api.watch(count=3))
-    await asyncio.sleep(0.01)
+    await eventually(lambda: "hung" in webhook.converted)
     assert len((await api.ask("list", version="v1beta1")).body["items"]) == 3
     assert (await api.ask("get", "a")).code == 200
     assert (await api.ask("create", body=kiln("c", spec={"host": "c", "port": "1"}))).code == 201
@@ -157,7 +158,7 @@ async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
     await make(api, "a")
     webhook.held["a"] = asyncio.Event()
     leaving, staying = (asyncio.create_task(api.ask("get", "a")) for _ in range(2))
-    await asyncio.sleep(0.01)
+    await eventually(lambda: "a" in webhook.converted)
     leaving.cancel()
     webhook.held["a"].set()
     assert (await staying).code == 200
@@ -197,9 +198,9 @@ async def test_failed_batch_is_retried_for_other_readers(webhook):
         webhook.change = corrupt
         webhook.held["good"] = asyncio.Event()
         listing = asyncio.create_task(api.ask("list"))
-        await asyncio.sleep(0.01)
+        await eventually(lambda: "good" in webhook.converted)
         getting = asyncio.create_task(api.ask("get", "good"))
-        await asyncio.sleep(0.01)
+        await asyncio.sleep(0.01)  # joining a pending conversion has no observable effect
         webhook.held["good"].set()
         assert (await listing).message == FAILED + "spoiled: bad"
         assert (await getting).code == 200
@@ -211,9 +212,9 @@ async def test_batch_reuses_results_of_other_readers(webhook):
         await make(api, "a", "b")
         webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
         getting = asyncio.create_task(api.ask("get", "a"))
-        await asyncio.sleep(0.01)
+        await eventually(lambda: "a" in webhook.converted)
         listing = asyncio.create_task(api.ask("list"))
-        await asyncio.sleep(0.01)
+        await eventually(lambda: "b" in webhook.converted)
         webhook.held["a"].set()
         assert (await getting).code == 200
         webhook.held["b"].set()
@@ -226,11 +227,11 @@ async def test_cancelled_list_starts_no_more_calls(api, webhook):
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
     listing = asyncio.create_task(api.ask("list"))
-    await until(lambda: webhook.in_flight == 32)
+    await eventually(lambda: webhook.in_flight == 32)
     listing.cancel()
     await asyncio.sleep(0)
     webhook.held["k000"].set()
-    await until(lambda: webhook.in_flight == 0)
+    await eventually(lambda: webhook.in_flight == 0)
     assert len(webhook.converted) == 32
     assert len((await api.ask("list")).body["items"]) == 100
     assert len(webhook.converted) == 100
@@ -329,8 +330,7 @@ async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
     await make(api, "bad", "good")
     webhook.change = corrupt
     watching = asyncio.create_task(api.watch(count=2))
-    while len(webhook.reviews) < 10:  # noqa: ASYNC110
-        await asyncio.sleep(0.001)
+    await eventually(lambda: len(webhook.reviews) >= 10)
     assert not watching.done()
     webhook.change = lambda review: review
     assert [event["object"]["metadata"]["name"] for event in await watching] == ["bad", "good"]
@@ -390,7 +390,7 @@ async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkey
                 asyncio.create_task(api.ask("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"})))
                 for n in range(30)
             ]
-            await until(lambda: hung.in_flight == 20)
+            await eventually(lambda: hung.in_flight == 20)
             async with asyncio.timeout(3):
                 assert len((await api.ask("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
                 assert [
