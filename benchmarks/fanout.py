@@ -40,7 +40,7 @@ def events_per_second(server: ServerProcess, *, watchers: int, writes: int, seed
         "events": writes,
     }
     command = (sys.executable, "-m", "benchmarks.fanout", json.dumps(config))
-    with subprocess.Popen(command, stdout=subprocess.PIPE, buffer=True, cwd=_ROOT) as process:  # noqa: S603
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=_ROOT) as process:  # noqa: S603
         assert process.stdout is not None
         assert process.stdout.readline() == _READY
         start = time.time()

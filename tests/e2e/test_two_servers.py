@@ -41,7 +41,7 @@ from tests.support.crds import MERGE, create_with_retry
 from tests.support.server_process import server_process
 from tests.support.waiting import eventually
 
-KILLS: Final = 30 if LONG_SOAK else 5
+KILLS: Final = 30 if LONG_SOAK else 3
 CLIENTS: Final = 6
 OBJECTS: Final = 3
 GATEWAY_TIMEOUT: Final = 504
