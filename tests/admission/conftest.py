@@ -16,7 +16,7 @@ from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.admission.doubles import FakeWebhooks, Handler, configuration, webhook
-from tests.registry.conftest import Answer, Api, kiln
+from tests.registry.conftest import Api, ApiResponse, kiln
 
 Json = Any
 PLURALS = {
@@ -78,18 +78,18 @@ class AdmissionApi(Api):
             response = await self.configure(obj)
             assert response.code == 201, response.body
 
-    async def configure(self, obj: Json) -> Answer:
+    async def configure(self, obj: Json) -> ApiResponse:
         group, _, version = obj["apiVersion"].rpartition("/")
-        return await self.ask("create", body=obj, of=(group, version, PLURALS[obj["kind"]]))
+        return await self.request("create", body=obj, of=(group, version, PLURALS[obj["kind"]]))
 
     async def install_webhook(self, respond: Handler, *, kind: str = "Validating", **fields: Json) -> None:
         """Install a single webhook with this handler."""
         self.hooks.handlers["/check"] = respond
         await self.install(configuration(webhook(**fields), kind=kind))
 
-    async def create(self, name: str = "a", **more: Json) -> Answer:
+    async def create(self, name: str = "a", **more: Json) -> ApiResponse:
         options = {key: more.pop(key) for key in ("query", "version", "namespace") if key in more}
-        return await self.ask("create", body=kiln(name, version=options.get("version", "v1"), **more), **options)
+        return await self.request("create", body=kiln(name, version=options.get("version", "v1"), **more), **options)
 
 
 async def admission_api(
@@ -103,7 +103,7 @@ async def admission_api(
     )
     await registry.start(CRDControllers(registry))
     api = AdmissionApi(registry, hooks)
-    await api.define(versions=versions)
+    await api.create_crd(versions=versions)
     yield api
     await registry.stop()
     await cache.close()

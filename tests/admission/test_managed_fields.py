@@ -8,14 +8,14 @@ import pytest
 
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import add, patch
-from tests.registry.conftest import MERGE, Answer, kiln
+from tests.registry.conftest import MERGE, ApiResponse, kiln
 
 Json = Any
 APPLY = "application/apply-patch+yaml"
 SETS_GLAZE = patch(add("/spec/glaze", "blue"))
 
 
-def owned(response: Answer) -> dict[str, Json]:
+def owned(response: ApiResponse) -> dict[str, Json]:
     """Return the spec fields that each field manager owns."""
     entries = response.body["metadata"].get("managedFields", [])
     return {entry["manager"]: sorted(entry["fieldsV1"].get("f:spec", {})) for entry in entries}
@@ -33,7 +33,7 @@ async def test_fields_set_on_patch_have_no_manager(api: AdmissionApi, type_: str
     await api.create(spec={"heat": 1}, query="fieldManager=first")
     await api.install_webhook(SETS_GLAZE, kind="Mutating")
     body = kiln("a", spec={"heat": 2})
-    response = await api.ask(
+    response = await api.request(
         "patch", "a", body, type=type_, query="fieldManager=me&force=true" if type_ == APPLY else "fieldManager=me"
     )
     assert response.body["spec"] == {"heat": 2, "glaze": "blue", "lid": "on"}
@@ -43,7 +43,7 @@ async def test_fields_set_on_patch_have_no_manager(api: AdmissionApi, type_: str
 async def test_a_field_that_a_webhook_set_may_be_applied_without_a_conflict(api: AdmissionApi) -> None:
     await api.install_webhook(SETS_GLAZE, kind="Mutating")
     await api.create(spec={"heat": 1}, query="fieldManager=first")
-    response = await api.ask("patch", "a", kiln("a", spec={"glaze": "red"}), type=APPLY, query="fieldManager=me")
+    response = await api.request("patch", "a", kiln("a", spec={"glaze": "red"}), type=APPLY, query="fieldManager=me")
     assert (response.code, response.body["spec"]["glaze"]) == (200, "blue")
     assert owned(response)["me"] == ["f:glaze"]
 

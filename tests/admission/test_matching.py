@@ -47,7 +47,7 @@ async def test_webhook_without_rules_is_not_called(api: AdmissionApi) -> None:
 async def test_resource_rule_excludes_subresources(api: AdmissionApi) -> None:
     await api.create()
     await api.install_webhook(allow)
-    await api.ask("patch", "a", {"status": {"phase": "Hot"}}, type=MERGE, subresource="status")
+    await api.request("patch", "a", {"status": {"phase": "Hot"}}, type=MERGE, subresource="status")
     assert api.hooks.reviews == []
 
 
@@ -56,8 +56,8 @@ async def test_object_selector_matches_the_old_object(api: AdmissionApi) -> None
     await api.create("b")
     await api.install_webhook(deny(), objectSelector={"matchLabels": {"check": "yes"}})
     unlabelled = {"metadata": {"labels": {"check": None}}}
-    assert (await api.ask("patch", "a", unlabelled, type=MERGE)).code == 400
-    assert (await api.ask("patch", "b", unlabelled, type=MERGE)).code == 200
+    assert (await api.request("patch", "a", unlabelled, type=MERGE)).code == 400
+    assert (await api.request("patch", "b", unlabelled, type=MERGE)).code == 200
 
 
 @pytest.mark.parametrize(
@@ -141,7 +141,7 @@ async def test_admission_configuration_is_exempt(api: AdmissionApi) -> None:
 async def test_deleted_configuration_no_longer_applies(api: AdmissionApi) -> None:
     await api.install_webhook(deny())
     assert (await api.create()).code == 400
-    await api.ask("delete", "c", of=("admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"))
+    await api.request("delete", "c", of=("admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations"))
     assert (await api.create()).code == 201
 
 

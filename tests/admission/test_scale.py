@@ -9,7 +9,7 @@ import pytest
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import Handler, add, allow, configuration, patch, webhook
 from tests.admission.webhooks.test_review import ALL
-from tests.registry.conftest import MERGE, Answer
+from tests.registry.conftest import MERGE, ApiResponse
 
 Json = Any
 UNREGISTERED = (
@@ -39,8 +39,8 @@ def replacing(value: Json, path: str = "") -> Handler:
     return patch({"op": "replace", "path": path, "value": value})
 
 
-async def put(api: AdmissionApi, body: Json, query: str = "fieldManager=me") -> Answer:
-    return await api.ask("update", "a", body, subresource="scale", query=query)
+async def put(api: AdmissionApi, body: Json, query: str = "fieldManager=me") -> ApiResponse:
+    return await api.request("update", "a", body, subresource="scale", query=query)
 
 
 def without_times(entries: Json) -> Json:
@@ -73,7 +73,7 @@ async def test_validating_webhook_sees_the_response_scale(api: AdmissionApi) -> 
 async def test_missing_replicas_appear_as_min_int32(api: AdmissionApi) -> None:
     await api.create(spec={})
     await api.install_webhook(allow, kind="Mutating", rules=[ALL])
-    response = await api.ask("patch", "a", {}, type=MERGE, subresource="scale")
+    response = await api.request("patch", "a", {}, type=MERGE, subresource="scale")
     assert response.message == 'the spec replicas field ".spec.heat" cannot be empty'
     assert api.hooks.requests[0]["object"]["spec"] == {"replicas": -2147483648}
 
@@ -140,7 +140,7 @@ async def test_mutated_managed_fields_are_used(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await api.install_webhook(replacing("hooked", "/metadata/managedFields/0/manager"), kind="Mutating", rules=[ALL])
     await put(api, scale())
-    entries = (await api.ask("get", "a")).body["metadata"]["managedFields"]
+    entries = (await api.request("get", "a")).body["metadata"]["managedFields"]
     assert {entry["manager"]: entry["fieldsV1"] for entry in entries}["hooked"] == {"f:spec": {"f:heat": {}}}
 
 
@@ -167,7 +167,7 @@ async def test_any_patch_triggers_reinvocation(api: AdmissionApi) -> None:
 async def test_patch_error_includes_managed_fields(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     operations = [{"op": "add", "path": "/spec/replicas", "value": "x"}]
-    response = await api.ask("patch", "a", operations, type="application/json-patch+json", subresource="scale")
+    response = await api.request("patch", "a", operations, type="application/json-patch+json", subresource="scale")
     assert (
         '\\"managedFields\\":[{\\"manager\\":\\"unknown\\",\\"operation\\":\\"Update\\",\\"apiVersion\\":\\"autoscaling/v1\\",'
         in response.message

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from crdkit.controllers import crd_finalizer
 from crdkit.meta.version import DEFAULT
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln, running
+from tests.registry.conftest import CRDS, MERGE, Api, kiln, running
 from tests.support.waiting import eventually
 
 
@@ -13,9 +13,9 @@ async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
     async with running(DEFAULT) as registry:
         api, events = Api(registry), []
         registry.cache.subscribe(crd_finalizer.CRDFinalizer.prefix, events.append)
-        await api.define()
-        await api.ask("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
-        await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
+        await api.create_crd()
+        await api.request("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
+        await api.request("delete", "kilns.example.com", of=CRDS)
         await eventually(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
-        assert (await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
+        assert (await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
         await eventually(lambda: not registry.crds.all())

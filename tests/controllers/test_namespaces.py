@@ -31,11 +31,11 @@ async def controller(registry: Registry) -> Any:
 
 async def populate(api: Api, namespace: str) -> None:
     """Create a namespace with two objects, one of which has a finalizer."""
-    await api.define()
+    await api.create_crd()
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
-    assert (await api.ask("create", body=body, of=NAMESPACES)).code == 201
-    await api.ask("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}), namespace=namespace)
-    await api.ask("create", body=kiln("free"), namespace=namespace)
+    assert (await api.request("create", body=body, of=NAMESPACES)).code == 201
+    await api.request("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}), namespace=namespace)
+    await api.request("create", body=kiln("free"), namespace=namespace)
 
 
 def test_conditions_report_remaining_content() -> None:
@@ -63,15 +63,15 @@ async def test_namespace_is_deleted_with_its_content(
     api: Api, registry: Registry, controller: NamespaceController
 ) -> None:
     await populate(api, "n")
-    response = await api.ask("delete", "n", of=NAMESPACES)
+    response = await api.request("delete", "n", of=NAMESPACES)
     assert (response.code, response.body["status"]["phase"]) == (200, "Terminating")
     await eventually(lambda: b"SomeResourcesRemain" in registry.cache.get("/registry/namespaces/n").value)  # type: ignore[union-attr]
-    assert (await api.ask("get", "free", namespace="n")).code == 404
-    rejected = await api.ask("create", body=kiln("late"), namespace="n")
+    assert (await api.request("get", "free", namespace="n")).code == 404
+    rejected = await api.request("create", body=kiln("late"), namespace="n")
     assert rejected.message == (
         'kilns.example.com "late" is forbidden: unable to create new content in namespace n because it is being terminated'
     )
-    await api.ask(
+    await api.request(
         "patch", "held", {"metadata": {"finalizers": None}}, type="application/merge-patch+json", namespace="n"
     )
     await eventually(lambda: registry.cache.get("/registry/namespaces/n") is None)
@@ -79,16 +79,16 @@ async def test_namespace_is_deleted_with_its_content(
 
 async def test_namespace_stays_terminating_without_the_controller(api: Api) -> None:
     await populate(api, "n")
-    await api.ask("delete", "n", of=NAMESPACES)
-    assert (await api.ask("get", "n", of=NAMESPACES)).body["status"]["phase"] == "Terminating"
-    assert (await api.ask("get", "free", namespace="n")).code == 200
+    await api.request("delete", "n", of=NAMESPACES)
+    assert (await api.request("get", "n", of=NAMESPACES)).body["status"]["phase"] == "Terminating"
+    assert (await api.request("get", "free", namespace="n")).code == 200
 
 
 async def test_system_namespaces_cannot_be_deleted(api: Api) -> None:
-    response = await api.ask("delete", "default", of=NAMESPACES)
+    response = await api.request("delete", "default", of=NAMESPACES)
     assert (response.code, response.message) == (
         403,
         'namespaces "default" is forbidden: this namespace may not be deleted',
     )
-    another = await api.ask("delete", "default", {"preconditions": {"uid": "x"}}, of=NAMESPACES)
+    another = await api.request("delete", "default", {"preconditions": {"uid": "x"}}, of=NAMESPACES)
     assert another.code == 409

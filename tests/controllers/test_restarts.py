@@ -13,7 +13,7 @@ from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.sqlite import SqliteDriver
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.registry.conftest import CRDS, MERGE, Api, kiln
 from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
@@ -44,10 +44,10 @@ async def running(store: Path, *, controllers: bool = True) -> AsyncIterator[Api
 
 async def test_crd_deletion_resumes(store: Path) -> None:
     async with running(store) as api:
-        await api.define()
+        await api.create_crd()
         for number in range(5):
-            await api.ask("create", body=kiln(f"a{number}"))
-        assert (await api.ask("delete", "kilns.example.com", of=DEFINITIONS)).code == 200
+            await api.request("create", body=kiln(f"a{number}"))
+        assert (await api.request("delete", "kilns.example.com", of=CRDS)).code == 200
         assert api.registry.cache.get(CRD_KEY) is not None
     async with running(store) as api:
         await eventually(lambda: api.registry.cache.get(CRD_KEY) is None)
@@ -56,24 +56,24 @@ async def test_crd_deletion_resumes(store: Path) -> None:
 
 async def test_crd_keeps_waiting_for_finalizers(store: Path) -> None:
     async with running(store) as api:
-        await api.define()
-        await api.ask("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}))
-        await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
+        await api.create_crd()
+        await api.request("create", body=kiln("held", metadata={"finalizers": ["example.com/hold"]}))
+        await api.request("delete", "kilns.example.com", of=CRDS)
         await eventually(lambda: b'"deletionTimestamp"' in api.registry.cache.list(KILNS).entries[0].value)
     async with running(store) as api:
-        response = await api.ask("patch", "held", {"metadata": {"finalizers": None}}, type=MERGE)
+        response = await api.request("patch", "held", {"metadata": {"finalizers": None}}, type=MERGE)
         assert response.code == 200
         await eventually(lambda: api.registry.cache.get(CRD_KEY) is None)
 
 
 async def test_namespace_deletion_resumes(store: Path) -> None:
     async with running(store, controllers=False) as api:
-        await api.define()
-        await api.ask(
+        await api.create_crd()
+        await api.request(
             "create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES
         )
-        await api.ask("create", body=kiln(), namespace="n")
-        await api.ask("delete", "n", of=NAMESPACES)
+        await api.request("create", body=kiln(), namespace="n")
+        await api.request("delete", "n", of=NAMESPACES)
     async with running(store) as api:
         await eventually(lambda: api.registry.cache.get("/registry/namespaces/n") is None)
         assert not api.registry.cache.list(KILNS).entries
@@ -82,8 +82,8 @@ async def test_namespace_deletion_resumes(store: Path) -> None:
 @pytest.mark.parametrize("policy", ["Background", "Foreground"])
 async def test_garbage_collection_resumes(store: Path, policy: str) -> None:
     async with running(store, controllers=False) as api:
-        await api.define()
-        uid = (await api.ask("create", body=kiln("owner"))).body["metadata"]["uid"]
+        await api.create_crd()
+        uid = (await api.request("create", body=kiln("owner"))).body["metadata"]["uid"]
         owner = {
             "apiVersion": "example.com/v1",
             "kind": "Kiln",
@@ -91,7 +91,7 @@ async def test_garbage_collection_resumes(store: Path, policy: str) -> None:
             "uid": uid,
             "blockOwnerDeletion": True,
         }
-        await api.ask("create", body=kiln("dependent", metadata={"ownerReferences": [owner]}))
-        await api.ask("delete", "owner", query=f"propagationPolicy={policy}")
+        await api.request("create", body=kiln("dependent", metadata={"ownerReferences": [owner]}))
+        await api.request("delete", "owner", query=f"propagationPolicy={policy}")
     async with running(store) as api:
         await eventually(lambda: not api.registry.cache.list(KILNS).entries)

@@ -18,7 +18,7 @@ from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.conversion.doubles import FakeWebhook, conversion
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.registry.conftest import CRDS, MERGE, Api, kiln
 from tests.support.waiting import eventually
 
 Json = Any
@@ -68,14 +68,14 @@ def migration(name: str, resource: str = "kilns", group: str = "example.com") ->
 
 
 async def create_migration(api: Api, name: str = "m", **target: str) -> None:
-    assert (await api.ask("create", body=migration(name, **target), of=MIGRATIONS)).code == 201
+    assert (await api.request("create", body=migration(name, **target), of=MIGRATIONS)).code == 201
 
 
 async def outcome(api: Api, name: str = "m") -> list[tuple[str, str, str, str]]:
     """Wait for a migration to finish and return its conditions."""
     async with asyncio.timeout(5):
         while True:
-            status = (await api.ask("get", name, of=MIGRATIONS)).body["status"]
+            status = (await api.request("get", name, of=MIGRATIONS)).body["status"]
             found = [
                 (item["type"], item["status"], item["reason"], item["message"])
                 for item in status.get("conditions") or ()
@@ -87,15 +87,13 @@ async def outcome(api: Api, name: str = "m") -> list[tuple[str, str, str, str]]:
 
 async def crd_migration_status(api: Api) -> tuple[list[str], str, int]:
     """Return the CRD's storedVersions and the message and generation of its StorageMigrating condition."""
-    status = (await api.ask("get", NAME, of=DEFINITIONS)).body["status"]
+    status = (await api.request("get", NAME, of=CRDS)).body["status"]
     condition = next(item for item in status["conditions"] if item["type"] == "StorageMigrating")
     return status["storedVersions"], condition["message"], condition["observedGeneration"]
 
 
 async def switch(api: Api, stored: str = "v1") -> None:
-    assert (
-        await api.ask("patch", NAME, {"spec": {"versions": versions(stored)}}, of=DEFINITIONS, type=MERGE)
-    ).code == 200
+    assert (await api.request("patch", NAME, {"spec": {"versions": versions(stored)}}, of=CRDS, type=MERGE)).code == 200
 
 
 COMPLETED = ("Running", "False", "MigrationCompleted", "Migration completed")
@@ -107,11 +105,11 @@ def failed(message: str) -> tuple[str, str, str, str]:
 
 
 async def test_objects_are_rewritten_in_the_storage_version(api):
-    await api.define(versions=versions("v1beta1"))
+    await api.create_crd(versions=versions("v1beta1"))
     for name in ("a", "b"):
-        await api.ask("create", body=kiln(name, version="v1beta1", spec={"heat": 1}), version="v1beta1")
+        await api.request("create", body=kiln(name, version="v1beta1", spec={"heat": 1}), version="v1beta1")
     await switch(api)
-    await api.ask("create", body=kiln("new"))
+    await api.request("create", body=kiln("new"))
     before = {entry.key: entry for entry in api.registry.cache.list(KEY).entries}
     assert before[KEY + "a"].value.startswith(b'{"apiVersion":"example.com/v1beta1"')
     await create_migration(api)
@@ -119,15 +117,15 @@ async def test_objects_are_rewritten_in_the_storage_version(api):
     after = {entry.key: entry for entry in api.registry.cache.list(KEY).entries}
     assert all(entry.value.startswith(b'{"apiVersion":"example.com/v1"') for entry in after.values())
     assert after[KEY + "new"] == before[KEY + "new"]
-    obj = (await api.ask("get", "a")).body
+    obj = (await api.request("get", "a")).body
     assert (obj["spec"], obj["metadata"]["generation"]) == ({"heat": 1}, 1)
     message = "The migration has succeeded and the stored versions have been updated"
     assert await crd_migration_status(api) == (["v1"], message, 2)
 
 
 async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webhook):
-    await api.define(versions=versions("v1beta1"), conversion=conversion())
-    await api.ask("create", body=kiln("a", version="v1beta1"), version="v1beta1")
+    await api.create_crd(versions=versions("v1beta1"), conversion=conversion())
+    await api.request("create", body=kiln("a", version="v1beta1"), version="v1beta1")
     await switch(api)
     webhook.held["a"] = asyncio.Event()
     await create_migration(api)
@@ -141,8 +139,8 @@ async def test_crd_changed_during_migration_keeps_its_stored_versions(api, webho
 
 
 async def test_conversion_failure_fails_the_migration(api, webhook):
-    await api.define(versions=versions("v1beta1"), conversion=conversion())
-    await api.ask("create", body=kiln("a", version="v1beta1"), version="v1beta1")
+    await api.create_crd(versions=versions("v1beta1"), conversion=conversion())
+    await api.request("create", body=kiln("a", version="v1beta1"), version="v1beta1")
     await switch(api)
     webhook.change = lambda review: {
         **review,
@@ -159,16 +157,16 @@ async def test_migration_resumes_after_a_restart():
     webhook, cache = FakeWebhook(), Cache(MemoryDriver())
     await cache.start()
     async with migrating(cache, webhook) as api:
-        await api.define(versions=versions("v1beta1"), conversion=conversion())
+        await api.create_crd(versions=versions("v1beta1"), conversion=conversion())
         for name in "abc":
-            await api.ask("create", body=kiln(name, version="v1beta1"), version="v1beta1")
+            await api.request("create", body=kiln(name, version="v1beta1"), version="v1beta1")
         await switch(api)
         webhook.held["b"] = asyncio.Event()
         await create_migration(api)
         await eventually(lambda: webhook.converted[-1:] == ["b"])
-        assert [item["type"] for item in (await api.ask("get", "m", of=MIGRATIONS)).body["status"]["conditions"]] == [
-            "Running"
-        ]
+        assert [
+            item["type"] for item in (await api.request("get", "m", of=MIGRATIONS)).body["status"]["conditions"]
+        ] == ["Running"]
     del webhook.held["b"]
     async with migrating(cache, webhook) as api:
         assert await outcome(api) == [COMPLETED, SUCCEEDED]
@@ -179,7 +177,7 @@ async def test_migration_resumes_after_a_restart():
 
 
 async def test_migrations_of_one_resource_all_complete(api):
-    await api.define(versions=versions("v1"))
+    await api.create_crd(versions=versions("v1"))
     for name in ("b", "a", "c"):
         await create_migration(api, name)
     for name in ("a", "b", "c"):
@@ -216,7 +214,7 @@ async def test_resources_without_a_crd(api, group, resource, outcomes):
 async def test_deleted_migration_does_not_block_the_next(api):
     await create_migration(api)
     await eventually(lambda: b"Running" in api.registry.cache.get(StorageMigrationController.prefix + "m").value)
-    assert (await api.ask("delete", "m", of=MIGRATIONS)).code == 200
+    assert (await api.request("delete", "m", of=MIGRATIONS)).code == 200
     await create_migration(api, "next")
     assert await outcome(api, "next") == [COMPLETED, failed("resource does not exist in discovery")]
 
@@ -241,7 +239,7 @@ async def test_api_is_served_with_controllers_or_by_runtime_config(switches, con
 
 
 async def status(api: Api, **fields: Json) -> Json:
-    return await api.ask(
+    return await api.request(
         "patch", "m", {"status": fields}, of=MIGRATIONS, subresource="status", type=MERGE, query="dryRun=All"
     )
 

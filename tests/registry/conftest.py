@@ -25,10 +25,10 @@ Json = Any
 GROUP = "example.com"
 MERGE = "application/merge-patch+json"
 JSON_PATCH = "application/json-patch+json"
-DEFINITIONS = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
+CRDS = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
 
 
-def definition(*, schema: Json | None = None, versions: list[Json] | None = None, **spec: Json) -> Json:
+def kiln_crd(*, schema: Json | None = None, versions: list[Json] | None = None, **spec: Json) -> Json:
     """Return the CRD kilns.example.com, by default with a status subresource and a small schema."""
     properties = {
         "spec": {
@@ -64,7 +64,7 @@ def kiln(name: str = "a", *, version: str = "v1", **fields: Json) -> Json:
 
 
 @dataclass
-class Answer:
+class ApiResponse:
     code: int
     body: Json
     warnings: list[str] = field(default_factory=list)
@@ -84,7 +84,7 @@ class Api:
 
     registry: Registry
 
-    async def ask(self, verb: str, name: str = "", body: Json = None, **options: Json) -> Answer:
+    async def request(self, verb: str, name: str = "", body: Json = None, **options: Json) -> ApiResponse:
         group, version, resource = options.pop("of", (GROUP, options.pop("version", "v1"), "kilns"))
         raw = body if isinstance(body, bytes) else b"" if body is None else json.dumps(body).encode()
         request = Request(
@@ -104,23 +104,23 @@ class Api:
         try:
             result = await self.registry.handle(request)
         except StatusError as error:
-            return Answer(error.code, error.status, request.warnings)
+            return ApiResponse(error.code, error.status, request.warnings)
         except PlainTextError as error:
-            return Answer(error.code, error.body, request.warnings)
+            return ApiResponse(error.code, error.body, request.warnings)
         assert isinstance(result, Response)
         data = result.body.joined() if isinstance(result.body, ChunkedBody) else result.body
-        return Answer(result.code, json.loads(data), request.warnings)
+        return ApiResponse(result.code, json.loads(data), request.warnings)
 
-    async def define(self, **kwargs: Json) -> Answer:
-        response = await self.ask("create", body=definition(**kwargs), of=DEFINITIONS)
+    async def create_crd(self, **kwargs: Json) -> ApiResponse:
+        response = await self.request("create", body=kiln_crd(**kwargs), of=CRDS)
         assert response.code == 201, response.body
         return response
 
-    async def until(self, code: int, verb: str, name: str = "", **options: Json) -> None:
+    async def wait_for_code(self, code: int, verb: str, name: str = "", **options: Json) -> None:
         """Repeat a request until the response has the given code."""
 
         async def has_code() -> bool:
-            return (await self.ask(verb, name, **options)).code == code
+            return (await self.request(verb, name, **options)).code == code
 
         await eventually(has_code)
 
@@ -176,7 +176,7 @@ async def two_running(kube: KubeVersion, version: Json, **spec: Json) -> AsyncIt
     async with running(kube) as one, running(kube) as other:
         apis = [Api(one), Api(other)]
         for api in apis:
-            await api.define(versions=[version], **spec)
+            await api.create_crd(versions=[version], **spec)
         yield apis
 
 

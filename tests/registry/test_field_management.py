@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33, V1_36
-from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Answer, Api, definition, kiln
+from tests.registry.conftest import CRDS, GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln, kiln_crd
 
 APPLY = "application/apply-patch+yaml"
 CONFIG_MAPS = ("", "v1", "configmaps")
@@ -27,7 +27,7 @@ def entry(
     return {**found, "subresource": subresource} if subresource else found
 
 
-def managers(response: Answer) -> Any:
+def managers(response: ApiResponse) -> Any:
     """Return a response's managedFields without timestamps."""
     assert response.code in (200, 201), response.body
     return [
@@ -36,35 +36,35 @@ def managers(response: Answer) -> Any:
     ]
 
 
-async def apply(api: Api, who: str, body: Any, **more: Any) -> Answer:
+async def apply(api: Api, who: str, body: Any, **more: Any) -> ApiResponse:
     query = f"fieldManager={who}&{more.pop('query', '')}".rstrip("&")
-    return await api.ask("patch", body["metadata"]["name"], body, type=APPLY, query=query, **more)
+    return await api.request("patch", body["metadata"]["name"], body, type=APPLY, query=query, **more)
 
 
 @pytest.fixture(autouse=True)
 async def _crd_installed(api: Api) -> None:
-    await api.define()
+    await api.create_crd()
 
 
 async def test_creator_owns_all_fields(api: Api) -> None:
     body = kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}})
     wanted = [entry("ann", {"f:metadata": {"f:labels": {".": {}, "f:a": {}}}, "f:spec": {".": {}, "f:heat": {}}})]
-    assert managers(await api.ask("create", body=body, query="fieldManager=ann")) == wanted
-    assert managers(await api.ask("get", "a")) == wanted
-    listed = (await api.ask("list")).body["items"]
+    assert managers(await api.request("create", body=body, query="fieldManager=ann")) == wanted
+    assert managers(await api.request("get", "a")) == wanted
+    listed = (await api.request("list")).body["items"]
     assert [one["fieldsV1"] for one in listed[0]["metadata"]["managedFields"]] == [wanted[0]["fieldsV1"]]
 
 
 @pytest.mark.parametrize("given", [[], [{}], [{"manager": "bob", "operation": "Take"}]])
 async def test_create_ignores_client_managed_fields(api: Api, given: Any) -> None:
     body = kiln(spec={"heat": 1}, metadata={"managedFields": given})
-    assert managers(await api.ask("create", body=body, query="fieldManager=ann")) == [
+    assert managers(await api.request("create", body=body, query="fieldManager=ann")) == [
         entry("ann", {"f:spec": {".": {}, "f:heat": {}}})
     ]
 
 
 async def test_dry_run_returns_managed_fields(api: Api) -> None:
-    response = await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann&dryRun=All")
+    response = await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann&dryRun=All")
     assert managers(response) == [entry("ann", {"f:spec": {".": {}, "f:heat": {}}})]
 
 
@@ -74,35 +74,37 @@ async def test_dry_run_returns_managed_fields(api: Api) -> None:
     ids=["merge", "JSON"],
 )
 async def test_patch_takes_ownership(api: Api, patch: Any, kind: str) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    response = await api.ask("patch", "a", patch, type=kind, query="fieldManager=bob")
+    await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
+    response = await api.request("patch", "a", patch, type=kind, query="fieldManager=bob")
     assert managers(response) == [entry("ann", {"f:spec": {}}), entry("bob", {"f:spec": {"f:heat": {}}})]
 
 
 async def test_no_op_update_is_not_stored(api: Api) -> None:
-    created = await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    response = await api.ask("patch", "a", {"spec": {"heat": 1}}, type=MERGE, query="fieldManager=bob")
+    created = await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
+    response = await api.request("patch", "a", {"spec": {"heat": 1}}, type=MERGE, query="fieldManager=bob")
     assert response.body == created.body
 
 
 @pytest.mark.parametrize(("kube", "labels_are_told_of"), [(V1_33, True), (V1_36, False)])
 async def test_unchanged_status_is_stored_only_if_managed_fields_change(api: Api, labels_are_told_of: bool) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}}))
-    first = await api.ask("patch", "a", {"status": {"phase": "x"}}, type=MERGE, subresource="status")
+    await api.request("create", body=kiln(spec={"heat": 1}, metadata={"labels": {"a": "b"}}))
+    first = await api.request("patch", "a", {"status": {"phase": "x"}}, type=MERGE, subresource="status")
     same = {**first.body, "spec": {"heat": 2}}
     for response in (
-        await api.ask("update", "a", same, subresource="status"),
-        await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE, subresource="status"),
-        await api.ask("patch", "a", [{"op": "remove", "path": "/spec/heat"}], type=JSON_PATCH, subresource="status"),
+        await api.request("update", "a", same, subresource="status"),
+        await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE, subresource="status"),
+        await api.request(
+            "patch", "a", [{"op": "remove", "path": "/spec/heat"}], type=JSON_PATCH, subresource="status"
+        ),
     ):
         assert response.body == first.body
-    without_labels = await api.ask("patch", "a", {"metadata": {"labels": None}}, type=MERGE, subresource="status")
+    without_labels = await api.request("patch", "a", {"metadata": {"labels": None}}, type=MERGE, subresource="status")
     assert (without_labels.body != first.body) is labels_are_told_of
 
 
 async def test_status_has_its_own_entries(api: Api) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    response = await api.ask(
+    await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
+    response = await api.request(
         "patch", "a", {"status": {"phase": "x"}}, type=MERGE, query="fieldManager=ctl", subresource="status"
     )
     assert managers(response) == [
@@ -118,7 +120,7 @@ async def test_apply_creates_a_missing_object(api: Api) -> None:
 
 
 async def test_apply_without_metadata_has_no_name(api: Api) -> None:
-    response = await api.ask("patch", "a", {**kiln(), "metadata": None}, type=APPLY, query="fieldManager=ann")
+    response = await api.request("patch", "a", {**kiln(), "metadata": None}, type=APPLY, query="fieldManager=ann")
     message = "the name of the object (a based on URL) was undeterminable: name must be provided"
     assert (response.code, response.body["message"]) == (400, message)
 
@@ -146,11 +148,11 @@ async def test_apply_removes_omitted_fields(api: Api) -> None:
     ],
 )
 async def test_apply_ignores_system_metadata(api: Api, metadata: Any) -> None:
-    made = await apply(api, "ann", kiln(spec={"heat": 1}, metadata=metadata))
-    assert made.code == 201
+    created = await apply(api, "ann", kiln(spec={"heat": 1}, metadata=metadata))
+    assert created.code == 201
     changed = await apply(api, "ann", kiln(spec={"heat": 2}, metadata=metadata))
     assert (changed.code, changed.body["metadata"]["generation"]) == (200, 2)
-    assert changed.body["metadata"]["creationTimestamp"] == made.body["metadata"]["creationTimestamp"]
+    assert changed.body["metadata"]["creationTimestamp"] == created.body["metadata"]["creationTimestamp"]
     assert not {"deletionTimestamp", "deletionGracePeriodSeconds"} & changed.body["metadata"].keys()
 
 
@@ -160,7 +162,7 @@ async def test_repeated_apply_is_not_stored(api: Api) -> None:
 
 
 async def test_conflict_names_the_manager_and_force_overrides(api: Api) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=upd")
+    await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=upd")
     rejected = await apply(api, "ann", kiln(spec={"heat": 2}))
     assert (rejected.code, rejected.message) == (
         409,
@@ -197,15 +199,15 @@ async def test_rejects_malformed_apply_bodies(api: Api) -> None:
             "error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal array into Go value of type map[string]interface {}",
         ),
     ):
-        response = await api.ask("patch", "a", text.encode(), type=APPLY, query="fieldManager=ann")
+        response = await api.request("patch", "a", text.encode(), type=APPLY, query="fieldManager=ann")
         assert (response.code, response.message) == (code, message)
 
 
 async def test_duplicate_keys_follow_field_validation(api: Api) -> None:
     text = json.dumps(kiln())[:-1].encode() + b', "spec": {"heat": 1, "heat": 2}}'
-    reported = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann")
+    reported = await api.request("patch", "a", text, type=APPLY, query="fieldManager=ann")
     assert (reported.code, reported.warnings) == (201, ['line 1: key "heat" already set in map'])
-    rejected = await api.ask("patch", "a", text, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
+    rejected = await api.request("patch", "a", text, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
     assert (rejected.code, rejected.message) == (
         400,
         'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 1: key "heat" already set in map',
@@ -213,8 +215,8 @@ async def test_duplicate_keys_follow_field_validation(api: Api) -> None:
 
 
 async def test_managed_fields_can_be_reset(api: Api) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
-    response = await api.ask("patch", "a", {"metadata": {"managedFields": [{}]}}, type=MERGE)
+    await api.request("create", body=kiln(spec={"heat": 1}), query="fieldManager=ann")
+    response = await api.request("patch", "a", {"metadata": {"managedFields": [{}]}}, type=MERGE)
     assert managers(response) == []
     assert managers(await apply(api, "bob", kiln(spec={"heat": 1}))) == [
         entry("bob", {"f:spec": {"f:heat": {}}}, operation="Apply"),
@@ -223,7 +225,7 @@ async def test_managed_fields_can_be_reset(api: Api) -> None:
 
 
 async def test_apiserver_owns_crd_status(api: Api) -> None:
-    found = managers(await api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS))
+    found = managers(await api.request("get", f"kilns.{GROUP}", of=CRDS))
     assert [(one["manager"], one["operation"], one.get("subresource")) for one in found] == [
         ("kube-apiserver", "Update", "status"),
         ("unknown", "Update", None),
@@ -238,7 +240,7 @@ async def test_applies_builtin_kinds(api: Api) -> None:
     assert first.code == 201
     assert managers(first) == [entry("ann", {"f:data": {"f:x": {}}}, operation="Apply", version="v1")]
     assert (await apply(api, "ann", body, of=CONFIG_MAPS, namespace="default")).body == first.body
-    forgotten = await api.ask(
+    forgotten = await api.request(
         "patch", "a", {"metadata": {"managedFields": []}}, type=MERGE, of=CONFIG_MAPS, namespace="default"
     )
     assert managers(forgotten) == []
@@ -246,25 +248,25 @@ async def test_applies_builtin_kinds(api: Api) -> None:
 
 async def test_apiserver_owns_system_namespaces(api: Api) -> None:
     fields = {"f:metadata": {"f:labels": {".": {}, "f:kubernetes.io/metadata.name": {}}}}
-    found = managers(await api.ask("get", "default", of=("", "v1", "namespaces")))
+    found = managers(await api.request("get", "default", of=("", "v1", "namespaces")))
     assert found == [entry("kube-apiserver", fields, version="v1")]
 
 
 async def test_rejected_crd_does_not_affect_later_managed_fields(api: Api) -> None:
     names = {"singular": "oven", "kind": "Oven", "listKind": "OvenList"}
-    bad, good = definition(names={**names, "plural": ""}), definition(names={**names, "plural": "ovens"})
+    bad, good = kiln_crd(names={**names, "plural": ""}), kiln_crd(names={**names, "plural": "ovens"})
     good["metadata"]["name"] = f"ovens.{GROUP}"
-    assert (await api.ask("create", body=bad, of=DEFINITIONS)).code == 422
-    (made,) = managers(await api.ask("create", body=good, of=DEFINITIONS, query="dryRun=All"))
-    assert made["fieldsV1"]["f:spec"]["f:names"].keys() == {"f:kind", "f:listKind", "f:plural", "f:singular"}
+    assert (await api.request("create", body=bad, of=CRDS)).code == 422
+    (created,) = managers(await api.request("create", body=good, of=CRDS, query="dryRun=All"))
+    assert created["fieldsV1"]["f:spec"]["f:names"].keys() == {"f:kind", "f:listKind", "f:plural", "f:singular"}
 
 
 @pytest.mark.parametrize("more", [{}, {"labels": {"a": "b"}}])
 async def test_duplicate_owner_reference_counts_as_a_change(api: Api, more: Any) -> None:
     reference = {"apiVersion": "v1", "kind": "A", "name": "a", "uid": "u"}
-    await api.ask("create", body=kiln(metadata={"ownerReferences": [reference]}), query="fieldManager=ann")
+    await api.request("create", body=kiln(metadata={"ownerReferences": [reference]}), query="fieldManager=ann")
     patch = {"metadata": {"ownerReferences": [reference, reference], **more}}
-    response = await api.ask("patch", "a", patch, type=MERGE, query="fieldManager=bob")
+    response = await api.request("patch", "a", patch, type=MERGE, query="fieldManager=bob")
     assert response.body["metadata"]["ownerReferences"] == [reference]
     assert len(response.warnings) == 1
     labels = {"f:labels": {".": {}, "f:a": {}}} if more else {}

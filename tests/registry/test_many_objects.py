@@ -27,8 +27,8 @@ async def filled(count: int) -> Api:
     registry = Registry(cache, V1_36, controllers=False)
     await registry.start(CRDControllers(registry))
     api = Api(registry)
-    await api.define()
-    await api.ask("create", body=kiln("first", spec={"heat": 1}))
+    await api.create_crd()
+    await api.request("create", body=kiln("first", spec={"heat": 1}))
     (first,) = cache.list("/registry/example.com/kilns/").entries
     for number in range(count):
         name = f"k{number * 7919 % count:06}"
@@ -37,21 +37,21 @@ async def filled(count: int) -> Api:
 
 
 async def create(api: Api, round_: int, number: int) -> int:
-    return (await api.ask("create", body=kiln(f"k{number * 12:06}-{round_}", spec={"heat": 1}))).code
+    return (await api.request("create", body=kiln(f"k{number * 12:06}-{round_}", spec={"heat": 1}))).code
 
 
 async def get(api: Api, round_: int, number: int) -> int:
     del round_
-    return (await api.ask("get", f"k{number * 12:06}")).code
+    return (await api.request("get", f"k{number * 12:06}")).code
 
 
 async def patch(api: Api, round_: int, number: int) -> int:
-    return (await api.ask("patch", f"k{number * 12:06}", {"spec": {"heat": round_}}, type=MERGE)).code
+    return (await api.request("patch", f"k{number * 12:06}", {"spec": {"heat": round_}}, type=MERGE)).code
 
 
 async def page(api: Api, round_: int, number: int) -> int:
     del round_, number
-    return (await api.ask("list", query="limit=100")).code
+    return (await api.request("list", query="limit=100")).code
 
 
 async def test_request_cost_is_independent_of_object_count() -> None:

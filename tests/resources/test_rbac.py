@@ -56,12 +56,12 @@ def test_aggregation_requires_selectors() -> None:
 
 
 def test_bindings_default_the_api_group() -> None:
-    found = decoded(
+    result = decoded(
         "RoleBinding",
         {"subjects": [{"kind": "User", "name": "a"}], "roleRef": {"kind": "Role", "name": "r"}},
     )
-    assert found["subjects"] == [{"kind": "User", "apiGroup": GROUP, "name": "a"}]
-    assert found["roleRef"] == ROLE_REF
+    assert result["subjects"] == [{"kind": "User", "apiGroup": GROUP, "name": "a"}]
+    assert result["roleRef"] == ROLE_REF
 
 
 @pytest.mark.parametrize(

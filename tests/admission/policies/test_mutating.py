@@ -249,7 +249,7 @@ async def test_variables_and_conditions(api: AdmissionApi) -> None:
 
 async def test_parameters(api: AdmissionApi) -> None:
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "m"}, "data": {"glaze": "blue"}}
-    await api.ask("create", body=body, of=("", "v1", "configmaps"), namespace="default")
+    await api.request("create", body=body, of=("", "v1", "configmaps"), namespace="default")
     mutation = "Object{spec: Object.spec{glaze: params.data.glaze}}"
     await api.install(
         mutating(mutation, paramKind={"apiVersion": "v1", "kind": "ConfigMap"}),

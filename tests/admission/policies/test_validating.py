@@ -72,7 +72,7 @@ async def test_evaluation_error_follows_failure_policy(api: AdmissionApi) -> Non
     expected = "expression 'object.spec.heat < 10' resulted in error: no such key: heat"
     assert (await api.create(spec={})).message == forbidden(DENIED + expected)
     ignoring = {"spec": {"failurePolicy": "Ignore"}}
-    await api.ask(
+    await api.request(
         "patch", "p", ignoring, type=MERGE, of=("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies")
     )
     assert (await api.create(spec={})).code == 201
@@ -111,7 +111,7 @@ async def test_expressions_see_the_request_and_the_namespace(api: AdmissionApi) 
 async def test_a_delete_has_no_object(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await install_policy(api, {"expression": "object != null || oldObject.spec.heat > 5", "message": "keep it"})
-    assert (await api.ask("delete", "a")).message == forbidden(f"{DENIED}keep it")
+    assert (await api.request("delete", "a")).message == forbidden(f"{DENIED}keep it")
 
 
 async def test_warn_action(api: AdmissionApi) -> None:
@@ -205,7 +205,7 @@ async def create_limit(api: AdmissionApi, name: str, maximum: int, namespace: st
         "metadata": {"name": name, "labels": {"limits": "yes"}},
         "data": {"most": str(maximum)},
     }
-    assert (await api.ask("create", body=body, of=CONFIG_MAPS, namespace=namespace)).code == 201
+    assert (await api.request("create", body=body, of=CONFIG_MAPS, namespace=namespace)).code == 201
 
 
 async def install_limit_policy(api: AdmissionApi, **ref: Json) -> None:
@@ -318,9 +318,9 @@ async def test_unchanged_conditions_are_not_revalidated(api: AdmissionApi) -> No
     invalid = entry.value.replace(b'"name":"c","expression":"true"', b'"name":"c","expression":"nobody"')
     await api.registry.cache.put(key, invalid, expected=entry.revision)
     policies = ("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies")
-    assert (await api.ask("patch", "p", {"spec": {"failurePolicy": "Ignore"}}, type=MERGE, of=policies)).code == 200
+    assert (await api.request("patch", "p", {"spec": {"failurePolicy": "Ignore"}}, type=MERGE, of=policies)).code == 200
     more = {"spec": {"matchConditions": [{"name": "c", "expression": "nobody"}, {"name": "d", "expression": "true"}]}}
-    assert (await api.ask("patch", "p", more, type=MERGE, of=policies)).code == 422
+    assert (await api.request("patch", "p", more, type=MERGE, of=policies)).code == 422
 
 
 async def test_audit_annotations(api: AdmissionApi) -> None:

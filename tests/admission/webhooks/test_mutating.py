@@ -25,7 +25,7 @@ async def test_mutation_is_stored(api: AdmissionApi) -> None:
     await api.install_webhook(patch(add("/spec", {"glaze": "red", "junk": 1})), kind="Mutating")
     response = await api.create()
     assert response.body["spec"] == {"glaze": "red", "lid": "on"}
-    assert (await api.ask("get", "a")).body == response.body
+    assert (await api.request("get", "a")).body == response.body
 
 
 async def test_mutation_is_validated(api: AdmissionApi) -> None:
@@ -55,7 +55,7 @@ async def test_validating_webhook_sees_unknown_fields_from_mutations(api: Admiss
 async def test_name_may_change_but_not_namespace(api: AdmissionApi) -> None:
     await api.install_webhook(patch(add("/metadata/name", "b")), kind="Mutating")
     assert (await api.create("a")).body["metadata"]["name"] == "b"
-    await api.ask("delete", "c", of=("admissionregistration.k8s.io", "v1", "mutatingwebhookconfigurations"))
+    await api.request("delete", "c", of=("admissionregistration.k8s.io", "v1", "mutatingwebhookconfigurations"))
     await api.install_webhook(patch(add("/metadata/namespace", "shed")), kind="Mutating")
     response = await api.create("a")
     expected = "the namespace of the provided object does not match the namespace sent on the request"
@@ -147,7 +147,7 @@ async def test_metadata_must_remain_an_object(api: AdmissionApi, value: Json) ->
 async def test_apply_ignores_a_mutated_resource_version_on_create(api: AdmissionApi) -> None:
     await api.install_webhook(patch(add("/metadata/resourceVersion", "1")), kind="Mutating")
     assert (await api.create()).code == 500
-    response = await api.ask("patch", "b", kiln("b"), type="application/apply-patch+yaml", query="fieldManager=me")
+    response = await api.request("patch", "b", kiln("b"), type="application/apply-patch+yaml", query="fieldManager=me")
     assert response.code == 201
     assert response.body["metadata"]["resourceVersion"] != "1"
 
@@ -174,7 +174,7 @@ async def test_system_fields_and_status_are_reset(api: AdmissionApi) -> None:
 async def test_reverted_update_is_a_no_op(api: AdmissionApi) -> None:
     before = (await api.create(spec={"heat": 1})).body
     await api.install_webhook(patch(add("/spec/heat", 1)), kind="Mutating")
-    response = await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE)
+    response = await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE)
     assert response.body == before
 
 
@@ -224,19 +224,19 @@ async def test_crd_can_be_mutated(api: AdmissionApi) -> None:
         "metadata": {"name": "ovens.example.com"},
         "spec": {"group": "example.com", "scope": "Namespaced", "names": names, "versions": [version]},
     }
-    response = await api.ask("create", body=body, of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
+    response = await api.request("create", body=body, of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
     assert response.body["spec"]["names"]["shortNames"] == ["ov"]
     (request,) = api.hooks.requests
     assert request["object"]["spec"]["names"]["singular"] == "oven"
     oven = {**kiln(), "kind": "Oven"}
-    assert (await api.ask("create", body=oven, of=("example.com", "v1", "ovens"))).code == 201
+    assert (await api.request("create", body=oven, of=("example.com", "v1", "ovens"))).code == 201
 
 
 async def test_built_in_kind_can_be_mutated(api: AdmissionApi) -> None:
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
     await api.install_webhook(patch(add("/data", {"a": "b"}), add("/junk", 1)), kind="Mutating", rules=[rule])
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "m"}}
-    response = await api.ask("create", body=body, of=("", "v1", "configmaps"), namespace="default")
+    response = await api.request("create", body=body, of=("", "v1", "configmaps"), namespace="default")
     assert (response.code, response.body["data"], "junk" in response.body) == (201, {"a": "b"}, False)
 
 

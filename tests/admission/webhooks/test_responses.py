@@ -32,7 +32,7 @@ async def test_denial_keeps_the_webhook_status(api: AdmissionApi) -> None:
         "details": {"retryAfterSeconds": 3},
         "code": 418,
     }
-    assert (await api.ask("get", "a")).code == 404
+    assert (await api.request("get", "a")).code == 404
 
 
 @pytest.mark.parametrize(
@@ -153,7 +153,7 @@ async def test_delete_cannot_be_patched(api: AdmissionApi) -> None:
     await api.create()
     await api.install_webhook(patch(add("/spec/heat", 1)), kind="Mutating")
     expected = 'admission webhook "check.example.com" attempted to modify the object, which is not supported for this operation'
-    assert (await api.ask("delete", "a")).message == f"Internal error occurred: {expected}"
+    assert (await api.request("delete", "a")).message == f"Internal error occurred: {expected}"
 
 
 async def test_side_effects_reject_dry_run(api: AdmissionApi) -> None:

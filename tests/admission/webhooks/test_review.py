@@ -55,7 +55,7 @@ async def test_a_mutating_webhook_sees_the_object_before_the_server_sets_anythin
 async def test_patch_is_an_update(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await api.install_webhook(allow)
-    response = await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE, query="dryRun=All")
+    response = await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE, query="dryRun=All")
     (request,) = api.hooks.requests
     assert (request["operation"], request["dryRun"]) == ("UPDATE", True)
     assert request["options"] == {"apiVersion": "meta.k8s.io/v1", "kind": "UpdateOptions", "dryRun": ["All"]}
@@ -67,7 +67,7 @@ async def test_patch_is_an_update(api: AdmissionApi) -> None:
 async def test_delete(api: AdmissionApi) -> None:
     await api.create()
     await api.install_webhook(allow)
-    assert (await api.ask("delete", "a", {"propagationPolicy": "Background"})).code == 200
+    assert (await api.request("delete", "a", {"propagationPolicy": "Background"})).code == 200
     (request,) = api.hooks.requests
     assert (request["operation"], request["object"], request["oldObject"]["metadata"]["name"]) == ("DELETE", None, "a")
     assert request["options"] == {
@@ -81,17 +81,17 @@ async def test_delete_collection_omits_names(api: AdmissionApi) -> None:
     await api.create("a")
     await api.create("b")
     await api.install_webhook(lambda request: {"allowed": request["oldObject"]["metadata"]["name"] == "a"})
-    response = await api.ask("deletecollection")
+    response = await api.request("deletecollection")
     assert response.message == 'admission webhook "check.example.com" denied the request without explanation'
     assert ["name" in request for request in api.hooks.requests] == [False, False]
-    assert [(await api.ask("get", name)).code for name in ("a", "b")] == [404, 200]
+    assert [(await api.request("get", name)).code for name in ("a", "b")] == [404, 200]
 
 
 async def test_subresources(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await api.install_webhook(allow, rules=[ALL])
-    await api.ask("patch", "a", {"status": {"phase": "Cold"}}, type=MERGE, subresource="status")
-    await api.ask("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")
+    await api.request("patch", "a", {"status": {"phase": "Cold"}}, type=MERGE, subresource="status")
+    await api.request("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")
     status, scale = api.hooks.requests
     assert (status["subResource"], status["requestSubResource"], status["kind"]) == ("status", "status", KIND)
     assert status["object"]["status"] == {"phase": "Cold"}
@@ -106,15 +106,15 @@ async def test_subresources(api: AdmissionApi) -> None:
 async def test_a_scale_may_be_changed(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await api.install_webhook(patch(add("/spec/replicas", 7)), kind="Mutating", rules=[ALL])
-    response = await api.ask("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")
+    response = await api.request("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")
     assert response.body["spec"] == {"replicas": 7}
-    assert (await api.ask("get", "a")).body["spec"]["heat"] == 7
+    assert (await api.request("get", "a")).body["spec"]["heat"] == 7
 
 
 async def test_only_validating_webhooks_see_a_generated_name(api: AdmissionApi) -> None:
     api.hooks.handlers |= {"/change": allow, "/check": allow}
     await api.install(configuration(webhook("/change"), kind="Mutating"), configuration())
-    response = await api.ask("create", body={**kiln(), "metadata": {"generateName": "k-"}})
+    response = await api.request("create", body={**kiln(), "metadata": {"generateName": "k-"}})
     change, check = api.hooks.requests
     assert "name" not in change
     assert check["name"] == response.body["metadata"]["name"]
@@ -138,7 +138,7 @@ async def test_namespace_request_has_its_own_name_as_namespace(api: AdmissionApi
         allow, rules=[rule], namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "shed"}}
     )
     shed = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shed"}}
-    assert (await api.ask("create", body=shed, of=("", "v1", "namespaces"))).code == 201
+    assert (await api.request("create", body=shed, of=("", "v1", "namespaces"))).code == 201
     (request,) = api.hooks.requests
     assert (request["name"], request["namespace"], request["object"]["status"]) == ("shed", "shed", {"phase": "Active"})
 

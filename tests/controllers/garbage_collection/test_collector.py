@@ -12,7 +12,7 @@ from crdkit.controllers import work_queue
 from crdkit.controllers.garbage_collection.collector import USER, GarbageCollector
 from crdkit.meta.status import bad_request
 from crdkit.resources.registry import Registry
-from tests.registry.conftest import DEFINITIONS, GROUP, JSON_PATCH, MERGE, Api, definition, kiln, kube, registry
+from tests.registry.conftest import CRDS, GROUP, JSON_PATCH, MERGE, Api, kiln, kiln_crd, kube, registry
 
 __all__ = ["kube", "registry"]
 
@@ -41,19 +41,19 @@ class Cluster:
         else:
             kind, api_version = "ConfigMap", "v1"
             body = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **metadata}}
-        response = await self.api.ask("create", body=body, namespace=namespace, **({"of": of} if of else {}))
+        response = await self.api.request("create", body=body, namespace=namespace, **({"of": of} if of else {}))
         assert response.code == 201, response.body
         return {"apiVersion": api_version, "kind": kind, "name": name, "uid": response.body["metadata"]["uid"]}
 
     async def delete(self, name: str, policy: str = "") -> None:
         query = f"propagationPolicy={policy}" if policy else ""
-        assert (await self.api.ask("delete", name, query=query)).code in (200, 202)
+        assert (await self.api.request("delete", name, query=query)).code in (200, 202)
 
     async def patch(self, name: str, **metadata: Any) -> None:
-        assert (await self.api.ask("patch", name, {"metadata": metadata}, type=MERGE)).code == 200
+        assert (await self.api.request("patch", name, {"metadata": metadata}, type=MERGE)).code == 200
 
     async def metadata(self, name: str) -> dict[str, Any]:
-        response = await self.api.ask("get", name)
+        response = await self.api.request("get", name)
         found: dict[str, Any] = response.body["metadata"]
         return found
 
@@ -66,7 +66,7 @@ class Cluster:
     async def remaining(self, **more: Any) -> list[str]:
         """Return the names of the objects that remain once the collector is idle."""
         await self.wait_until_idle()
-        return [item["metadata"]["name"] for item in (await self.api.ask("list", **more)).body["items"]]
+        return [item["metadata"]["name"] for item in (await self.api.request("list", **more)).body["items"]]
 
 
 def blocking(reference: dict[str, Any]) -> dict[str, Any]:
@@ -84,7 +84,7 @@ async def collector(registry: Registry) -> AsyncIterator[GarbageCollector]:
 @pytest.fixture
 async def cluster(registry: Registry, collector: GarbageCollector) -> Cluster:
     api = Api(registry)
-    await api.define()
+    await api.create_crd()
     return Cluster(api, collector)
 
 
@@ -171,7 +171,7 @@ async def test_chain_is_deleted_leaf_first(cluster: Cluster) -> None:
     a = await cluster.create("a")
     b = await cluster.create("b", blocking(a))
     c = await cluster.create("c", blocking(b))
-    since = (await cluster.api.ask("get", "c")).body["metadata"]["resourceVersion"]
+    since = (await cluster.api.request("get", "c")).body["metadata"]["resourceVersion"]
     await cluster.wait_until_idle()
     await cluster.delete("a", "Foreground")
     assert await cluster.remaining() == []
@@ -251,13 +251,13 @@ async def test_orphan_finalizer_stops_the_cascade(cluster: Cluster) -> None:
 
 
 async def test_cross_namespace_owner_is_absent_and_reported(cluster: Cluster) -> None:
-    await cluster.api.ask(
+    await cluster.api.request(
         "create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=NAMESPACES
     )
     a = await cluster.create("a")
     await cluster.create("b", a, namespace="n")
     assert await cluster.remaining(namespace="n") == []
-    (event,) = (await cluster.api.ask("list", of=EVENTS, namespace="n")).body["items"]
+    (event,) = (await cluster.api.request("list", of=EVENTS, namespace="n")).body["items"]
     assert event["message"] == (
         f'ownerRef [{GROUP}/v1/Kiln, namespace: n, name: a, uid: {a["uid"]}] does not exist in namespace "n"'
     )
@@ -271,22 +271,22 @@ async def test_cross_namespace_owner_is_absent_and_reported(cluster: Cluster) ->
 async def test_cluster_scoped_object_with_a_namespaced_owner_is_kept(cluster: Cluster) -> None:
     a = await cluster.create("a")
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n", "ownerReferences": [a]}}
-    await cluster.api.ask("create", body=body, of=NAMESPACES)
+    await cluster.api.request("create", body=body, of=NAMESPACES)
     await cluster.wait_until_idle()
-    await cluster.api.ask("patch", "n", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, of=NAMESPACES)
+    await cluster.api.request("patch", "n", {"metadata": {"labels": {"a": "b"}}}, type=MERGE, of=NAMESPACES)
     await cluster.wait_until_idle()
-    (event,) = (await cluster.api.ask("list", of=EVENTS, namespace="default")).body["items"]
+    (event,) = (await cluster.api.request("list", of=EVENTS, namespace="default")).body["items"]
     assert (
         event["message"]
         == f'ownerRef [{GROUP}/v1/Kiln, namespace: , name: a, uid: {a["uid"]}] does not exist in namespace ""'
     )
     await cluster.delete("a")
     await cluster.wait_until_idle()
-    assert (await cluster.api.ask("get", "n", of=NAMESPACES)).body["metadata"]["ownerReferences"] == [a]
+    assert (await cluster.api.request("get", "n", of=NAMESPACES)).body["metadata"]["ownerReferences"] == [a]
 
 
 async def test_cluster_scoped_owner_is_valid_in_any_namespace(cluster: Cluster) -> None:
-    found = (await cluster.api.ask("get", f"kilns.{GROUP}", of=DEFINITIONS)).body["metadata"]
+    found = (await cluster.api.request("get", f"kilns.{GROUP}", of=CRDS)).body["metadata"]
     owner = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
@@ -295,8 +295,8 @@ async def test_cluster_scoped_owner_is_valid_in_any_namespace(cluster: Cluster) 
     }
     await cluster.create("a", owner, of=CONFIG_MAPS, namespace="default")
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["a"]
-    await cluster.api.ask("delete", found["name"], of=DEFINITIONS)
-    await cluster.api.until(404, "get", found["name"], of=DEFINITIONS)
+    await cluster.api.request("delete", found["name"], of=CRDS)
+    await cluster.api.wait_for_code(404, "get", found["name"], of=CRDS)
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
 
 
@@ -308,9 +308,9 @@ async def test_owner_of_an_unknown_kind_is_checked_once_it_is_served(cluster: Cl
     await cluster.create("a", kettle)
     await cluster.create("b", {**kettle, "apiVersion": f"{GROUP}/v7", "kind": "Kiln"})
     assert await cluster.remaining() == ["a", "b"]
-    other = definition(names={"plural": "kettles", "singular": "kettle", "kind": "Kettle", "listKind": "KettleList"})
+    other = kiln_crd(names={"plural": "kettles", "singular": "kettle", "kind": "Kettle", "listKind": "KettleList"})
     other["metadata"]["name"] = f"kettles.{GROUP}"
-    await cluster.api.ask("create", body=other, of=DEFINITIONS)
+    await cluster.api.request("create", body=other, of=CRDS)
     assert await cluster.remaining() == ["b"]
     await cluster.delete("b")
     assert len(cluster.collector._waitlist) == 0
@@ -319,8 +319,8 @@ async def test_owner_of_an_unknown_kind_is_checked_once_it_is_served(cluster: Cl
 async def test_crd_deletion_cascades_to_dependents(cluster: Cluster) -> None:
     a = await cluster.create("a")
     await cluster.create("b", a, of=CONFIG_MAPS, namespace="default")
-    await cluster.api.ask("delete", f"kilns.{GROUP}", of=DEFINITIONS)
-    await cluster.api.until(404, "get", f"kilns.{GROUP}", of=DEFINITIONS)
+    await cluster.api.request("delete", f"kilns.{GROUP}", of=CRDS)
+    await cluster.api.wait_for_code(404, "get", f"kilns.{GROUP}", of=CRDS)
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
 
 
@@ -388,18 +388,18 @@ async def test_events_are_ignored(cluster: Cluster) -> None:
         "ownerReferences": [{"apiVersion": f"{GROUP}/v1", "kind": "Kiln", "name": "ghost", "uid": GHOST}],
     }
     body = {"apiVersion": "v1", "kind": "Event", "metadata": metadata, "involvedObject": involved}
-    assert (await cluster.api.ask("create", body=body, of=EVENTS, namespace="default")).code == 201
+    assert (await cluster.api.request("create", body=body, of=EVENTS, namespace="default")).code == 201
     assert await cluster.remaining(of=EVENTS, namespace="default") == ["event"]
 
 
 async def test_orphaning_waits_until_the_dependents_are_served_again(cluster: Cluster) -> None:
     async def set_served(served: bool) -> None:
         patch = [{"op": "replace", "path": "/spec/versions/0/served", "value": served}]
-        assert (await cluster.api.ask("patch", f"kilns.{GROUP}", patch, type=JSON_PATCH, of=DEFINITIONS)).code == 200
+        assert (await cluster.api.request("patch", f"kilns.{GROUP}", patch, type=JSON_PATCH, of=CRDS)).code == 200
 
     await cluster.create("b", await cluster.create("a", of=CONFIG_MAPS))
     await set_served(False)
-    await cluster.api.ask("delete", "a", query="propagationPolicy=Orphan", of=CONFIG_MAPS, namespace="default")
+    await cluster.api.request("delete", "a", query="propagationPolicy=Orphan", of=CONFIG_MAPS, namespace="default")
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == ["a"]
     await set_served(True)
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []

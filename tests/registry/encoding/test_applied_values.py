@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.registry.conftest import MERGE, Answer, Api, kiln
+from tests.registry.conftest import MERGE, Api, ApiResponse, kiln
 
 APPLY = "application/apply-patch+yaml"
 EMBEDDED: Any = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
@@ -41,17 +41,19 @@ def _seconds(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(autouse=True)
 async def _crd_installed(api: Api) -> None:
-    await api.define(versions=[version("v1", storage=True), version("v2", storage=False)])
+    await api.create_crd(versions=[version("v1", storage=True), version("v2", storage=False)])
 
 
-async def apply(api: Api, metadata: Any, spec: Any = None, **more: Any) -> Answer:
+async def apply(api: Api, metadata: Any, spec: Any = None, **more: Any) -> ApiResponse:
     body = kiln(metadata=metadata, spec={"heat": 1} if spec is None else spec, version=more.get("version", "v1"))
-    response = await api.ask("patch", "a", body, type=APPLY, query=f"fieldManager=ann&{more.pop('query', '')}", **more)
+    response = await api.request(
+        "patch", "a", body, type=APPLY, query=f"fieldManager=ann&{more.pop('query', '')}", **more
+    )
     assert response.code in (200, 201), response.body
     return response
 
 
-def written(response: Answer) -> tuple[str, list[str]]:
+def written(response: ApiResponse) -> tuple[str, list[str]]:
     """Return the resourceVersion and the managedFields timestamps."""
     metadata = response.body["metadata"]
     return metadata["resourceVersion"], [entry.get("time", "") for entry in metadata["managedFields"]]
@@ -72,7 +74,7 @@ def written(response: Answer) -> tuple[str, list[str]]:
     ids=str,
 )
 async def test_applying_an_empty_value_always_updates(api: Api, metadata: Any) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}))
+    await api.request("create", body=kiln(spec={"heat": 1}))
     responses = [await apply(api, metadata) for _ in range(3)]
     assert len({written(response)[0] for response in responses}) == 3
     assert [response.body["metadata"]["generation"] for response in responses] == [1, 1, 1]
@@ -93,20 +95,20 @@ async def test_applying_system_fields_is_a_no_op(api: Api, metadata: Any) -> Non
 
 async def test_next_update_drops_empty_values(api: Api) -> None:
     first = await apply(api, {"labels": {}})
-    assert "labels" not in (await api.ask("get", "a")).body["metadata"]
-    second, third = [await api.ask("patch", "a", {}, type=MERGE) for _ in range(2)]
+    assert "labels" not in (await api.request("get", "a")).body["metadata"]
+    second, third = [await api.request("patch", "a", {}, type=MERGE) for _ in range(2)]
     assert written(first)[0] != written(second)[0] == written(third)[0]
     assert written(first)[1] == written(third)[1]
 
 
 async def test_conversion_drops_empty_values(api: Api) -> None:
     first = await apply(api, {"labels": {}}, version="v2")
-    second, third = [await api.ask("patch", "a", {}, type=MERGE) for _ in range(2)]
+    second, third = [await api.request("patch", "a", {}, type=MERGE) for _ in range(2)]
     assert written(first) == written(second) == written(third)
 
 
 async def test_status_apply_ignores_empty_metadata(api: Api) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}))
+    await api.request("create", body=kiln(spec={"heat": 1}))
     first, second, third = [await apply(api, {"labels": {}}, subresource="status") for _ in range(3)]
     assert written(first)[0] == written(second)[0] == written(third)[0]
 
@@ -116,15 +118,15 @@ async def test_empty_embedded_metadata_increments_generation(api: Api) -> None:
     responses = [await apply(api, {}, {"template": template}) for _ in range(3)]
     assert [response.body["metadata"]["generation"] for response in responses] == [1, 2, 3]
     assert responses[-1].body["spec"]["template"]["metadata"] == {}
-    assert (await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE)).body["metadata"]["generation"] == 4
+    assert (await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE)).body["metadata"]["generation"] == 4
 
 
 @pytest.mark.parametrize("subresource", ["", "status"])
 async def test_defaulted_values_cause_no_update(api: Api, subresource: str) -> None:
     template = {"apiVersion": "v1", "kind": "A", "metadata": {"labels": {}}}
-    await api.ask("create", body=kiln(size=2, spec={"template": template}))
+    await api.request("create", body=kiln(size=2, spec={"template": template}))
     await apply(api, {"labels": {}}, {"template": template}, subresource=subresource)
-    assert (await api.ask("get", "a")).body["size"] == 2
+    assert (await api.request("get", "a")).body["size"] == 2
 
 
 async def test_apply_can_create_a_terminating_object(api: Api) -> None:
@@ -138,15 +140,15 @@ async def test_apply_can_create_a_terminating_object(api: Api) -> None:
 
 async def test_apply_create_rejects_a_malformed_resource_version(api: Api) -> None:
     body = kiln(metadata={"resourceVersion": "abc"})
-    response = await api.ask("patch", "a", body, type=APPLY, query="fieldManager=ann")
+    response = await api.request("patch", "a", body, type=APPLY, query="fieldManager=ann")
     assert (response.code, response.message) == (500, 'strconv.ParseUint: parsing "abc": invalid syntax')
     assert (await apply(api, {"resourceVersion": "5"}, query="dryRun=All")).body["metadata"]["resourceVersion"] == "5"
 
 
 async def test_null_status_equals_absent_status(api: Api) -> None:
-    await api.ask("create", body=kiln(spec={"heat": 1}))
+    await api.request("create", body=kiln(spec={"heat": 1}))
     body = kiln(status=None)
-    response = await api.ask("patch", "a", body, type=APPLY, query="fieldManager=ann", subresource="status")
+    response = await api.request("patch", "a", body, type=APPLY, query="fieldManager=ann", subresource="status")
     assert response.code == 200
     assert "status" not in response.body
     assert response.body["metadata"]["managedFields"][0]["fieldsV1"] == {"f:status": {}}
@@ -161,7 +163,7 @@ async def test_null_status_equals_absent_status(api: Api) -> None:
     ],
 )
 async def test_managed_fields_cannot_be_applied(api: Api, given: Any, code: int, message: str) -> None:
-    response = await api.ask(
+    response = await api.request(
         "patch", "a", kiln(metadata={"managedFields": given}), type=APPLY, query="fieldManager=ann"
     )
     assert (response.code, response.message.endswith(message)) == (code, True), response.message
@@ -169,10 +171,10 @@ async def test_managed_fields_cannot_be_applied(api: Api, given: Any, code: int,
 
 async def test_whole_floats_become_integers(api: Api) -> None:
     response = await apply(api, {}, {"heat": 1.0})
-    assert (await api.ask("patch", "a", {"spec": {"heat": 1}}, type=MERGE)).body == response.body
+    assert (await api.request("patch", "a", {"spec": {"heat": 1}}, type=MERGE)).body == response.body
 
 
 async def test_invalid_patch_error_uses_go_json(api: Api) -> None:
-    await api.ask("create", body=kiln(metadata={"annotations": {"a": "<&>"}}))
-    response = await api.ask("patch", "a", {"metadata": {"labels": {"a": 1}}}, type=MERGE)
+    await api.request("create", body=kiln(metadata={"annotations": {"a": "<&>"}}))
+    response = await api.request("patch", "a", {"metadata": {"labels": {"a": 1}}}, type=MERGE)
     assert (response.code, '\\"a\\":\\"\\\\u003c\\\\u0026\\\\u003e\\"' in response.message) == (422, True)

@@ -177,14 +177,14 @@ async def test_serialization_cache_does_not_change_responses(
         monkeypatch.setattr(
             "crdkit.meta.time.now", lambda now=f"2026-01-01T00:{step // 120:02d}:{step // 2 % 60:02d}Z": now
         )
-        read = await cold.ask("get", "a")
+        read = await cold.request("get", "a")
         if read.code == 404:
             verb, name, body, options = "create", "", kiln(spec={"heat": 1, "shelves": random_shelves(dice)}), {}
         else:
             name = "a"
             verb, body, options = random_write(dice, read.body)
         resource.serializations.forget(KEY)
-        responses = [await api.ask(verb, name, body, **dict(options)) for api in kilns]
+        responses = [await api.request(verb, name, body, **dict(options)) for api in kilns]
         assert responses[0] == responses[1], (step, verb, body, options)
         assert cold.registry.cache.get(KEY) == hot.registry.cache.get(KEY)
 
@@ -213,7 +213,7 @@ async def test_nulls_and_unknown_fields_are_dropped_from_responses(kilns: list[A
     ]
     for verb, body, options in requests:
         cold.serializations.forget(KEY)
-        responses = [await api.ask(verb, "" if verb == "create" else "a", body, **options) for api in kilns]
+        responses = [await api.request(verb, "" if verb == "create" else "a", body, **options) for api in kilns]
         assert responses[0].code in (200, 201)
         for response in responses:
             for entry in response.body["metadata"]["managedFields"]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.types import JsonObject
-from tests.registry.conftest import DEFINITIONS, GROUP, MERGE, Api, kiln
+from tests.registry.conftest import CRDS, GROUP, MERGE, Api, kiln
 from tests.support.waiting import eventually
 
 NAME = f"kilns.{GROUP}"
@@ -13,9 +13,9 @@ HOLD = {"finalizers": ["example.com/hold"]}
 
 
 async def test_object_without_finalizers_is_removed(api: Api) -> None:
-    await api.define()
-    uid = (await api.ask("create", body=kiln())).body["metadata"]["uid"]
-    response = await api.ask("delete", "a")
+    await api.create_crd()
+    uid = (await api.request("create", body=kiln())).body["metadata"]["uid"]
+    response = await api.request("delete", "a")
     details = {"name": "a", "group": GROUP, "kind": "kilns", "uid": uid}
     assert response.body == {
         "kind": "Status",
@@ -24,53 +24,53 @@ async def test_object_without_finalizers_is_removed(api: Api) -> None:
         "status": "Success",
         "details": details,
     }
-    assert (await api.ask("get", "a")).code == 404
+    assert (await api.request("get", "a")).code == 404
 
 
 async def test_table_options_are_validated_after_deletion(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    response = await api.ask("delete", "a", query="includeObject=Some", form=("Table", "v1"))
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("delete", "a", query="includeObject=Some", form=("Table", "v1"))
     assert (response.code, response.message.partition(":")[0]) == (400, "Unable to convert to Table as requested")
-    assert (await api.ask("get", "a")).code == 404
+    assert (await api.request("get", "a")).code == 404
 
 
 async def test_object_is_removed_with_its_last_finalizer(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(metadata=HOLD))
-    marked = (await api.ask("delete", "a")).body["metadata"]
+    await api.create_crd()
+    await api.request("create", body=kiln(metadata=HOLD))
+    marked = (await api.request("delete", "a")).body["metadata"]
     assert (marked["generation"], marked["deletionGracePeriodSeconds"]) == (2, 0)
-    assert (await api.ask("delete", "a")).body["metadata"] == marked
-    response = await api.ask("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)
+    assert (await api.request("delete", "a")).body["metadata"] == marked
+    response = await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)
     assert "finalizers" not in response.body["metadata"]
-    assert (await api.ask("get", "a")).code == 404
+    assert (await api.request("get", "a")).code == 404
 
 
 async def test_propagation_policy_becomes_a_finalizer(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(metadata=HOLD))
+    await api.create_crd()
+    await api.request("create", body=kiln(metadata=HOLD))
     policies = ("Orphan", "Foreground", "Background")
     kept = [
-        (await api.ask("delete", "a", {"propagationPolicy": policy})).body["metadata"]["finalizers"]
+        (await api.request("delete", "a", {"propagationPolicy": policy})).body["metadata"]["finalizers"]
         for policy in policies
     ]
     assert kept == [["example.com/hold", "orphan"], ["example.com/hold", "foregroundDeletion"], ["example.com/hold"]]
 
 
 async def test_checks_preconditions(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    response = await api.ask("delete", "a", {"preconditions": {"uid": "other"}})
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("delete", "a", {"preconditions": {"uid": "other"}})
     assert response.code == 409
     assert response.message.startswith(
         'Operation cannot be fulfilled on Kiln.example.com "a": the UID in the precondition (other)'
     )
 
 
-@pytest.mark.parametrize(("told", "version"), [({"apiVersion": "v1"}, "v1"), ({}, "meta.k8s.io/v1")])
-async def test_rejects_options_of_another_kind(api: Api, told: JsonObject, version: str) -> None:
-    await api.define()
-    response = await api.ask("delete", "a", {"kind": "ConfigMap", **told})
+@pytest.mark.parametrize(("type_meta", "version"), [({"apiVersion": "v1"}, "v1"), ({}, "meta.k8s.io/v1")])
+async def test_rejects_options_of_another_kind(api: Api, type_meta: JsonObject, version: str) -> None:
+    await api.create_crd()
+    response = await api.request("delete", "a", {"kind": "ConfigMap", **type_meta})
     assert (response.code, response.message) == (
         400,
         (
@@ -81,45 +81,45 @@ async def test_rejects_options_of_another_kind(api: Api, told: JsonObject, versi
 
 
 async def test_delete_collection_returns_the_deleted_objects(api: Api) -> None:
-    await api.define()
+    await api.create_crd()
     for name in ("a", "b"):
-        await api.ask("create", body=kiln(name, metadata={"labels": {"tier": name}}))
-    response = await api.ask("deletecollection", query="labelSelector=tier%3Da")
+        await api.request("create", body=kiln(name, metadata={"labels": {"tier": name}}))
+    response = await api.request("deletecollection", query="labelSelector=tier%3Da")
     assert [item["metadata"]["name"] for item in response.body["items"]] == ["a"]
-    assert [item["metadata"]["name"] for item in (await api.ask("list")).body["items"]] == ["b"]
+    assert [item["metadata"]["name"] for item in (await api.request("list")).body["items"]] == ["b"]
 
 
 async def test_delete_collection_uses_exact_resource_version(api: Api) -> None:
-    await api.define()
-    version = (await api.ask("create", body=kiln())).body["metadata"]["resourceVersion"]
-    await api.ask("create", body=kiln("late"))
-    assert (await api.ask("deletecollection", query="resourceVersion=1")).code == 410
+    await api.create_crd()
+    version = (await api.request("create", body=kiln())).body["metadata"]["resourceVersion"]
+    await api.request("create", body=kiln("late"))
+    assert (await api.request("deletecollection", query="resourceVersion=1")).code == 410
     for query in (f"resourceVersion={version}", "resourceVersion=0"):
-        response = await api.ask("deletecollection", body={}, query=query)
+        response = await api.request("deletecollection", body={}, query=query)
         assert [item["metadata"]["name"] for item in response.body["items"]] == ["a" if version in query else "late"]
 
 
 async def test_deleting_a_crd_deletes_its_objects(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    response = await api.ask("delete", NAME, of=DEFINITIONS)
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("delete", NAME, of=CRDS)
     assert response.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionPending"
-    await api.until(404, "get", NAME, of=DEFINITIONS)
-    assert (await api.ask("get", "a")).body == "404 page not found\n"
-    await api.define()
-    assert (await api.ask("list")).body["items"] == []
+    await api.wait_for_code(404, "get", NAME, of=CRDS)
+    assert (await api.request("get", "a")).body == "404 page not found\n"
+    await api.create_crd()
+    assert (await api.request("list")).body["items"] == []
 
 
 async def test_crd_deletion_waits_for_finalizers(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(metadata=HOLD))
-    await api.ask("delete", NAME, of=DEFINITIONS)
-    assert (await api.ask("get", "a")).code == 200
+    await api.create_crd()
+    await api.request("create", body=kiln(metadata=HOLD))
+    await api.request("delete", NAME, of=CRDS)
+    assert (await api.request("get", "a")).code == 200
 
     async def deletion_in_progress() -> bool:
-        response = await api.ask("get", NAME, of=DEFINITIONS)
+        response = await api.request("get", NAME, of=CRDS)
         return response.body["status"]["conditions"][-1]["reason"] == "InstanceDeletionInProgress"
 
     await eventually(deletion_in_progress)
-    await api.ask("patch", "a", {"metadata": {"finalizers": []}}, type=MERGE)
-    await api.until(404, "get", NAME, of=DEFINITIONS)
+    await api.request("patch", "a", {"metadata": {"finalizers": []}}, type=MERGE)
+    await api.wait_for_code(404, "get", NAME, of=CRDS)

@@ -24,28 +24,28 @@ def names(body: Any) -> list[str]:
 
 
 async def fill(api: Api, *kilns: str) -> None:
-    await api.define()
+    await api.create_crd()
     for name in kilns:
-        await api.ask("create", body=kiln(name, metadata={"labels": {"tier": name}}))
+        await api.request("create", body=kiln(name, metadata={"labels": {"tier": name}}))
 
 
 async def test_pages_share_one_snapshot(api: Api) -> None:
     await fill(api, "a", "b", "c")
-    first = await api.ask("list", query="limit=1")
+    first = await api.request("list", query="limit=1")
     assert first.body["metadata"]["remainingItemCount"] == 2
-    await api.ask("delete", "b")
-    await api.ask("create", body=kiln("bb"))
-    rest = await api.ask("list", query=f"continue={first.body['metadata']['continue']}")
+    await api.request("delete", "b")
+    await api.request("create", body=kiln("bb"))
+    rest = await api.request("list", query=f"continue={first.body['metadata']['continue']}")
     assert (names(first.body), names(rest.body)) == (["a"], ["b", "c"])
     assert rest.body["metadata"]["resourceVersion"] == first.body["metadata"]["resourceVersion"]
 
 
 async def test_a_page_of_selected_objects_is_filled(api: Api) -> None:
     await fill(api, *(f"k{number:02}" for number in range(20)))
-    first = await api.ask("list", query="limit=2&labelSelector=tier+in+(k03,k09,k15)")
+    first = await api.request("list", query="limit=2&labelSelector=tier+in+(k03,k09,k15)")
     assert names(first.body) == ["k03", "k09"]
     assert "remainingItemCount" not in first.body["metadata"]
-    rest = await api.ask(
+    rest = await api.request(
         "list", query=f"limit=2&labelSelector=tier+in+(k03,k09,k15)&continue={first.body['metadata']['continue']}"
     )
     assert (names(rest.body), rest.body["metadata"]["continue"]) == (["k15"], "")
@@ -59,50 +59,50 @@ async def test_long_selector_is_parsed_in_a_thread(api: Api, monkeypatch: pytest
     threads = threads_of(monkeypatch, listing, "list_options")
     more = "".join(f",metadata.name!=x{number}" if selector[0] == "f" else f",x{number}" for number in range(1000))
     for padding in ("", more):
-        assert names((await api.ask("list", query=selector.format(padding))).body) == ["c"]
+        assert names((await api.request("list", query=selector.format(padding))).body) == ["c"]
     assert threads == [True, False]
 
 
 async def test_numbers_are_read_before_selectors(api: Api) -> None:
-    await api.define()
+    await api.create_crd()
     for verb in ("list", "watch", "deletecollection"):
-        response = await api.ask(verb, query="labelSelector=a+b&fieldSelector=c&limit=few&timeoutSeconds=long")
+        response = await api.request(verb, query="labelSelector=a+b&fieldSelector=c&limit=few&timeoutSeconds=long")
         assert (response.code, response.message) == (400, 'strconv.ParseInt: parsing "long": invalid syntax')
 
 
 async def test_an_earlier_state_can_be_listed(api: Api) -> None:
     await fill(api, "a")
-    version = (await api.ask("list")).body["metadata"]["resourceVersion"]
-    await api.ask("create", body=kiln("b"))
-    exact = await api.ask("list", query=f"resourceVersion={version}&resourceVersionMatch=Exact")
+    version = (await api.request("list")).body["metadata"]["resourceVersion"]
+    await api.request("create", body=kiln("b"))
+    exact = await api.request("list", query=f"resourceVersion={version}&resourceVersionMatch=Exact")
     assert names(exact.body) == ["a"]
 
 
 async def test_unsupported_field_selector_is_rejected(api: Api) -> None:
     await fill(api, "a", "b")
-    assert names((await api.ask("list", query="fieldSelector=metadata.name%3Db")).body) == ["b"]
+    assert names((await api.request("list", query="fieldSelector=metadata.name%3Db")).body) == ["b"]
     assert (
-        await api.ask("list", query="fieldSelector=spec.heat%3D1")
+        await api.request("list", query="fieldSelector=spec.heat%3D1")
     ).message == "field label not supported: spec.heat"
 
 
 async def test_cached_list_reflects_every_write(api: Api, registry: Registry) -> None:
     await fill(api, "a", "b")
     for _ in range(3):
-        assert names((await api.ask("list")).body) == ["a", "b"]
-    await api.ask("create", body=kiln("c"))
+        assert names((await api.request("list")).body) == ["a", "b"]
+    await api.request("create", body=kiln("c"))
     for _ in range(3):
-        assert names((await api.ask("list")).body) == ["a", "b", "c"]
-        assert names((await api.ask("list", namespace="")).body) == ["a", "b", "c"]
-    await api.ask("delete", "a")
-    assert names((await api.ask("list")).body) == ["b", "c"]
-    assert names((await api.ask("list", namespace="")).body) == ["b", "c"]
-    assert names((await api.ask("list", namespace="kube-system")).body) == []
+        assert names((await api.request("list")).body) == ["a", "b", "c"]
+        assert names((await api.request("list", namespace="")).body) == ["a", "b", "c"]
+    await api.request("delete", "a")
+    assert names((await api.request("list")).body) == ["b", "c"]
+    assert names((await api.request("list", namespace="")).body) == ["b", "c"]
+    assert names((await api.request("list", namespace="kube-system")).body) == []
 
 
 async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
-    await api.ask("list")
+    await api.request("list")
     encoded: list[int] = []
 
     class RecordingChunk(list_cache._EncodedChunk):
@@ -111,11 +111,11 @@ async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.Monk
             encoded.append(self.size)
 
     monkeypatch.setattr(list_cache, "_EncodedChunk", RecordingChunk)
-    whole = sum(len(json.dumps(item)) for item in (await api.ask("list", query="resourceVersion=0")).body["items"])
+    whole = sum(len(json.dumps(item)) for item in (await api.request("list", query="resourceVersion=0")).body["items"])
     assert encoded == []
     for name in ("k000", "k150", "k299"):
-        await api.ask("patch", name, {"spec": {"heat": 1}}, type=MERGE)
-        await api.ask("list", query="resourceVersion=0&limit=10")
+        await api.request("patch", name, {"spec": {"heat": 1}}, type=MERGE)
+        await api.request("list", query="resourceVersion=0&limit=10")
     assert len(encoded) == 3
     assert max(encoded) < whole / 4
 
@@ -123,38 +123,38 @@ async def test_write_only_reencodes_its_chunk(api: Api, monkeypatch: pytest.Monk
 async def test_invalidated_chunks_are_freed(api: Api, registry: Registry) -> None:
     await fill(api, *(f"k{number:03}" for number in range(300)))
     for _ in range(2):
-        await api.ask("list")
+        await api.request("list")
     cached, size = [reference() for reference in registry.store.lists._sizes], registry.store.lists.size
     assert size == sum(chunk.size for chunk in cached if chunk is not None)
     references = [weakref.ref(chunk) for chunk in cached if chunk is not None and len(chunk.items.entries)]
     del cached
     for number in range(300):
-        await api.ask("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)
+        await api.request("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)
     assert [reference() for reference in references] == [None] * len(references)
-    await api.ask("list")
+    await api.request("list")
     assert registry.store.lists.size == sum(registry.store.lists._sizes.values()) < size * 1.5
 
 
 async def test_large_list_is_the_same_whole_selected_or_paged(api: Api, registry: Registry) -> None:
     """Covers cached, invalidated and uncached chunks."""
-    await api.define(schema={"type": "object", "x-kubernetes-preserve-unknown-fields": True})
+    await api.create_crd(schema={"type": "object", "x-kubernetes-preserve-unknown-fields": True})
     padding = "x" * 40_000
     for number in range(150):
-        await api.ask("create", body=kiln(f"k{number:03}", spec={"text": padding}))
-    expected = [(await api.ask("get", f"k{number:03}")).body for number in range(150)]
+        await api.request("create", body=kiln(f"k{number:03}", spec={"text": padding}))
+    expected = [(await api.request("get", f"k{number:03}")).body for number in range(150)]
     for number in (7, 8, 149):
-        assert (await api.ask("list")).body["items"] == expected
-        assert (await api.ask("list", query="labelSelector=!none")).body["items"] == expected
+        assert (await api.request("list")).body["items"] == expected
+        assert (await api.request("list", query="labelSelector=!none")).body["items"] == expected
         paged: list[Any] = []
         token = ""
         while len(paged) < 150:
-            page = (await api.ask("list", query=f"limit=40&continue={token}")).body
+            page = (await api.request("list", query=f"limit=40&continue={token}")).body
             paged += page["items"]
             token = page["metadata"]["continue"]
             assert page["metadata"].get("remainingItemCount", 0) == 150 - len(paged)
         assert paged == expected
         assert token == ""
-        expected[number] = (await api.ask("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)).body
+        expected[number] = (await api.request("patch", f"k{number:03}", {"spec": {"heat": number}}, type=MERGE)).body
     assert registry.store.lists.size <= MAX_BYTES
 
 
@@ -168,9 +168,9 @@ async def test_table_has_the_printer_columns(api: Api) -> None:
         "schema": {"openAPIV3Schema": schema},
         "additionalPrinterColumns": [column],
     }
-    await api.define(versions=[version])
-    await api.ask("create", body=kiln(spec={"heat": 7.9}))
-    table = (await api.ask("list", form=("Table", "v1"))).body
+    await api.create_crd(versions=[version])
+    await api.request("create", body=kiln(spec={"heat": 7.9}))
+    table = (await api.request("list", form=("Table", "v1"))).body
     assert [header["name"] for header in table["columnDefinitions"]] == ["Name", "Heat"]
     assert [row["cells"] for row in table["rows"]] == [["a", 7]]
     assert table["rows"][0]["object"]["kind"] == "PartialObjectMetadata"
@@ -178,7 +178,7 @@ async def test_table_has_the_printer_columns(api: Api) -> None:
 
 async def test_continue_token_cannot_escape_its_prefix(api: Api) -> None:
     await fill(api, "a")
-    response = await api.ask("list", query="continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTAsInN0YXJ0IjoiLi4vYSJ9")
+    response = await api.request("list", query="continue=eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTAsInN0YXJ0IjoiLi4vYSJ9")
     assert (response.code, response.message) == (400, "invalid continue token: continue key is not valid: ../a")
 
 
@@ -193,8 +193,10 @@ async def test_continue_token_cannot_escape_its_prefix(api: Api) -> None:
     ],
 )
 async def test_malformed_continue_token(api: Api, token: str, message: str) -> None:
-    await api.define()
-    response = await api.ask("list", query="continue=" + base64.urlsafe_b64encode(token.encode()).decode().rstrip("="))
+    await api.create_crd()
+    response = await api.request(
+        "list", query="continue=" + base64.urlsafe_b64encode(token.encode()).decode().rstrip("=")
+    )
     assert (response.code, response.message) == (400, f"invalid continue token: continue key is not valid: {message}")
 
 
@@ -211,9 +213,9 @@ async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: A
         "schema": {"openAPIV3Schema": schema},
         "additionalPrinterColumns": [column],
     }
-    await api.define(versions=[version])
-    await api.ask("create", body=kiln(spec={"when": timestamp}))
-    table = await api.ask("get", "a", form=("Table", "v1"))
+    await api.create_crd(versions=[version])
+    await api.request("create", body=kiln(spec={"when": timestamp}))
+    table = await api.request("get", "a", form=("Table", "v1"))
     assert table.body["rows"][0]["cells"] == ["a", cell]
 
 
@@ -229,7 +231,7 @@ async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: A
 async def test_list_yields_to_other_tasks_between_objects(api, monkeypatch, query, kind):
     await fill(api, *(f"k{number}" for number in range(20)))
     monkeypatch.setattr(time_slice, "SLICE_SECONDS", 0)
-    task = asyncio.create_task(api.ask("list", query=query, form=(kind, "v1")))
+    task = asyncio.create_task(api.request("list", query=query, form=(kind, "v1")))
     for _ in range(20):
         await asyncio.sleep(0)
     assert not task.done()
@@ -239,11 +241,11 @@ async def test_list_yields_to_other_tasks_between_objects(api, monkeypatch, quer
 async def test_size_of_a_table_row_is_bounded(api):
     columns = [{"name": f"C{number}", "type": "string", "jsonPath": ".spec"} for number in range(100)]
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
-    await api.define(
+    await api.create_crd(
         versions=[
             {"name": "v1", "served": True, "storage": True, "schema": schema, "additionalPrinterColumns": columns}
         ]
     )
-    await api.ask("create", body=kiln(spec="x" * 100_000))
-    cells = (await api.ask("list", form=("Table", "v1"))).body["rows"][0]["cells"]
+    await api.request("create", body=kiln(spec="x" * 100_000))
+    cells = (await api.request("list", form=("Table", "v1"))).body["rows"][0]["cells"]
     assert [len(cell) for cell in cells if cell] == [1, 100_000, 100_000]

@@ -8,35 +8,37 @@ from typing import Any
 import pytest
 
 from crdkit.meta.version import V1_33
-from tests.registry.conftest import GROUP, JSON_PATCH, MERGE, Answer, Api, kiln
+from tests.registry.conftest import GROUP, JSON_PATCH, MERGE, Api, ApiResponse, kiln
 
 
 async def test_update_requires_current_resource_version(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    assert (await api.ask("update", "a", kiln())).message == (
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    assert (await api.request("update", "a", kiln())).message == (
         'kilns.example.com "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update'
     )
-    assert (await api.ask("update", "a", kiln(metadata={"resourceVersion": "1"}))).message == (
+    assert (await api.request("update", "a", kiln(metadata={"resourceVersion": "1"}))).message == (
         'Operation cannot be fulfilled on kilns.example.com "a": '
         "the object has been modified; please apply your changes to the latest version and try again"
     )
 
 
 async def test_generation_ignores_metadata_changes(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(spec={"heat": 1}))
-    labelled = await api.ask("patch", "a", {"metadata": {"labels": {"x": "y"}}}, type=MERGE)
-    hotter = await api.ask("patch", "a", {"spec": {"heat": 2}}, type=MERGE)
+    await api.create_crd()
+    await api.request("create", body=kiln(spec={"heat": 1}))
+    labelled = await api.request("patch", "a", {"metadata": {"labels": {"x": "y"}}}, type=MERGE)
+    hotter = await api.request("patch", "a", {"spec": {"heat": 2}}, type=MERGE)
     assert (labelled.body["metadata"]["generation"], hotter.body["metadata"]["generation"]) == (1, 2)
 
 
 async def test_status_is_written_only_through_its_subresource(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(spec={"heat": 1}))
-    await api.ask("patch", "a", {"spec": {"heat": 5}, "status": {"phase": "Done"}}, type=MERGE, subresource="status")
-    answer = await api.ask("patch", "a", {"status": {"phase": "Lost"}}, type=MERGE)
-    assert (answer.body["spec"], answer.body["status"], answer.body["metadata"]["generation"]) == (
+    await api.create_crd()
+    await api.request("create", body=kiln(spec={"heat": 1}))
+    await api.request(
+        "patch", "a", {"spec": {"heat": 5}, "status": {"phase": "Done"}}, type=MERGE, subresource="status"
+    )
+    response = await api.request("patch", "a", {"status": {"phase": "Lost"}}, type=MERGE)
+    assert (response.body["spec"], response.body["status"], response.body["metadata"]["generation"]) == (
         {"heat": 1},
         {"phase": "Done"},
         1,
@@ -44,88 +46,88 @@ async def test_status_is_written_only_through_its_subresource(api: Api) -> None:
 
 
 async def test_status_sent_with_another_kind_is_pruned_on_read(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
+    await api.create_crd()
+    await api.request("create", body=kiln())
     patch = {"kind": "Oven", "status": {"phase": "Done", "unknown": 1}}
-    answer = await api.ask("patch", "a", patch, type=MERGE, subresource="status")
-    assert (answer.code, answer.body["kind"], answer.body["status"]) == (200, "Kiln", {"phase": "Done"})
-    assert (await api.ask("get", "a")).body == answer.body
+    response = await api.request("patch", "a", patch, type=MERGE, subresource="status")
+    assert (response.code, response.body["kind"], response.body["status"]) == (200, "Kiln", {"phase": "Done"})
+    assert (await api.request("get", "a")).body == response.body
 
 
 async def test_metadata_is_type_checked_for_another_kind(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
+    await api.create_crd()
+    await api.request("create", body=kiln())
     for name, value in (("labels", "x"), ("finalizers", [1]), ("ownerReferences", ["x"]), ("annotations", ["x"])):
-        answer = await api.ask("patch", "a", {"kind": "Oven", "metadata": {name: value}}, type=MERGE)
-        assert (answer.code, "json: cannot unmarshal" in answer.message) == (422, True)
+        response = await api.request("patch", "a", {"kind": "Oven", "metadata": {name: value}}, type=MERGE)
+        assert (response.code, "json: cannot unmarshal" in response.message) == (422, True)
 
 
 async def test_no_op_is_not_stored(api: Api) -> None:
-    await api.define()
-    created = await api.ask("create", body=kiln(spec={"heat": 1}))
-    patched = await api.ask("patch", "a", {"spec": {"heat": 1, "unknown": 1}}, type=MERGE)
+    await api.create_crd()
+    created = await api.request("create", body=kiln(spec={"heat": 1}))
+    patched = await api.request("patch", "a", {"spec": {"heat": 1, "unknown": 1}}, type=MERGE)
     assert patched.body["metadata"]["resourceVersion"] == created.body["metadata"]["resourceVersion"]
 
 
 async def test_integer_and_float_differ(api: Api) -> None:
     schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"v": {"type": "number"}}}}}
-    await api.define(schema=schema)
-    await api.ask("create", body=kiln(spec={"v": 1}))
-    answer = await api.ask("patch", "a", b'{"spec":{"v":1.0}}', type=MERGE)
-    assert (answer.body["metadata"]["generation"], answer.body["spec"]) == (2, {"v": 1})
+    await api.create_crd(schema=schema)
+    await api.request("create", body=kiln(spec={"v": 1}))
+    response = await api.request("patch", "a", b'{"spec":{"v":1.0}}', type=MERGE)
+    assert (response.body["metadata"]["generation"], response.body["spec"]) == (2, {"v": 1})
 
 
 async def test_concurrent_patches_are_all_applied(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
+    await api.create_crd()
+    await api.request("create", body=kiln())
     responses = await asyncio.gather(
-        *(api.ask("patch", "a", {"metadata": {"labels": {f"l{number}": "x"}}}, type=MERGE) for number in range(20))
+        *(api.request("patch", "a", {"metadata": {"labels": {f"l{number}": "x"}}}, type=MERGE) for number in range(20))
     )
-    assert {answer.code for answer in responses} == {200}
-    assert len((await api.ask("get", "a")).body["metadata"]["labels"]) == 20
+    assert {response.code for response in responses} == {200}
+    assert len((await api.request("get", "a")).body["metadata"]["labels"]) == 20
 
 
 async def test_only_one_concurrent_update_succeeds(api: Api) -> None:
-    await api.define()
-    version = (await api.ask("create", body=kiln())).body["metadata"]["resourceVersion"]
+    await api.create_crd()
+    version = (await api.request("create", body=kiln())).body["metadata"]["resourceVersion"]
     bodies = [kiln(metadata={"resourceVersion": version}, spec={"heat": heat}) for heat in range(1, 6)]
-    codes = [answer.code for answer in await asyncio.gather(*(api.ask("update", "a", body) for body in bodies))]
+    codes = [response.code for response in await asyncio.gather(*(api.request("update", "a", body) for body in bodies))]
     assert sorted(codes) == [200, 409, 409, 409, 409]
 
 
 async def test_rejects_inapplicable_json_patch(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(spec={"heat": 1}))
-    answer = await api.ask("patch", "a", [{"op": "test", "path": "/spec/heat", "value": 2}], type=JSON_PATCH)
-    assert (answer.code, answer.message) == (422, "the server rejected our request due to an error in our request")
-    answer = await api.ask("patch", "a", {"op": "test"}, type=JSON_PATCH)
+    await api.create_crd()
+    await api.request("create", body=kiln(spec={"heat": 1}))
+    response = await api.request("patch", "a", [{"op": "test", "path": "/spec/heat", "value": 2}], type=JSON_PATCH)
+    assert (response.code, response.message) == (422, "the server rejected our request due to an error in our request")
+    response = await api.request("patch", "a", {"op": "test"}, type=JSON_PATCH)
     assert (
-        answer.message
+        response.message
         == "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"
     )
 
 
 async def test_strict_patch_error_shows_the_patched_object(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(spec={"heat": 1}))
-    answer = await api.ask("patch", "a", {"spec": {"odd": 1}}, type=MERGE, query="fieldValidation=Strict")
-    assert answer.code == 422
-    [cause] = answer.causes
+    await api.create_crd()
+    await api.request("create", body=kiln(spec={"heat": 1}))
+    response = await api.request("patch", "a", {"spec": {"odd": 1}}, type=MERGE, query="fieldValidation=Strict")
+    assert response.code == 422
+    [cause] = response.causes
     assert cause.startswith('patch: Invalid value: "{\\"apiVersion\\":\\"example.com/v1\\"')
     assert cause.endswith('strict decoding error: unknown field "spec.odd"')
 
 
 async def test_immutable_metadata_error_is_reported_twice(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    answer = await api.ask("patch", "a", {"metadata": {"uid": "other"}}, type=MERGE)
-    assert answer.causes == ['metadata.uid: Invalid value: "other": field is immutable'] * 2
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("patch", "a", {"metadata": {"uid": "other"}}, type=MERGE)
+    assert response.causes == ['metadata.uid: Invalid value: "other": field is immutable'] * 2
 
 
 async def test_unsupported_patch_type_lists_supported_ones(api: Api) -> None:
-    await api.define()
-    answer = await api.ask("patch", "a", {}, type="application/strategic-merge-patch+json")
-    assert (answer.code, answer.message) == (
+    await api.create_crd()
+    response = await api.request("patch", "a", {}, type="application/strategic-merge-patch+json")
+    assert (response.code, response.message) == (
         415,
         (
             "the body of the request was in an unknown format - accepted media types include: "
@@ -136,11 +138,11 @@ async def test_unsupported_patch_type_lists_supported_ones(api: Api) -> None:
 
 async def test_unchanged_invalid_fields_are_ratcheted(api: Api) -> None:
     loose = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"heat": {"type": "integer"}}}}}
-    await api.define(schema=loose)
-    await api.ask("create", body=kiln(spec={"heat": 9000}))
+    await api.create_crd(schema=loose)
+    await api.request("create", body=kiln(spec={"heat": 9000}))
     tight = {"spec": {"versions": [_version(maximum=2000)]}}
-    assert (await api.ask("patch", "kilns.example.com", tight, type=MERGE, of=_crds())).code == 200
-    assert (await api.ask("patch", "a", {"metadata": {"labels": {"x": "y"}}}, type=MERGE)).code == 200
+    assert (await api.request("patch", "kilns.example.com", tight, type=MERGE, of=_crds())).code == 200
+    assert (await api.request("patch", "a", {"metadata": {"labels": {"x": "y"}}}, type=MERGE)).code == 200
 
 
 def _crds() -> tuple[str, str, str]:
@@ -162,9 +164,9 @@ def _version(**heat: int) -> dict[str, object]:
     "of", [(GROUP, "v1", "kilns"), ("", "v1", "configmaps"), ("coordination.k8s.io", "v1", "leases")]
 )
 async def test_uid_precondition_fails_for_missing_object(api: Api, of: tuple[str, str, str]) -> None:
-    answer = await _update_missing_object(api, of)
-    assert answer.code == 409
-    assert answer.message.endswith(
+    response = await _update_missing_object(api, of)
+    assert response.code == 409
+    assert response.message.endswith(
         f", Key: /registry{f'/{of[0]}' if of[0] == GROUP else ''}/{of[2]}/default/zz, ResourceVersion: 0, "
         "AdditionalErrorMsg: Precondition failed: UID in precondition: old, UID in object meta: "
     )
@@ -180,92 +182,92 @@ async def test_not_found_precedes_uid_check_unless_update_creates(
     assert (await _update_missing_object(api, of)).code == code
 
 
-async def _update_missing_object(api: Api, of: tuple[str, str, str]) -> Answer:
-    await api.define()
+async def _update_missing_object(api: Api, of: tuple[str, str, str]) -> ApiResponse:
+    await api.create_crd()
     body = kiln("zz", metadata={"uid": "old"}) if of[0] == GROUP else {"metadata": {"name": "zz", "uid": "old"}}
-    return await api.ask("update", "zz", body, of=of, namespace="default")
+    return await api.request("update", "zz", body, of=of, namespace="default")
 
 
 async def test_name_mismatch_precedes_path_validation(api: Api) -> None:
-    await api.define()
-    answer = await api.ask("update", "..", kiln("a"))
-    assert answer.message == "the name of the object (a) does not match the name on the URL (..)"
-    assert (await api.ask("update", "..", kiln(".."))).message == "Name parameter invalid: \"..\": may not be '..'"
+    await api.create_crd()
+    response = await api.request("update", "..", kiln("a"))
+    assert response.message == "the name of the object (a) does not match the name on the URL (..)"
+    assert (await api.request("update", "..", kiln(".."))).message == "Name parameter invalid: \"..\": may not be '..'"
     for verb, body in (("get", None), ("delete", None), ("patch", {})):
-        answer = await api.ask(verb, "a%", body, type=MERGE if verb == "patch" else "application/json")
-        assert (answer.code, answer.message) == (400, "Name parameter invalid: \"a%\": may not contain '%'")
+        response = await api.request(verb, "a%", body, type=MERGE if verb == "patch" else "application/json")
+        assert (response.code, response.message) == (400, "Name parameter invalid: \"a%\": may not contain '%'")
 
 
 @pytest.mark.parametrize(("query", "code"), [("export", 400), ("export=x", 400), ("export=0", 200), ("Export=1", 200)])
 async def test_export_parameter_is_rejected(api: Api, query: str, code: int) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    answer = await api.ask("get", "a", query=query)
-    assert answer.code == code
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("get", "a", query=query)
+    assert response.code == code
     if code == 400:
-        assert answer.message == "the export parameter, deprecated since v1.14, is no longer supported"
+        assert response.message == "the export parameter, deprecated since v1.14, is no longer supported"
 
 
 async def test_status_patch_that_changes_kind_clears_managed_fields(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln(spec={"heat": 1}))
-    kept = (await api.ask("patch", "a", {"status": {"phase": "hot"}}, type=MERGE, subresource="status")).body
+    await api.create_crd()
+    await api.request("create", body=kiln(spec={"heat": 1}))
+    kept = (await api.request("patch", "a", {"status": {"phase": "hot"}}, type=MERGE, subresource="status")).body
     assert kept["metadata"]["managedFields"]
-    lost = (await api.ask("patch", "a", {"kind": "Oven"}, type=MERGE, subresource="status")).body
+    lost = (await api.request("patch", "a", {"kind": "Oven"}, type=MERGE, subresource="status")).body
     assert lost["kind"] == "Kiln"
     assert "managedFields" not in lost["metadata"]
 
 
 async def test_rejects_null_api_version(api: Api) -> None:
-    await api.define()
-    answer = await api.ask("create", body={**kiln(), "apiVersion": None})
-    assert (answer.code, answer.message) == (
+    await api.create_crd()
+    response = await api.request("create", body={**kiln(), "apiVersion": None})
+    assert (response.code, response.message) == (
         400,
         'Kiln in version "" cannot be handled as a Kiln: .apiVersion accessor error: <nil> is of the type <nil>, expected string',
     )
 
 
 async def test_decode_error_defaults_to_the_requested_type(api: Api) -> None:
-    await api.define()
-    answer = await api.ask("create", body=b'{"spec": {"heat": 1e999}}')
+    await api.create_crd()
+    response = await api.request("create", body=b'{"spec": {"heat": 1e999}}')
     reported = 'Kiln in version "v1" cannot be handled as a Kiln: json: cannot unmarshal number 1e999 into Go value of type float64'
-    assert (answer.code, answer.message) == (400, reported)
+    assert (response.code, response.message) == (400, reported)
 
 
 async def test_merge_patch_keeps_nulls_in_a_list_replacing_an_object(api: Api) -> None:
     properties = {"spec": {"type": "object", "properties": {"free": {"x-kubernetes-preserve-unknown-fields": True}}}}
-    await api.define(schema={"type": "object", "properties": properties})
-    await api.ask("create", body=kiln(spec={"free": {"a": 1}}))
+    await api.create_crd(schema={"type": "object", "properties": properties})
+    await api.request("create", body=kiln(spec={"free": {"a": 1}}))
     patch = {"spec": {"free": [{"b": None, "c": [{"d": None}]}]}}
-    changed = await api.ask("patch", "a", patch, type=MERGE, query="dryRun=All")
+    changed = await api.request("patch", "a", patch, type=MERGE, query="dryRun=All")
     assert changed.body["spec"] == patch["spec"]
-    await api.ask("patch", "a", {"spec": {"free": 1}}, type=MERGE)
-    changed = await api.ask("patch", "a", patch, type=MERGE)
+    await api.request("patch", "a", {"spec": {"free": 1}}, type=MERGE)
+    changed = await api.request("patch", "a", patch, type=MERGE)
     assert changed.body["spec"] == {"free": [{"c": [{}]}]}
 
 
 async def test_whole_yaml_floats_become_integers(api: Api) -> None:
-    await api.define()
+    await api.create_crd()
     body = b"apiVersion: example.com/v1\nkind: Kiln\nmetadata: {name: a}\nspec: {heat: 1.0}\n"
-    assert (await api.ask("create", body=body, type="application/yaml")).code == 201
+    assert (await api.request("create", body=body, type="application/yaml")).code == 201
     applied = body.replace(b"1.0", b"1e3")
-    answer = await api.ask(
+    response = await api.request(
         "patch", "a", applied, type="application/apply-patch+yaml", query="fieldManager=ann&force=true"
     )
-    assert (answer.body["spec"], answer.body["metadata"]["generation"]) == ({"heat": 1000}, 2)
-    again = await api.ask("patch", "a", {"spec": {"heat": 1000}}, type=MERGE)
+    assert (response.body["spec"], response.body["metadata"]["generation"]) == ({"heat": 1000}, 2)
+    again = await api.request("patch", "a", {"spec": {"heat": 1000}}, type=MERGE)
     assert again.body["metadata"]["generation"] == 2
 
 
 async def test_null_status_equals_absent_status(api: Api) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
+    await api.create_crd()
+    await api.request("create", body=kiln())
     kwargs: Any = {"type": "application/apply-patch+yaml", "query": "fieldManager=ann", "subresource": "status"}
-    answer = await api.ask("patch", "a", kiln(status=None), **kwargs)
-    assert (answer.code, "status" in answer.body) == (200, False)
-    await api.ask("patch", "a", kiln(status={"phase": "Done"}), **kwargs)
-    answer = await api.ask("patch", "a", kiln(status={"phase": None}), **kwargs)
-    assert answer.causes == ['status.phase: Invalid value: "null": phase in body must be of type string: "null"']
+    response = await api.request("patch", "a", kiln(status=None), **kwargs)
+    assert (response.code, "status" in response.body) == (200, False)
+    await api.request("patch", "a", kiln(status={"phase": "Done"}), **kwargs)
+    response = await api.request("patch", "a", kiln(status={"phase": None}), **kwargs)
+    assert response.causes == ['status.phase: Invalid value: "null": phase in body must be of type string: "null"']
 
 
 @pytest.mark.parametrize(
@@ -277,7 +279,7 @@ async def test_null_status_equals_absent_status(api: Api) -> None:
     ],
 )
 async def test_rejects_malformed_merge_patch(api: Api, query: str, message: str) -> None:
-    await api.define()
-    await api.ask("create", body=kiln())
-    answer = await api.ask("patch", "a", b'{"spec":', type=MERGE, query=query)
-    assert (answer.code, answer.message) == (400, message)
+    await api.create_crd()
+    await api.request("create", body=kiln())
+    response = await api.request("patch", "a", b'{"spec":', type=MERGE, query=query)
+    assert (response.code, response.message) == (400, message)

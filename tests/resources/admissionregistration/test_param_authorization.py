@@ -50,9 +50,9 @@ def cluster(api: Api, authorizer: RecordingAuthorizer) -> Registry:
 
 
 def test_param_kind_must_be_readable(cluster: Registry, authorizer: RecordingAuthorizer) -> None:
-    (found,) = authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
+    (error,) = authorize_param_kind(cluster, ALICE, {"paramKind": CONFIG_MAP}, {})
     why = f'user {PRINTED} must have "get" permission on all objects of the referenced paramKind (kind=ConfigMap, apiVersion=v1)'
-    assert found.text(V1_36) == f"spec.paramKind: Forbidden: {why}"
+    assert error.text(V1_36) == f"spec.paramKind: Forbidden: {why}"
     assert authorizer.actions == [("get", "", "configmaps", "*", "*")]
     authorize_param_kind(
         cluster, ALICE, {"paramKind": {"apiVersion": "x.org/v1", "kind": "Unknown"}}, {"paramKind": CONFIG_MAP}
@@ -88,17 +88,17 @@ async def policy(api: Api, kind: str, plural: str, param: Any) -> None:
             "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": "[JSONPatch{}]"}}],
         }
     body = {"apiVersion": f"{GROUP}/v1", "kind": kind, "metadata": {"name": "p"}, "spec": spec}
-    response = await api.ask("create", body=body, of=(GROUP, "v1", plural))
+    response = await api.request("create", body=body, of=(GROUP, "v1", plural))
     assert response.code == 201, response.body
 
 
 async def test_param_ref_must_be_readable(api: Api, cluster: Registry, authorizer: RecordingAuthorizer) -> None:
     await policy(api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", CONFIG_MAP)
     named = {"policyName": "p", "paramRef": {"name": "c", "namespace": "n"}}
-    (found,) = authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)
-    assert found.detail == f'user {PRINTED} does not have "get" permission on the object referenced by paramRef'
-    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
-    assert found.detail == f'user {PRINTED} does not have "list" permission on the object referenced by paramRef'
+    (error,) = authorize_param_ref(cluster, ALICE, named, VALIDATING_POLICY)
+    assert error.detail == f'user {PRINTED} does not have "get" permission on the object referenced by paramRef'
+    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
+    assert error.detail == f'user {PRINTED} does not have "list" permission on the object referenced by paramRef'
     assert authorizer.actions == [("get", "", "configmaps", "n", "c"), ("list", "", "configmaps", "", "")]
 
 
@@ -109,19 +109,19 @@ async def test_unknown_policy_or_kind_needs_wildcard_permission(
         api, "ValidatingAdmissionPolicy", "validatingadmissionpolicies", {"apiVersion": "x.org/v1", "kind": "Unknown"}
     )
     lacks = f'determine minimum required permissions and user {PRINTED} does not have "list" permission for all groups, versions and resources'
-    (found,) = authorize_param_ref(
+    (error,) = authorize_param_ref(
         cluster, ALICE, {"policyName": "none", "paramRef": {"selector": {}}}, VALIDATING_POLICY
     )
-    assert found.detail == f"unable to get policy none to {lacks}"
-    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
-    assert found.detail == f"unable to resolve paramKind &{{x.org/v1 Unknown}} to {lacks}"
+    assert error.detail == f"unable to get policy none to {lacks}"
+    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"selector": {}}}, VALIDATING_POLICY)
+    assert error.detail == f"unable to resolve paramKind &{{x.org/v1 Unknown}} to {lacks}"
     assert authorizer.actions == [("list", "*", "*", "", ""), ("list", "x.org", "*", "", "")]
 
 
 async def test_mutating_binding_message_swaps_user_and_verb(api: Api, cluster: Registry) -> None:
     await policy(api, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", CONFIG_MAP)
-    (found,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY)
-    assert found.detail == f'user get does not have "{PRINTED}" permission on the object referenced by paramRef'
+    (error,) = authorize_param_ref(cluster, ALICE, {"policyName": "p", "paramRef": {"name": "c"}}, MUTATING_POLICY)
+    assert error.detail == f'user get does not have "{PRINTED}" permission on the object referenced by paramRef'
 
 
 async def test_registry_rejects_unreadable_params(api: Api) -> None:
@@ -139,12 +139,12 @@ async def test_registry_rejects_unreadable_params(api: Api) -> None:
         "spec": ref,
     }
     resource_path = (GROUP, "v1", "validatingadmissionpolicybindings")
-    response = await Api(registry).ask("create", body=body, of=resource_path)
+    response = await Api(registry).request("create", body=body, of=resource_path)
     assert (response.code, response.body["details"]["causes"][0]["reason"]) == (422, "FieldValueForbidden")
     assert response.causes[0].startswith("spec.paramRef: Forbidden: unable to get policy p to")
-    assert (await api.ask("create", body=body, of=resource_path)).code == 201
+    assert (await api.request("create", body=body, of=resource_path)).code == 201
     label = {"metadata": {"labels": {"a": "b"}}}
-    response = await Api(registry).ask("patch", "b", label, of=resource_path, type="application/merge-patch+json")
+    response = await Api(registry).request("patch", "b", label, of=resource_path, type="application/merge-patch+json")
     assert response.code == 422
 
 
@@ -155,7 +155,7 @@ async def test_policy_status_is_validated(api: Api) -> None:
         "conditions": [{"type": "Odd one", "status": "Perhaps", "reason": "", "message": ""}],
     }
     resource_path = (GROUP, "v1", "validatingadmissionpolicies")
-    response = await api.ask(
+    response = await api.request(
         "patch", "p", {"status": status}, of=resource_path, type="application/merge-patch+json", subresource="status"
     )
     assert response.code == 422

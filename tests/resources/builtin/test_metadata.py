@@ -23,8 +23,8 @@ LEASES: Final = ("coordination.k8s.io", "v1", "leases")
 async def rejected(api: Api, of: tuple[str, str, str], metadata: JsonObject) -> list[tuple[str, str]]:
     """Create an object, patch its metadata and return the causes of the rejection."""
     namespace = "" if of[2] in ("namespaces", HOOKS[2]) else "default"
-    await api.ask("create", body={"metadata": {"name": "a"}}, of=of, namespace=namespace)
-    response = await api.ask("patch", "a", {"metadata": metadata}, of=of, namespace=namespace, type=MERGE)
+    await api.request("create", body={"metadata": {"name": "a"}}, of=of, namespace=namespace)
+    response = await api.request("patch", "a", {"metadata": metadata}, of=of, namespace=namespace, type=MERGE)
     assert response.code == 422
     return [(cause["field"], cause["message"]) for cause in response.body["details"]["causes"]]
 
@@ -33,7 +33,7 @@ async def rejected(api: Api, of: tuple[str, str, str], metadata: JsonObject) -> 
 async def test_core_kinds_require_standard_or_qualified_finalizers(api: Api, of: tuple[str, str, str]) -> None:
     namespace = "" if of[2] == "namespaces" else "default"
     finalizers = ["orphan", "kubernetes", "example.com/hold", "hold"]
-    response = await api.ask(
+    response = await api.request(
         "create", body={"metadata": {"name": "b", "finalizers": finalizers}}, of=of, namespace=namespace
     )
     assert response.code == 422
@@ -47,7 +47,7 @@ async def test_core_kinds_require_standard_or_qualified_finalizers(api: Api, of:
 
 
 async def test_leases_accept_unqualified_finalizers(api: Api) -> None:
-    response = await api.ask(
+    response = await api.request(
         "create", body={"metadata": {"name": "b", "finalizers": ["hold"]}}, of=LEASES, namespace="default"
     )
     assert response.code == 201
@@ -58,9 +58,9 @@ async def test_leases_accept_unqualified_finalizers(api: Api) -> None:
 )
 async def test_error_is_reported_once_per_check(api: Api, of: tuple[str, str, str], owners: int, uids: int) -> None:
     owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "x", "uid": ""}
-    found = await rejected(api, of, {"ownerReferences": [owner], "uid": "other"})
-    assert found.count(("metadata.ownerReferences.uid", 'Invalid value: "": must not be empty')) == owners
-    assert [field for field, _ in found].count("metadata.uid") == uids
+    causes = await rejected(api, of, {"ownerReferences": [owner], "uid": "other"})
+    assert causes.count(("metadata.ownerReferences.uid", 'Invalid value: "": must not be empty')) == owners
+    assert [field for field, _ in causes].count("metadata.uid") == uids
 
 
 @pytest.mark.parametrize(
@@ -70,11 +70,11 @@ async def test_error_is_reported_once_per_check(api: Api, of: tuple[str, str, st
 async def test_admission_configuration_update_requires_resource_version(api: Api, plural: str) -> None:
     of = (HOOKS[0], "v1", plural)
     spec = {"spec": {"policyName": "p", "validationActions": ["Deny"]}} if plural.endswith("bindings") else {}
-    created = await api.ask("create", body={"metadata": {"name": "a"}, **spec}, of=of)
+    created = await api.request("create", body={"metadata": {"name": "a"}, **spec}, of=of)
     assert created.code == 201
-    response = await api.ask("update", "a", {"metadata": {"name": "a"}, **spec}, of=of)
+    response = await api.request("update", "a", {"metadata": {"name": "a"}, **spec}, of=of)
     assert (response.code, response.message) == (
         422,
         f'{plural}.{of[0]} "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
     )
-    assert (await api.ask("update", "a", created.body, of=of)).code == 200
+    assert (await api.request("update", "a", created.body, of=of)).code == 200

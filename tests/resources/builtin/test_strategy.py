@@ -62,14 +62,16 @@ def test_every_kind_has_a_loadable_strategy() -> None:
 
 
 async def test_default_strategy_checks_types_and_metadata(api: Api) -> None:
-    assert (await api.ask("create", body={"metadata": {"name": "A"}}, **DEPLOYMENTS)).code == 422
-    assert (await api.ask("create", body={"spec": {"replicas": "x"}}, **DEPLOYMENTS)).code == 400
+    assert (await api.request("create", body={"metadata": {"name": "A"}}, **DEPLOYMENTS)).code == 422
+    assert (await api.request("create", body={"spec": {"replicas": "x"}}, **DEPLOYMENTS)).code == 400
 
 
 async def test_spec_and_status_are_written_separately(api: Api) -> None:
     async def write(verb: str, replicas: int, subresource: str = "") -> tuple[int, int | None]:
         body = {"metadata": {"name": "a"}, "spec": {"replicas": replicas}, "status": {"replicas": replicas}}
-        obj = (await api.ask(verb, "a" if verb == "update" else "", body, subresource=subresource, **DEPLOYMENTS)).body
+        obj = (
+            await api.request(verb, "a" if verb == "update" else "", body, subresource=subresource, **DEPLOYMENTS)
+        ).body
         return obj["spec"]["replicas"], obj["status"].get("replicas")
 
     assert await write("create", 1) == (1, None)
@@ -80,31 +82,33 @@ async def test_spec_and_status_are_written_separately(api: Api) -> None:
 @pytest.mark.parametrize("patch_type", [MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH])
 async def test_scale_updates_the_parent(api: Api, patch_type: str) -> None:
     selector = {"matchLabels": {"b": "c"}, "matchExpressions": [{"key": "a", "operator": "In", "values": ["y", "x"]}]}
-    await api.ask(
+    await api.request(
         "create", body={"metadata": {"name": "a"}, "spec": {"replicas": 1, "selector": selector}}, **DEPLOYMENTS
     )
     patch = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "a"}, "spec": {"replicas": 4}}
     query = "fieldManager=hpa&force=true" if patch_type == APPLY_PATCH else "fieldManager=hpa"
-    scale = (await api.ask("patch", "a", patch, subresource="scale", type=patch_type, query=query, **DEPLOYMENTS)).body
+    scale = (
+        await api.request("patch", "a", patch, subresource="scale", type=patch_type, query=query, **DEPLOYMENTS)
+    ).body
     assert scale["status"] == {"replicas": 0, "selector": "a in (x,y),b=c"}
-    parent = (await api.ask("get", "a", **DEPLOYMENTS)).body
+    parent = (await api.request("get", "a", **DEPLOYMENTS)).body
     (entry,) = (entry for entry in parent["metadata"]["managedFields"] if entry["manager"] == "hpa")
     assert (parent["spec"]["replicas"], entry["subresource"]) == (4, "scale")
     assert (
-        await api.ask("update", "a", scale | {"spec": {"replicas": -1}}, subresource="scale", **DEPLOYMENTS)
+        await api.request("update", "a", scale | {"spec": {"replicas": -1}}, subresource="scale", **DEPLOYMENTS)
     ).code == 422
 
 
 async def test_action_receives_a_body_of_its_own_kind(api: Api) -> None:
-    response = await api.ask("create", "a", {"metadata": {"name": "a"}, "spec": {}}, subresource="eviction", **PODS)
+    response = await api.request("create", "a", {"metadata": {"name": "a"}, "spec": {}}, subresource="eviction", **PODS)
     assert (response.code, response.body["apiVersion"], response.body["kind"]) == (201, "policy/v1", "Eviction")
     assert response.warnings == ['unknown field "spec"']
 
 
 async def test_strategy_learns_the_outcome_of_each_write(api: Api) -> None:
     for query in ("dryRun=All", "", ""):
-        await api.ask("create", body={"metadata": {"name": "a"}}, query=query, **PODS)
-    await api.ask("delete", "a", **PODS)
+        await api.request("create", body={"metadata": {"name": "a"}}, query=query, **PODS)
+    await api.request("delete", "a", **PODS)
     strategy = api.registry.resource_of(find_kind("v1", "Pod")).strategy
     assert isinstance(strategy, RecordingPodStrategy)
     assert strategy.events == ["aborted", "committed", "aborted", "deleted"]

@@ -63,8 +63,8 @@ def test_immutable_data_cannot_change(new: dict[str, Any], expected: list[str]) 
 
 
 def test_string_data_is_merged_into_data() -> None:
-    found = decoded("Secret", {"data": {"a": encoded("old"), "b": encoded("b")}, "stringData": {"a": "new"}})
-    assert found == {
+    result = decoded("Secret", {"data": {"a": encoded("old"), "b": encoded("b")}, "stringData": {"a": "new"}})
+    assert result == {
         "kind": "Secret",
         "apiVersion": "v1",
         "metadata": {"name": "a"},

@@ -130,11 +130,11 @@ def test_missing_controller_is_named_as_in_the_request_version(kind: str, field:
 
 async def test_managed_fields_span_both_groups(api: Api) -> None:
     event = NEW | {"metadata": {"name": "a"}, "regarding": {}, "note": "original"}
-    await api.ask(
+    await api.request(
         "create", body=event, of=("events.k8s.io", "v1", "events"), namespace="default", query="fieldManager=first"
     )
     config = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": "a"}, "message": "changed"}
-    response = await api.ask(
+    response = await api.request(
         "patch",
         "a",
         config,

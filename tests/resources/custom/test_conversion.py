@@ -17,7 +17,7 @@ from crdkit.storage.memory import MemoryDriver
 from crdkit.webhooks import transport
 from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
+from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.waiting import eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
@@ -61,14 +61,14 @@ async def serving(strategies: ConverterFactory) -> AsyncIterator[Api]:
 @pytest.fixture
 async def api(webhook: FakeWebhook) -> AsyncIterator[Api]:
     async for api in serving(ConverterFactory(webhook)):
-        await api.define(versions=VERSIONS, conversion=conversion())
+        await api.create_crd(versions=VERSIONS, conversion=conversion())
         yield api
 
 
 async def make(api: Api, *names: str) -> None:
     """Create objects in the storage version."""
     for name in names:
-        response = await api.ask(
+        response = await api.request(
             "create", body=kiln(name, version="v1beta1", spec={"hostPort": f"{name}:1"}), version="v1beta1"
         )
         assert response.code == 201
@@ -76,19 +76,19 @@ async def make(api: Api, *names: str) -> None:
 
 async def test_conversion_is_cached_across_readers_and_formats(api, webhook):
     await make(api, "a", "b")
-    assert (await api.ask("get", "a")).body["spec"] == {"host": "a", "port": "1"}
-    items = (await api.ask("list")).body["items"]
+    assert (await api.request("get", "a")).body["spec"] == {"host": "a", "port": "1"}
+    items = (await api.request("list")).body["items"]
     assert [item["spec"] for item in items] == [{"host": "a", "port": "1"}, {"host": "b", "port": "1"}]
-    table = (await api.ask("list", form=("Table", "v1"))).body
+    table = (await api.request("list", form=("Table", "v1"))).body
     assert [row["cells"] for row in table["rows"]] == [["a", "a"], ["b", "b"]]
-    assert (await api.ask("list", query="fieldSelector=spec.host=b")).body["items"] == items[1:]
+    assert (await api.request("list", query="fieldSelector=spec.host=b")).body["items"] == items[1:]
     assert [event["object"] for event in await api.watch(count=2)] == items
     assert webhook.converted == ["a", "b"]
 
 
 async def test_concurrent_lists_convert_each_object_once(api, webhook):
     await make(api, *(f"k{number:03}" for number in range(100)))
-    lists = await asyncio.gather(*(api.ask("list") for _ in range(5)))
+    lists = await asyncio.gather(*(api.request("list") for _ in range(5)))
     assert [len(response.body["items"]) for response in lists] == [100] * 5
     assert len(webhook.converted) == len(set(webhook.converted)) == 100
     assert webhook.max_in_flight == 32
@@ -96,22 +96,22 @@ async def test_concurrent_lists_convert_each_object_once(api, webhook):
 
 async def test_lists_are_converted_in_batches(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=40)):
-        await api.define(versions=VERSIONS, conversion=conversion())
+        await api.create_crd(versions=VERSIONS, conversion=conversion())
         await make(api, *(f"k{number:03}" for number in range(100)))
-        assert len((await api.ask("list")).body["items"]) == 100
+        assert len((await api.request("list")).body["items"]) == 100
     assert sorted(len(webhook.names(review)) for review in webhook.reviews) == [20, 40, 40]
 
 
 async def test_new_revision_is_converted_again(api, webhook):
     await make(api, "a")
-    await api.ask("get", "a")
-    await api.ask("patch", "a", {"spec": {"hostPort": "z:9"}}, version="v1beta1", type=MERGE)
-    assert (await api.ask("get", "a")).body["spec"] == {"host": "z", "port": "9"}
+    await api.request("get", "a")
+    await api.request("patch", "a", {"spec": {"hostPort": "z:9"}}, version="v1beta1", type=MERGE)
+    assert (await api.request("get", "a")).body["spec"] == {"host": "z", "port": "9"}
     assert webhook.converted == ["a", "a"]
 
 
 async def test_write_converts_to_storage_version_and_back(api, webhook):
-    created = await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))
+    created = await api.request("create", body=kiln("a", spec={"host": "a", "port": "1"}))
     assert (created.code, created.body["spec"]) == (201, {"host": "a", "port": "1"})
     assert [review["request"]["desiredAPIVersion"] for review in webhook.reviews] == [
         "example.com/v1beta1",
@@ -120,10 +120,10 @@ async def test_write_converts_to_storage_version_and_back(api, webhook):
     assert all(
         "resourceVersion" not in obj["metadata"] for review in webhook.reviews for obj in review["request"]["objects"]
     )
-    patched = await api.ask("patch", "a", {"spec": {"port": "2"}}, type=MERGE)
+    patched = await api.request("patch", "a", {"spec": {"port": "2"}}, type=MERGE)
     assert (patched.body["spec"], patched.body["metadata"]["generation"]) == ({"host": "a", "port": "2"}, 2)
-    assert (await api.ask("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:2"}
-    assert (await api.ask("delete", "a")).code == 200
+    assert (await api.request("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:2"}
+    assert (await api.request("delete", "a")).code == 200
 
 
 async def test_converted_objects_are_pruned(api, webhook):
@@ -133,7 +133,7 @@ async def test_converted_objects_are_pruned(api, webhook):
         return review
 
     webhook.change = change
-    created = await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))
+    created = await api.request("create", body=kiln("a", spec={"host": "a", "port": "1"}))
     assert created.body["spec"] == {"host": "a", "port": "1"}
     assert "more" not in created.body
 
@@ -141,13 +141,15 @@ async def test_converted_objects_are_pruned(api, webhook):
 async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
     await make(api, "a", "b", "hung")
     webhook.held["hung"] = asyncio.Event()
-    waiting = [asyncio.create_task(api.ask("get", "hung")), asyncio.create_task(api.ask("list"))]
+    waiting = [asyncio.create_task(api.request("get", "hung")), asyncio.create_task(api.request("list"))]
     watching = asyncio.create_task(api.watch(count=3))
     await eventually(lambda: "hung" in webhook.converted)
-    assert len((await api.ask("list", version="v1beta1")).body["items"]) == 3
-    assert (await api.ask("get", "a")).code == 200
-    assert (await api.ask("create", body=kiln("c", spec={"host": "c", "port": "1"}))).code == 201
-    assert (await api.ask("patch", "hung", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)).code == 200
+    assert len((await api.request("list", version="v1beta1")).body["items"]) == 3
+    assert (await api.request("get", "a")).code == 200
+    assert (await api.request("create", body=kiln("c", spec={"host": "c", "port": "1"}))).code == 201
+    assert (
+        await api.request("patch", "hung", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)
+    ).code == 200
     assert not any(task.done() for task in (*waiting, watching))
     webhook.held["hung"].set()
     assert [response.code for response in await asyncio.gather(*waiting)] == [200, 200]
@@ -157,7 +159,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
 async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
     await make(api, "a")
     webhook.held["a"] = asyncio.Event()
-    leaving, staying = (asyncio.create_task(api.ask("get", "a")) for _ in range(2))
+    leaving, staying = (asyncio.create_task(api.request("get", "a")) for _ in range(2))
     await eventually(lambda: "a" in webhook.converted)
     leaving.cancel()
     webhook.held["a"].set()
@@ -176,7 +178,7 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
     await make(api, "bad1", "bad2", "good")
     webhook.change = corrupt
     for _ in range(2):
-        failed = await api.ask("list")
+        failed = await api.request("list")
         assert failed.body == {
             "kind": "Status",
             "apiVersion": "v1",
@@ -185,21 +187,21 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
             "message": FAILED + "spoiled: bad1",
             "code": 500,
         }
-    assert (await api.ask("get", "good")).code == 200
-    assert len((await api.ask("list", version="v1beta1")).body["items"]) == 3
+    assert (await api.request("get", "good")).code == 200
+    assert len((await api.request("list", version="v1beta1")).body["items"]) == 3
     webhook.change = lambda review: review
-    assert len((await api.ask("list")).body["items"]) == 3
+    assert len((await api.request("list")).body["items"]) == 3
 
 
 async def test_failed_batch_is_retried_for_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
-        await api.define(versions=VERSIONS, conversion=conversion())
+        await api.create_crd(versions=VERSIONS, conversion=conversion())
         await make(api, "bad", "good")
         webhook.change = corrupt
         webhook.held["good"] = asyncio.Event()
-        listing = asyncio.create_task(api.ask("list"))
+        listing = asyncio.create_task(api.request("list"))
         await eventually(lambda: "good" in webhook.converted)
-        getting = asyncio.create_task(api.ask("get", "good"))
+        getting = asyncio.create_task(api.request("get", "good"))
         await asyncio.sleep(0.01)  # joining a pending conversion has no observable effect
         webhook.held["good"].set()
         assert (await listing).message == FAILED + "spoiled: bad"
@@ -208,12 +210,12 @@ async def test_failed_batch_is_retried_for_other_readers(webhook):
 
 async def test_batch_reuses_results_of_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
-        await api.define(versions=VERSIONS, conversion=conversion())
+        await api.create_crd(versions=VERSIONS, conversion=conversion())
         await make(api, "a", "b")
         webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
-        getting = asyncio.create_task(api.ask("get", "a"))
+        getting = asyncio.create_task(api.request("get", "a"))
         await eventually(lambda: "a" in webhook.converted)
-        listing = asyncio.create_task(api.ask("list"))
+        listing = asyncio.create_task(api.request("list"))
         await eventually(lambda: "b" in webhook.converted)
         webhook.held["a"].set()
         assert (await getting).code == 200
@@ -226,30 +228,28 @@ async def test_cancelled_list_starts_no_more_calls(api, webhook):
     await make(api, *(f"k{number:03}" for number in range(100)))
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
-    listing = asyncio.create_task(api.ask("list"))
+    listing = asyncio.create_task(api.request("list"))
     await eventually(lambda: webhook.in_flight == 32)
     listing.cancel()
     await asyncio.sleep(0)
     webhook.held["k000"].set()
     await eventually(lambda: webhook.in_flight == 0)
     assert len(webhook.converted) == 32
-    assert len((await api.ask("list")).body["items"]) == 100
+    assert len((await api.request("list")).body["items"]) == 100
     assert len(webhook.converted) == 100
 
 
 async def test_webhook_request_does_not_depend_on_caches(api, webhook):
     async def sent(*versions: Json) -> Json:
-        changed = await api.ask(
-            "patch", "kilns.example.com", {"spec": {"versions": versions}}, of=DEFINITIONS, type=MERGE
-        )
+        changed = await api.request("patch", "kilns.example.com", {"spec": {"versions": versions}}, of=CRDS, type=MERGE)
         assert changed.code == 200
-        assert (await api.ask("get", "a")).body["spec"] == {"host": "a", "port": "1"}
+        assert (await api.request("get", "a")).body["spec"] == {"host": "a", "port": "1"}
         return webhook.reviews[-1]["request"]["objects"][0]
 
     stored, other = VERSIONS
     await make(api, "a")
     first = await sent(stored, {**other, "selectableFields": []})
-    served = (await api.ask("get", "a", version="v1beta1")).body
+    served = (await api.request("get", "a", version="v1beta1")).body
     del served["metadata"]["resourceVersion"]
     assert first == served
     assert await sent({**stored, "selectableFields": []}, other) == first
@@ -268,9 +268,9 @@ async def test_selectors_use_converted_labels(api, webhook):
 
     await make(api, "a", "b")
     webhook.change = change
-    found = (await api.ask("list", query="labelSelector=converted=b")).body["items"]
+    found = (await api.request("list", query="labelSelector=converted=b")).body["items"]
     assert [item["metadata"]["name"] for item in found] == ["b"]
-    assert (await api.ask("list", query="labelSelector=converted", version="v1beta1")).body["items"] == []
+    assert (await api.request("list", query="labelSelector=converted", version="v1beta1")).body["items"] == []
 
 
 async def test_object_is_stored_even_if_response_conversion_fails(api, webhook):
@@ -280,8 +280,10 @@ async def test_object_is_stored_even_if_response_conversion_fails(api, webhook):
         return review
 
     webhook.change = change
-    assert (await api.ask("create", body=kiln("a", spec={"host": "a", "port": "1"}))).message == FAILED + "no way back"
-    assert (await api.ask("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:1"}
+    assert (
+        await api.request("create", body=kiln("a", spec={"host": "a", "port": "1"}))
+    ).message == FAILED + "no way back"
+    assert (await api.request("get", "a", version="v1beta1")).body["spec"] == {"hostPort": "a:1"}
 
 
 async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
@@ -292,27 +294,27 @@ async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
         ("", FAILED.replace("v1beta1", "v1") + "spoiled: bad"),
     ):
         assert (
-            await api.ask("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)
+            await api.request("create", body=kiln("bad", spec={"host": "a", "port": "1"}), query=query)
         ).message == reported
 
 
 async def test_unconvertible_apply_stores_nothing(api, webhook):
     await make(api, "bad")
-    before = (await api.ask("get", "bad", version="v1beta1")).body
+    before = (await api.request("get", "bad", version="v1beta1")).body
     webhook.change = corrupt
     for version in ("v1", "v1beta1"):
         body = kiln("bad", version=version, metadata={"labels": {"a": "b"}})
-        response = await api.ask("patch", "bad", body, version=version, type=APPLY, query="fieldManager=me")
+        response = await api.request("patch", "bad", body, version=version, type=APPLY, query="fieldManager=me")
         assert response.code == (500 if version == "v1" else 200)
         if version == "v1":
             assert response.message == FAILED + "spoiled: bad"
-            assert (await api.ask("get", "bad", version="v1beta1")).body == before
+            assert (await api.request("get", "bad", version="v1beta1")).body == before
 
 
 async def test_managed_fields_record_the_request_version(api):
     for manager, version, spec in (("old", "v1beta1", {"hostPort": "a:1"}), ("new", "v1", {"host": "a", "port": "1"})):
         body = kiln("a", version=version, spec=spec)
-        response = await api.ask("patch", "a", body, version=version, type=APPLY, query=f"fieldManager={manager}")
+        response = await api.request("patch", "a", body, version=version, type=APPLY, query=f"fieldManager={manager}")
         assert response.code in {200, 201}, response.body
     entries = {one["manager"]: one for one in response.body["metadata"]["managedFields"]}
     assert {name: (one["apiVersion"], [*one["fieldsV1"]["f:spec"]]) for name, one in entries.items()} == {
@@ -320,7 +322,7 @@ async def test_managed_fields_record_the_request_version(api):
         "new": ("example.com/v1", ["f:host", "f:port"]),
     }
     body = kiln("a", spec={"host": "b", "port": "1"})
-    rejected = await api.ask("patch", "a", body, type=APPLY, query="fieldManager=other")
+    rejected = await api.request("patch", "a", body, type=APPLY, query="fieldManager=other")
     assert rejected.code == 409
     assert {cause["field"] for cause in rejected.body["details"]["causes"]} == {".spec.host", ".spec.hostPort"}
 
@@ -338,20 +340,18 @@ async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
 
 async def test_objects_stored_in_a_removed_version_cannot_be_read(api):
     await make(api, "a")
-    definition = (
-        await api.ask("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
+    crd = (
+        await api.request("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
     ).body
-    definition["spec"]["versions"] = [version("v1", "host", "port", storage=True)]
-    definition["status"]["storedVersions"] = ["v1"]
+    crd["spec"]["versions"] = [version("v1", "host", "port", storage=True)]
+    crd["status"]["storedVersions"] = ["v1"]
     of = ("apiextensions.k8s.io", "v1", "customresourcedefinitions")
+    assert (await api.request("update", crd["metadata"]["name"], crd, of=of, subresource="status")).code == 200
+    crd["metadata"].pop("resourceVersion")
+    patch = {"spec": {"versions": crd["spec"]["versions"]}}
+    assert (await api.request("patch", crd["metadata"]["name"], patch, of=of, type=MERGE)).code == 200
     assert (
-        await api.ask("update", definition["metadata"]["name"], definition, of=of, subresource="status")
-    ).code == 200
-    definition["metadata"].pop("resourceVersion")
-    patch = {"spec": {"versions": definition["spec"]["versions"]}}
-    assert (await api.ask("patch", definition["metadata"]["name"], patch, of=of, type=MERGE)).code == 200
-    assert (
-        await api.ask("get", "a")
+        await api.request("get", "a")
     ).message == "request to convert CR from an invalid group/version: example.com/v1beta1"
 
 
@@ -369,14 +369,14 @@ async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkey
 
     async def converts_by(running: WebhookServer, api: Api, plural: str, kind: str) -> None:
         names = {"plural": plural, "kind": kind}
-        body = definition(
+        body = kiln_crd(
             versions=VERSIONS, names=names, conversion=conversion(url=running.url, ca_bundle=authority.ca_bundle)
         )
         body["metadata"]["name"] = f"{plural}.example.com"
-        assert (await api.ask("create", body=body, of=DEFINITIONS)).code == 201
+        assert (await api.request("create", body=body, of=CRDS)).code == 201
         for name in ("a", "b"):
             obj = {**kiln(name, version="v1beta1", spec={"hostPort": "a:1"}), "kind": kind}
-            assert (await api.ask("create", body=obj, of=("example.com", "v1beta1", plural))).code == 201
+            assert (await api.request("create", body=obj, of=("example.com", "v1beta1", plural))).code == 201
 
     context = authority.issue(tmp_path)
     async with webhook_server(hang, context) as hung, webhook_server(response, context) as good:
@@ -384,23 +384,23 @@ async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkey
         async for api in serving(ConverterFactory(caller)):
             await converts_by(hung, api, "kilns", "Kiln")
             await converts_by(good, api, "pots", "Pot")
-            waiting = [asyncio.create_task(api.ask("get", name)) for name in ("a", "b") for _ in range(20)]
+            waiting = [asyncio.create_task(api.request("get", name)) for name in ("a", "b") for _ in range(20)]
             waiting += [asyncio.create_task(api.watch(count=2))]
             waiting += [
-                asyncio.create_task(api.ask("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"})))
+                asyncio.create_task(api.request("create", body=kiln(f"n{n}", spec={"host": "h", "port": "1"})))
                 for n in range(30)
             ]
             await eventually(lambda: hung.in_flight == 20)
             async with asyncio.timeout(3):
-                assert len((await api.ask("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
+                assert len((await api.request("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
                 assert [
                     event["object"]["metadata"]["name"] for event in await api.watch(count=2, version="v1beta1")
                 ] == ["a", "b"]
                 assert (
-                    await api.ask("patch", "a", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)
+                    await api.request("patch", "a", {"spec": {"hostPort": "x:1"}}, version="v1beta1", type=MERGE)
                 ).code == 200
-                assert (await api.ask("delete", "b", version="v1beta1")).code == 200
-                assert (await api.ask("get", "kilns.example.com", of=DEFINITIONS)).code == 200
+                assert (await api.request("delete", "b", version="v1beta1")).code == 200
+                assert (await api.request("get", "kilns.example.com", of=CRDS)).code == 200
             assert not any(task.done() for task in waiting)
             for task in waiting:
                 task.cancel()
@@ -419,20 +419,22 @@ async def test_concurrent_clients_convert_both_ways_over_https(tmp_path):
         for round_ in range(3):
             host = f"{name}-{round_}"
             body = kiln(host, spec={"host": host, "port": "1"})
-            assert (await api.ask("create", body=body)).body["spec"] == {"host": host, "port": "1"}
-            assert (await api.ask("get", host, version="v1beta1")).body["spec"] == {"hostPort": f"{host}:1"}
-            patched = await api.ask("patch", host, {"spec": {"hostPort": f"{host}:2"}}, version="v1beta1", type=MERGE)
+            assert (await api.request("create", body=body)).body["spec"] == {"host": host, "port": "1"}
+            assert (await api.request("get", host, version="v1beta1")).body["spec"] == {"hostPort": f"{host}:1"}
+            patched = await api.request(
+                "patch", host, {"spec": {"hostPort": f"{host}:2"}}, version="v1beta1", type=MERGE
+            )
             assert patched.code == 200
-            assert (await api.ask("get", host)).body["spec"] == {"host": host, "port": "2"}
-            assert (await api.ask("list")).code == 200
+            assert (await api.request("get", host)).body["spec"] == {"host": host, "port": "2"}
+            assert (await api.request("list")).code == 200
 
     async with webhook_server(response, authority.issue(tmp_path)) as running:
         caller = HttpCaller()
         async for api in serving(ConverterFactory(caller)):
-            await api.define(
+            await api.create_crd(
                 versions=VERSIONS, conversion=conversion(url=f"{running.url}/convert", ca_bundle=authority.ca_bundle)
             )
             await asyncio.gather(*(client(api, f"client{number}") for number in range(32)))
-            assert len((await api.ask("list")).body["items"]) == 96
+            assert len((await api.request("list")).body["items"]) == 96
         await caller.close()
     assert running.connections < len(running.requests) / 2

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.registry import context
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, definition, kiln
+from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
 
 Json = Any
 PAIRS = "self.all(a, self.all(b, a + b >= 0))"
@@ -36,7 +36,7 @@ RISING = {"rule": "self.heat >= oldSelf.heat", "message": "never cooler"}
 
 
 async def test_rejects_crd_with_uncompilable_rule(api: Api) -> None:
-    response = await api.ask("create", body=definition(schema=schema({"rule": "self.nope"})), of=DEFINITIONS)
+    response = await api.request("create", body=kiln_crd(schema=schema({"rule": "self.nope"})), of=CRDS)
     (cause,) = response.causes
     assert response.code == 422
     assert cause.startswith(
@@ -46,35 +46,35 @@ async def test_rejects_crd_with_uncompilable_rule(api: Api) -> None:
 
 
 async def test_rules_apply_to_creates_and_updates(api: Api) -> None:
-    await api.define(schema=schema(COOL, RISING))
-    assert (await api.ask("create", body=kiln(spec={"heat": 3000}))).causes == ["spec: Invalid value: too hot"]
-    assert (await api.ask("create", body=kiln(spec={"heat": 100}))).code == 201
-    response = await api.ask("patch", "a", {"spec": {"heat": 90}}, type=MERGE)
+    await api.create_crd(schema=schema(COOL, RISING))
+    assert (await api.request("create", body=kiln(spec={"heat": 3000}))).causes == ["spec: Invalid value: too hot"]
+    assert (await api.request("create", body=kiln(spec={"heat": 100}))).code == 201
+    response = await api.request("patch", "a", {"spec": {"heat": 90}}, type=MERGE)
     assert (response.code, response.causes) == (422, ["spec: Invalid value: never cooler"])
-    assert (await api.ask("patch", "a", {"spec": {"heat": 110}}, type=MERGE)).code == 200
+    assert (await api.request("patch", "a", {"spec": {"heat": 110}}, type=MERGE)).code == 200
 
 
 async def test_rules_apply_to_status(api: Api) -> None:
-    await api.define(schema=schema(COOL))
-    await api.ask("create", body=kiln(spec={}))
-    response = await api.ask("patch", "a", {"status": {"phase": "lost"}}, type=MERGE, subresource="status")
+    await api.create_crd(schema=schema(COOL))
+    await api.request("create", body=kiln(spec={}))
+    response = await api.request("patch", "a", {"status": {"phase": "lost"}}, type=MERGE, subresource="status")
     assert response.causes == ["status.phase: Invalid value: \"lost\": failed rule: self != 'lost'"]
 
 
 async def test_ratcheted_errors_become_warnings(api: Api) -> None:
-    await api.define(schema=schema())
-    await api.ask("create", body=kiln(spec={"heats": [1, 2]}, status={}))
-    changed = definition(schema=schema(**{"x-kubernetes-validations": [{"rule": "self.size() < 2"}]}))
-    stored = (await api.ask("get", "kilns.example.com", of=DEFINITIONS)).body
+    await api.create_crd(schema=schema())
+    await api.request("create", body=kiln(spec={"heats": [1, 2]}, status={}))
+    changed = kiln_crd(schema=schema(**{"x-kubernetes-validations": [{"rule": "self.size() < 2"}]}))
+    stored = (await api.request("get", "kilns.example.com", of=CRDS)).body
     changed["metadata"]["resourceVersion"] = stored["metadata"]["resourceVersion"]
-    assert (await api.ask("update", "kilns.example.com", changed, of=DEFINITIONS)).code == 200
-    response = await api.ask("patch", "a", {"spec": {"glaze": "red"}}, type=MERGE)
+    assert (await api.request("update", "kilns.example.com", changed, of=CRDS)).code == 200
+    response = await api.request("patch", "a", {"spec": {"glaze": "red"}}, type=MERGE)
     assert (response.code, response.warnings) == (200, ["spec.heats: Invalid value: failed rule: self.size() < 2"])
 
 
 async def test_type_errors_skip_rules(api: Api) -> None:
-    await api.define(schema=schema(COOL))
-    response = await api.ask("create", body=kiln(spec={"heat": "warm"}))
+    await api.create_crd(schema=schema(COOL))
+    response = await api.request("create", body=kiln(spec={"heat": "warm"}))
     assert response.causes[-1] == (
         "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid;"
         " correct the existing errors to complete validation"
@@ -82,8 +82,8 @@ async def test_type_errors_skip_rules(api: Api) -> None:
 
 
 async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
-    await api.define(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
-    await api.ask("create", body=kiln("first", spec={"heats": [1]}))
+    await api.create_crd(schema=schema(**{"maxItems": 500, "x-kubernetes-validations": [{"rule": PAIRS}]}))
+    await api.request("create", body=kiln("first", spec={"heats": [1]}))
     offloaded = []
     offload = context.run_by_size
 
@@ -92,8 +92,8 @@ async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.Mon
         return await offload(*arguments)
 
     monkeypatch.setattr(context, "run_by_size", recording)
-    assert (await api.ask("create", body=kiln("small", spec={"heats": [1] * 10}))).code == 201
+    assert (await api.request("create", body=kiln("small", spec={"heats": [1] * 10}))).code == 201
     assert offloaded == []
-    large = asyncio.create_task(api.ask("create", body=kiln("large", spec={"heats": [1] * 300})))
+    large = asyncio.create_task(api.request("create", body=kiln("large", spec={"heats": [1] * 300})))
     assert (await large).code == 201
     assert offloaded[0] == "_validate"

@@ -15,7 +15,7 @@ from crdkit.meta.version import V1_36
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.sqlite import SqliteDriver
-from tests.registry.conftest import DEFINITIONS, MERGE, Api, kiln
+from tests.registry.conftest import CRDS, MERGE, Api, kiln
 
 Json = Any
 KEY = "/registry/example.com/kilns/default/a"
@@ -59,22 +59,20 @@ def versions(schema: Json) -> list[Json]:
 
 async def replace_schema(api: Api, schema: Json) -> None:
     assert (
-        await api.ask(
-            "patch", "kilns.example.com", {"spec": {"versions": versions(schema)}}, of=DEFINITIONS, type=MERGE
-        )
+        await api.request("patch", "kilns.example.com", {"spec": {"versions": versions(schema)}}, of=CRDS, type=MERGE)
     ).code == 200
 
 
 async def change(api: Api, heat: int) -> Json:
-    response = await api.ask("patch", "a", {"spec": {"heat": heat}}, type=MERGE)
+    response = await api.request("patch", "a", {"spec": {"heat": heat}}, type=MERGE)
     assert response.code == 200, response.body
     return response.body["spec"]
 
 
 async def use(api: Api) -> None:
     """Create and update an object, so that its serialization is cached."""
-    await api.define(versions=versions(BEFORE))
-    await api.ask("create", body=kiln(spec=SPEC))
+    await api.create_crd(versions=versions(BEFORE))
+    await api.request("create", body=kiln(spec=SPEC))
     for heat in range(2):
         await change(api, heat)
 
@@ -86,10 +84,10 @@ def stored(api: Api) -> Json:
 
 
 async def assert_new_schema_applies(api: Api) -> None:
-    assert (await api.ask("get", "a")).body["spec"]["inner"] == INNER_AFTER
+    assert (await api.request("get", "a")).body["spec"]["inner"] == INNER_AFTER
     assert await change(api, 30) == {"heat": 30, "inner": INNER_AFTER}
     assert stored(api) == {"heat": 30, "inner": INNER_AFTER}
-    rejected = await api.ask("patch", "a", {"spec": {"heat": 2001}}, type=MERGE)
+    rejected = await api.request("patch", "a", {"spec": {"heat": 2001}}, type=MERGE)
     assert rejected.causes == ["spec.heat: Invalid value: 2001: spec.heat in body should be less than or equal to 2000"]
 
 
@@ -114,7 +112,7 @@ async def test_reverted_schema_applies_to_stored_objects(store: Path) -> None:
         await replace_schema(api, AFTER)
         await change(api, 30)
         await replace_schema(api, BEFORE)
-        assert (await api.ask("get", "a")).body["spec"] == {"heat": 30, "inner": {"kept": "a"}}
+        assert (await api.request("get", "a")).body["spec"] == {"heat": 30, "inner": {"kept": "a"}}
         for heat in range(2):
             assert await change(api, heat) == {"heat": heat, "inner": {"kept": "a"}}
         await replace_schema(api, AFTER)
@@ -124,8 +122,8 @@ async def test_reverted_schema_applies_to_stored_objects(store: Path) -> None:
 async def test_recreated_crd_uses_its_new_schema(store: Path) -> None:
     async with running(store) as api:
         await use(api)
-        await api.ask("delete", "kilns.example.com", of=DEFINITIONS)
-        await api.until(404, "get", "kilns.example.com", of=DEFINITIONS)
-        await api.define(versions=versions(AFTER))
-        assert (await api.ask("create", body=kiln(spec=SPEC))).body["spec"]["inner"] == INNER_AFTER
+        await api.request("delete", "kilns.example.com", of=CRDS)
+        await api.wait_for_code(404, "get", "kilns.example.com", of=CRDS)
+        await api.create_crd(versions=versions(AFTER))
+        assert (await api.request("create", body=kiln(spec=SPEC))).body["spec"]["inner"] == INNER_AFTER
         assert await change(api, 30) == {"heat": 30, "inner": INNER_AFTER}
