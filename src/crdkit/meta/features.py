@@ -53,6 +53,26 @@ class Feature(enum.Enum):
     SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
     OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
 
+    # Pods
+    POD_LEVEL_RESOURCES = "1.34", "A pod can have requests and limits of its own."
+    POD_RESOURCE_CLAIMS = "1.34", "A pod can use dynamic resource allocation."
+    POD_OBSERVED_GENERATION = "1.34", "A pod's status and conditions keep observedGeneration."
+    SPREAD_SELECTOR_MERGE = "1.34", "A new pod's spread constraints absorb matchLabelKeys into their selectors."
+    MEMORY_LIMIT_DECREASE = "1.34", "A resize can add or lower a memory limit without restarting the container."
+    USER_NAMESPACES_FORBID_DEVICES = "1.34", "A pod in a user namespace cannot have volumeDevices."
+    CONTAINER_RESTART_RULES = "1.35", "Any container can have a restart policy and restart rules."
+    ENV_FILES = "1.35", "An environment variable can come from a file."
+    HOSTNAME_OVERRIDE = "1.35", "A pod can override its hostname."
+    IMAGE_VOLUMES = "1.35", "A volume can be an OCI image."
+    BINDING_COPIES_LABELS = "1.35", "A Binding's labels are copied to the pod."
+    BINDING_CLEARS_NOMINATION = "1.35", "A pod that is bound to a node has no nominatedNodeName."
+    POD_ERROR_WORDING = "1.35", "Some errors about tolerations, restart policies and resize policies are reworded."
+    RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
+    POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
+    INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
+    POD_DEVICE_STATUS = "1.36", "A pod's status keeps device health and extended resource claims."
+    STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
+
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
@@ -11,6 +12,16 @@ from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
+
+DEPRECATED_LABELS: Final = {
+    "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
+    "beta.kubernetes.io/os": 'deprecated since v1.14; use "kubernetes.io/os" instead',
+    "beta.kubernetes.io/instance-type": 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
+    "failure-domain.beta.kubernetes.io/region": 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
+    "failure-domain.beta.kubernetes.io/zone": 'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
+    "node-role.kubernetes.io/master": 'use "node-role.kubernetes.io/control-plane" instead',
+}
+"""The warning for each deprecated node label."""
 
 
 def validate_node_selector(selector: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -60,3 +71,14 @@ def _validate_field_requirement(requirement: JsonObject, path: FieldPath) -> Ite
     for index, value in enumerate(values):
         for message in names.dns1123_subdomain(value):
             yield errors.invalid((path / "values").index(index), value, message)
+
+
+def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
+    """Warn about deprecated labels and invalid label values in a NodeSelectorTerm."""
+    for index, requirement in enumerate(term.get("matchExpressions", ())):
+        item_path, key = (path / "matchExpressions").index(index), requirement["key"]
+        if key in DEPRECATED_LABELS:
+            yield f"{item_path}.key: {key} is {DEPRECATED_LABELS[key]}"
+        for position, value in enumerate(requirement.get("values", ())):
+            for message in names.label_value(value, kube):
+                yield f"{item_path}.values[{position}]: {value} is invalid, {message}"

@@ -117,3 +117,10 @@ def _quantity_struct(value: str) -> fmt.Typed:
     amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
     rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'
     return fmt.Typed(value, f"resource.Quantity{{{amount}, {rest}}}")
+
+
+def fractional_byte_warnings(resources: Mapping[str, str], path: FieldPath) -> Iterator[str]:
+    """Warn about amounts of memory or storage that are not whole bytes, such as ``100m``."""
+    for name in ("memory", "ephemeral-storage", "storage"):
+        if (value := resources.get(name)) and milli_value(value) % 1000:
+            yield f'{path.key(name)}: fractional byte value "{value}" is invalid, must be an integer'

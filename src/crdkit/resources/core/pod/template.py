@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable
 
-from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.core.pod.defaults import set_spec_defaults
+from crdkit.resources.core.pod.gated_fields import drop_disabled_spec_fields
+from crdkit.resources.core.pod.validation.common import PodScope
+from crdkit.resources.core.pod.validation.spec import TEMPLATE
+from crdkit.resources.core.pod.warnings import pod_warnings
 
 
 def set_template_defaults(template: JsonObject) -> None:
@@ -20,20 +22,30 @@ def set_template_defaults(template: JsonObject) -> None:
 
 def drop_disabled_template_fields(template: JsonObject, old: JsonObject | None, kube: KubeVersion) -> None:
     """Remove the fields whose feature gates are off by default, unless the old template uses them."""
+    drop_disabled_spec_fields(template["spec"], old["spec"] if old else {}, kube)
 
 
 def validate_template(
-    template: JsonObject, path: FieldPath, kube: KubeVersion, old: JsonObject | None = None
-) -> Iterator[FieldError]:
+    template: JsonObject,
+    path: FieldPath,
+    kube: KubeVersion,
+    old: JsonObject | None = None,
+    *,
+    allow_privileged: bool = True,
+) -> list[FieldError]:
     """Validate a defaulted template. Values that only another release accepts stay valid if ``old`` has them."""
-    yield from objectmeta.check_labels(template["metadata"].get("labels", {}), path / "labels", kube)
-    yield from objectmeta.check_annotations(template["metadata"].get("annotations", {}), path / "annotations", kube)
-    if "ephemeralContainers" in template["spec"]:
-        yield errors.forbidden(
-            path / "spec" / "ephemeralContainers", "ephemeral containers not allowed in pod template"
-        )
+    field_errors = list(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)))
+    if field_errors and old:
+        return without_existing(field_errors, TEMPLATE(old, path, PodScope(kube, old["spec"])))
+    return field_errors
+
+
+def without_existing(field_errors: list[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
+    """Return the errors of an update that the stored object does not already have."""
+    messages = {error.text() for error in existing}
+    return [error for error in field_errors if error.text() not in messages]
 
 
 def template_warnings(template: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
     """Return the warnings for a valid template."""
-    return []
+    return pod_warnings(template, path, kube)

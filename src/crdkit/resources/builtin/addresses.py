@@ -1,0 +1,72 @@
+"""Validation of the IP addresses and ports in built-in kinds. See KEP-4858 for the ambiguous forms of addresses."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.rules import with_version
+
+_LEADING_ZEROS: Final = re.compile(r"(?<![0-9a-fA-F])0+(?=[0-9a-fA-F])")
+_PORT_NAME: Final = re.compile(r"[-a-z0-9]+")
+_LETTER: Final = re.compile(r"[a-z]")
+
+
+def _parse_strictly(string: str) -> IPv4Address | IPv6Address | None:
+    try:
+        return None if "%" in string else ip_address(string)
+    except ValueError:
+        return None
+
+
+def parse_ip(string: str) -> IPv4Address | IPv6Address | None:
+    """Parse an address that may have leading zeros, or return None. An IPv4-mapped address becomes IPv4."""
+    address = _parse_strictly(_LEADING_ZEROS.sub("", string))
+    return (address.ipv4_mapped or address) if isinstance(address, IPv6Address) else address
+
+
+def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate the IP address in a field that predates strict validation."""
+    if (address := parse_ip(string)) is None:
+        yield errors.invalid(path, string, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")
+    elif kube.has(Feature.STRICT_IP_VALIDATION) and (strict := _parse_strictly(string)) != address:
+        yield errors.invalid(
+            path, string, "must not be an IPv4-mapped IPv6 address" if strict else "must not have leading 0s"
+        )
+
+
+def ip_warnings(string: str, path: FieldPath) -> Iterator[str]:
+    """Warn about a valid IP address that is not in canonical form."""
+    address = parse_ip(string)
+    if address != _parse_strictly(string):
+        yield (
+            f'{path}: non-standard IP address "{string}" will be considered invalid in a future Kubernetes release: '
+            f'use "{address}"'
+        )
+    elif address and str(address) != string:
+        yield f'{path}: IPv6 address "{string}" should be in RFC 5952 canonical format ("{address}")'
+
+
+def validate_port(port: int | str, path: FieldPath) -> list[FieldError]:
+    """Validate a port number or an IANA service name."""
+    if isinstance(port, int):
+        return [] if 0 < port <= 65535 else [errors.invalid(path, port, "must be between 1 and 65535, inclusive")]
+    problems = {
+        "must be no more than 15 characters": len(port.encode()) > 15,
+        "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)": not _PORT_NAME.fullmatch(port),
+        "must contain at least one letter (a-z)": not _LETTER.search(port),
+        "must not contain consecutive hyphens": "--" in port,
+        "must not begin or end with a hyphen": port != port.strip("-"),
+    }
+    return [errors.invalid(path, port, detail) for detail, applies in problems.items() if applies]
+
+
+IP_ADDRESS: Final = with_version(validate_ip)
+PORT: Final = with_version(lambda port, path, _: validate_port(port, path))

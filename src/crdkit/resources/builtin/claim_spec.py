@@ -1,0 +1,74 @@
+"""The rules of PersistentVolumeClaimSpec, which claims share with StatefulSets and ephemeral volumes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.resource_lists import fractional_byte_warnings, quantity
+from crdkit.resources.builtin.rules import LABEL_SELECTOR, Required, Scope, all_of, each, one_of, string_format, struct
+
+_SHARED_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce")
+
+
+def validate_claim_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterable[FieldError]:
+    """Validate a defaulted PersistentVolumeClaimSpec."""
+    return CLAIM_SPEC(spec, path, Scope(kube))
+
+
+def claim_spec_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
+    """Yield the warnings for a valid PersistentVolumeClaimSpec."""
+    for section in ("requests", "limits"):
+        if size := spec["resources"].get(section, {}).get("storage"):
+            yield from fractional_byte_warnings({"storage": size}, path / "resources" / section)
+
+
+def _validate_exclusive_mode(modes: list[str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "ReadWriteOncePod" in modes and any(mode in _SHARED_MODES for mode in modes):
+        yield errors.forbidden(path, "may not use ReadWriteOncePod with other access modes")
+
+
+def _validate_size(resources: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if (size := resources.get("requests", {}).get("storage")) is None:
+        yield errors.required(path.key("storage"))
+    elif quantity(size).number <= 0:
+        yield errors.invalid(path.key("storage"), size, "must be greater than zero")
+
+
+def _validate_core_kind(source: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if not source.get("apiGroup") and source["kind"] != "PersistentVolumeClaim":
+        yield errors.invalid(
+            path, source["kind"], "must be 'PersistentVolumeClaim' when referencing the default apiGroup"
+        )
+
+
+def _validate_sources_agree(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if (source := spec.get("dataSource")) and (reference := spec.get("dataSourceRef")):
+        value = fmt.Typed({}, str(path / "dataSource"))  # kube-apiserver passes a field path as the value.
+        if reference.get("namespace"):
+            yield errors.invalid(path, value, "may not be specified when dataSourceRef.namespace is specified")
+        elif any(source.get(name) != reference.get(name) for name in ("apiGroup", "kind", "name")):
+            yield errors.invalid(path, value, "must match dataSourceRef")
+
+
+ACCESS_MODES: Final = all_of(each(one_of(*_SHARED_MODES, "ReadWriteOncePod"), indexed=False), _validate_exclusive_mode)
+_OPTIONAL_NAME: Final = string_format(lambda name: names.dns1123_subdomain(name) if name else ())
+_DATA_SOURCE: Final = struct(_validate_core_kind, name=Required(), kind=Required(), apiGroup=_OPTIONAL_NAME)
+CLAIM_SPEC: Final = struct(
+    _validate_sources_agree,
+    accessModes=Required(ACCESS_MODES, detail="at least 1 access mode is required"),
+    selector=LABEL_SELECTOR,
+    resources=_validate_size,
+    storageClassName=_OPTIONAL_NAME,
+    volumeMode=one_of("Block", "Filesystem"),
+    dataSource=_DATA_SOURCE,
+    dataSourceRef=_DATA_SOURCE,
+    volumeAttributesClassName=_OPTIONAL_NAME,
+)

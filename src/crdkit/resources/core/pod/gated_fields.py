@@ -1,0 +1,85 @@
+"""Drops the fields of pods whose feature gates are off by default."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from crdkit.meta.features import Feature
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.core.pod.traversal import CONTAINER_LISTS, all_containers
+
+_SPEC_FIELDS: Final[Mapping[str, Feature | None]] = {
+    "resources": Feature.POD_LEVEL_RESOURCES,
+    "resourceClaims": Feature.POD_RESOURCE_CLAIMS,
+    "hostnameOverride": Feature.HOSTNAME_OVERRIDE,
+    "workloadRef": None,
+    "schedulingGroup": None,
+    "volumes.image": Feature.IMAGE_VOLUMES,
+    "volumes.projected.sources.clusterTrustBundle": None,
+    "volumes.projected.sources.podCertificate": None,
+}
+"""The feature that enables each field, or None if it is off in every release. Paths pass through lists."""
+_CONTAINER_FIELDS: Final[Mapping[str, Feature | None]] = {
+    "resources.claims": Feature.POD_RESOURCE_CLAIMS,
+    "restartPolicyRules": Feature.CONTAINER_RESTART_RULES,
+    "env.valueFrom.fileKeyRef": Feature.ENV_FILES,
+    "lifecycle.stopSignal": None,
+}
+_STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
+    "observedGeneration": Feature.POD_OBSERVED_GENERATION,
+    "conditions.observedGeneration": Feature.POD_OBSERVED_GENERATION,
+    "resourceClaimStatuses": Feature.POD_RESOURCE_CLAIMS,
+    "extendedResourceClaimStatus": Feature.POD_DEVICE_STATUS,
+    "resources": Feature.POD_LEVEL_RESIZE,
+    "allocatedResources": Feature.POD_LEVEL_RESIZE,
+    "nodeAllocatableResourceClaimStatuses": None,
+    **{f"{name[:-1]}Statuses.allocatedResourcesStatus": Feature.POD_DEVICE_STATUS for name in CONTAINER_LISTS},
+    **{f"{name[:-1]}Statuses.volumeMounts.volumeStatus": None for name in CONTAINER_LISTS},
+}
+
+
+def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
+    """Remove the disabled fields of a pod spec, except those that the old spec uses. ``old`` is empty on create."""
+    containers = all_containers(spec)
+    images = _holders([spec], "volumes.image")
+    signals_only = [container for container in containers if container.get("lifecycle", {}).keys() == {"stopSignal"}]
+    _drop(_SPEC_FIELDS, [spec], [old], kube)
+    _drop(_CONTAINER_FIELDS, containers, all_containers(old), kube)
+    for container in signals_only:
+        if not container["lifecycle"]:
+            del container["lifecycle"]
+    if dropped := {volume["name"] for volume in images if "image" not in volume}:
+        _drop_named([spec], "volumes", dropped)
+        _drop_named(containers, "volumeMounts", dropped)
+
+
+def drop_disabled_status_fields(status: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
+    """Remove the disabled fields of a pod's status, except those that the old status uses."""
+    _drop(_STATUS_FIELDS, [status], [old], kube)
+
+
+def _drop(
+    fields: Mapping[str, Feature | None], new: list[JsonObject], old: list[JsonObject], kube: KubeVersion
+) -> None:
+    for path, feature in fields.items():
+        if not (feature and kube.has(feature)) and (holders := _holders(new, path)) and not _holders(old, path):
+            for holder in holders:
+                del holder[path.rpartition(".")[2]]
+
+
+def _drop_named(objects: list[JsonObject], name: str, dropped: set[str]) -> None:
+    for obj in objects:
+        if kept := [item for item in obj.pop(name, ()) if item["name"] not in dropped]:
+            obj[name] = kept
+
+
+def _holders(objects: list[JsonObject], path: str) -> list[JsonObject]:
+    """Return the structs that have the last field of a dotted path."""
+    name, _, rest = path.partition(".")
+    objects = [obj for obj in objects if obj.get(name) is not None]
+    if not objects or not rest:
+        return objects
+    children = (obj[name] for obj in objects)
+    return _holders([item for child in children for item in (child if isinstance(child, list) else [child])], rest)

@@ -1,0 +1,64 @@
+"""The scope of pod validation, and the checks that several parts of a pod spec use."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Final
+
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.rules import Check, Scope, all_of, between, invalid_if, one_of
+
+MAX_INT32: Final = 2**31 - 1
+LINUX_ID: Final = between(0, MAX_INT32)
+PULL_POLICY: Final = one_of("Always", "IfNotPresent", "Never")
+NO_BACKSTEPS: Final = invalid_if(lambda path: ".." in path.split("/"), "must not contain '..'")
+RELATIVE_PATH: Final = all_of(invalid_if(lambda path: path.startswith("/"), "must be a relative path"), NO_BACKSTEPS)
+TRIMMED_IMAGE: Final = invalid_if(
+    lambda image: image != image.strip(fmt.SPACE), "must not have leading or trailing whitespace"
+)
+
+
+@dataclass
+class PodScope(Scope):
+    """The Pod or template that is being validated."""
+
+    spec: JsonObject
+    allow_privileged: bool = True
+    pod_name: str | None = None
+    """None for a template."""
+    volumes: dict[str, JsonObject] = field(default_factory=dict)
+    """The valid volumes by name. They are validated before the containers, which cannot mount invalid ones."""
+
+    @cached_property
+    def claim_names(self) -> set[str]:
+        """The names of the pod's resource claims."""
+        return {claim["name"] for claim in self.spec.get("resourceClaims", ()) if claim["name"]}
+
+    @property
+    def os(self) -> str:
+        """The operating system that the pod declares, or an empty string."""
+        return str(self.spec.get("os", {}).get("name", ""))
+
+
+def union(noun: str, members: Mapping[str, Check]) -> Check:
+    """Require exactly one of the members of a struct. The first that is present is validated."""
+
+    def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+        if present := [name for name in members if name in obj]:
+            yield from members[present[0]](obj[present[0]], path / present[0], scope)
+        else:
+            yield errors.required(path, f"must specify a {noun} type")
+        for name in present[1:]:
+            yield errors.forbidden(path / _MISSPELLED.get(name, name), f"may not specify more than 1 {noun} type")
+
+    return validate
+
+
+_MISSPELLED: Final = {"cephfs": "cephFS", "downwardAPI": "downwarAPI"}
+"""How kube-apiserver names these volume sources when they are surplus."""

@@ -1,0 +1,80 @@
+"""Validation of a pod's DNS settings and hostname."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.resources.builtin.addresses import IP_ADDRESS
+from crdkit.resources.builtin.rules import (
+    DNS_SUBDOMAIN,
+    Always,
+    Check,
+    Scope,
+    all_of,
+    each,
+    invalid_if,
+    max_bytes,
+    not_empty,
+    reported_as,
+    struct,
+)
+from crdkit.resources.core.pod.validation.common import PodScope
+
+_LABEL: Final = "_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?"
+_SEARCH_DOMAIN: Final = re.compile(rf"{_LABEL}(\.{_LABEL})*")
+_INVALID_SEARCH_DOMAIN: Final = (
+    "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must "
+    "start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is "
+    f"'{_SEARCH_DOMAIN.pattern}')"
+)
+
+
+def validate_dns_config(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate a pod's dnsConfig against its dnsPolicy."""
+    config, path = spec.get("dnsConfig"), path / "dnsConfig"
+    if config is None:
+        if spec["dnsPolicy"] == "None":
+            yield errors.required(path, "must provide `dnsConfig` when `dnsPolicy` is None")
+    elif spec["dnsPolicy"] == "None" and "nameservers" not in config:
+        yield errors.required(path / "nameservers", "must provide at least one DNS nameserver when `dnsPolicy` is None")
+    else:
+        yield from _DNS_CONFIG(config, path, scope)
+
+
+def _validate_search_domain(search: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    domain = search.removesuffix(".")
+    if len(domain) > names.SUBDOMAIN_LIMIT:
+        yield errors.invalid(path, domain, f"must be no more than {names.SUBDOMAIN_LIMIT} characters")
+    if search != "." and not _SEARCH_DOMAIN.fullmatch(domain):
+        yield errors.invalid(path, domain, _INVALID_SEARCH_DOMAIN)
+
+
+def _validate_override_allowed(_name: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    for setting in ("setHostnameAsFQDN", "hostNetwork"):
+        if scope.spec.get(setting):
+            yield errors.forbidden(path, f"may not be specified when {setting} is true")
+
+
+def _at_most(limit: int, unit: str, measure: Callable[[list[str]], int] = len) -> Check:
+    return invalid_if(lambda values: measure(values) > limit, f"must not have more than {limit} {unit}", "[]string")
+
+
+_DNS_CONFIG: Final = struct(
+    nameservers=all_of(_at_most(3, "nameservers"), each(IP_ADDRESS)),
+    searches=all_of(
+        _at_most(32, "search paths"),
+        _at_most(2048, "characters (including spaces) in the search list", lambda domains: len(" ".join(domains))),
+        each(_validate_search_domain),
+    ),
+    options=each(struct(name=Always(reported_as("", not_empty(detail="must not be empty"))))),
+)
+
+HOSTNAME_OVERRIDE: Final = all_of(_validate_override_allowed, max_bytes(64), DNS_SUBDOMAIN)
+HOST_ALIASES: Final = each(struct(ip=IP_ADDRESS, hostnames=each(DNS_SUBDOMAIN)))

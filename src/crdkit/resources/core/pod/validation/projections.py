@@ -1,0 +1,76 @@
+"""Validation of the volumes that project API data into files: secret, configMap, downwardAPI and projected."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.resources.builtin.rules import (
+    Required,
+    Scope,
+    all_of,
+    between,
+    each,
+    invalid_if,
+    repeated,
+    reported_as,
+    struct,
+)
+from crdkit.resources.core.pod.traversal import items
+from crdkit.resources.core.pod.validation.common import RELATIVE_PATH
+from crdkit.resources.core.pod.validation.environment import VOLUME_FIELD_REF, validate_resource_ref
+
+
+def _validate_downward_source(item: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    resource_ref = item.get("resourceFieldRef")
+    if "fieldRef" in item:
+        if resource_ref:
+            yield errors.invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously")
+    elif not resource_ref:
+        yield errors.required(path, "one of fieldRef and resourceFieldRef is required")
+    elif "containerName" not in resource_ref:
+        yield errors.required(path / "resourceFieldRef" / "containerName")
+    else:
+        yield from validate_resource_ref(resource_ref, path / "resourceFieldRef", scope)
+
+
+def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate that each source has one type, and that the sources' files do not collide."""
+    files: list[tuple[str, str]] = []
+    for source, source_path in items(volume, "sources", path):
+        if token := source.get("serviceAccountToken"):
+            yield from _FILE_PATH.check(token["path"], path / "path", scope)
+        if len(source) > 1:
+            yield errors.forbidden(source_path, "may not specify more than 1 volume type per source")
+        for kind, projection in source.items():
+            for item in projection.get("items", ()):
+                files.append((item["path"], item["path"] if kind == "downwardAPI" else projection.get("name", "")))
+    for index, _ in repeated(file_path or None for file_path, _ in files):
+        yield errors.invalid(path, files[index][1][: names.SUBDOMAIN_LIMIT], "conflicting duplicate paths")
+
+
+_MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), both inclusive")
+_FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
+_KEYS: Final = each(struct(key=Required(), path=_FILE_PATH, mode=_MODE))
+_DOWNWARD_FILE: Final = struct(_validate_downward_source, path=_FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
+_TOKEN_LIFETIME: Final = all_of(
+    invalid_if(lambda seconds: seconds < 600, "may not specify a duration less than 10 minutes"),
+    invalid_if(lambda seconds: seconds > 2**32, "may not specify a duration larger than 2^32 seconds"),
+)
+
+SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, items=_KEYS)
+CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, items=_KEYS)
+DOWNWARD_API: Final = struct(defaultMode=_MODE, items=reported_as("", each(_DOWNWARD_FILE, indexed=False)))
+_PROJECTION: Final = struct(
+    secret=struct(name=Required(), items=_KEYS),
+    configMap=CONFIG_MAP,
+    downwardAPI=DOWNWARD_API,
+    serviceAccountToken=struct(expirationSeconds=_TOKEN_LIFETIME),
+)
+PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, sources=each(_PROJECTION))

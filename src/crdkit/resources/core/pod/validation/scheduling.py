@@ -1,0 +1,158 @@
+"""Validation of affinity, tolerations and topology spread constraints."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import partial
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.node_selectors import validate_node_selector, validate_node_selector_term
+from crdkit.resources.builtin.rules import (
+    DNS_LABEL,
+    LABEL_SELECTOR,
+    POSITIVE,
+    QUALIFIED_NAME,
+    Required,
+    Scope,
+    all_of,
+    between,
+    each,
+    forbid,
+    not_empty,
+    one_of,
+    repeated,
+    reported_as,
+    since,
+    struct,
+    unique,
+    with_version,
+)
+from crdkit.resources.core.pod.traversal import items
+from crdkit.scheme.error_values import error_value
+
+_IN_SELECTOR: Final = "exists in both matchLabelKeys and labelSelector"
+
+
+def validate_tolerations(tolerations: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterable[FieldError]:
+    """Validate the tolerations of a pod or a RuntimeClass."""
+    return TOLERATIONS(tolerations, path, Scope(kube))
+
+
+def _validate_operator(toleration: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    operator, value, path = toleration.get("operator", ""), toleration.get("value", ""), path / "operator"
+    reworded = scope.kube.has(Feature.POD_ERROR_WORDING)
+    if operator == "Exists":
+        if value:
+            shown = value if reworded else error_value("core.v1.Toleration", toleration, scope.kube)
+            yield errors.invalid(path, shown, "value must be empty when `operator` is 'Exists'")
+        return
+    if "key" not in toleration:
+        yield errors.invalid(
+            path, operator, 'operator must be Exists when `key` is empty, which means "match all values and all keys"'
+        )
+    if operator not in ("", "Equal"):
+        # The comparison operators are listed although their feature gate is off.
+        comparisons = ("Lt", "Gt") if reworded and operator in ("Lt", "Gt") else ()
+        yield errors.not_supported(path, operator, ("Equal", "Exists", *comparisons))
+    elif messages := names.label_value(value, scope.kube):
+        yield errors.invalid(path, value, ";".join(messages))
+
+
+def _validate_toleration_seconds(toleration: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "tolerationSeconds" in toleration and (effect := toleration.get("effect", "")) != "NoExecute":
+        yield errors.invalid(path / "effect", effect, "effect must be 'NoExecute' when `tolerationSeconds` is set")
+
+
+def _selector_keys(term: JsonObject) -> list[str]:
+    selector = term.get("labelSelector", {})
+    return [*selector.get("matchLabels", ()), *(item["key"] for item in selector.get("matchExpressions", ()))]
+
+
+def _validate_label_keys(term: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    yield from (_LABEL_KEYS if "labelSelector" in term else _NO_LABEL_KEYS)(term, path, scope)
+    mismatched = set(term.get("mismatchLabelKeys", ()))
+    for key, key_path in items(term, "matchLabelKeys", path):
+        if key in mismatched:
+            yield errors.invalid(key_path, key, "exists in both matchLabelKeys and mismatchLabelKeys")
+
+
+def _validate_merged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    """Allow each of matchLabelKeys once in the selector, where creating the pod has put it."""
+    positions = {key: index for index, key in enumerate(term.get("matchLabelKeys", ()))}
+    for _, key in repeated(_selector_keys(term)):
+        if key in positions:
+            yield errors.invalid(path.index(positions[key]), key, _IN_SELECTOR)
+
+
+def _validate_unmerged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    selected = set(_selector_keys(term))
+    for key, key_path in items(term, "matchLabelKeys", path):
+        if key in selected:
+            yield errors.invalid(key_path, key, _IN_SELECTOR)
+
+
+def _validate_min_domains(constraint: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "minDomains" in constraint and (action := constraint["whenUnsatisfiable"]) != "DoNotSchedule":
+        detail = f"can only use minDomains if whenUnsatisfiable=DoNotSchedule, not {action}"
+        yield errors.invalid(path / "minDomains", constraint["minDomains"], detail)
+
+
+def _validate_distinct_constraints(
+    constraints: list[JsonObject], path: FieldPath, _scope: Scope
+) -> Iterator[FieldError]:
+    keys = [f"{{{item['topologyKey']}, {item['whenUnsatisfiable']}}}" for item in constraints]
+    last = {key: index for index, key in enumerate(keys)}
+    for index, key in enumerate(keys):
+        if index != last[key]:
+            yield errors.duplicate(path.index(index) / "{topologyKey, whenUnsatisfiable}", key)
+
+
+_LABEL_KEYS: Final = struct(matchLabelKeys=each(QUALIFIED_NAME), mismatchLabelKeys=each(QUALIFIED_NAME))
+_NO_LABEL_KEYS: Final = forbid(
+    "matchLabelKeys", "mismatchLabelKeys", detail="must not be specified when labelSelector is not set"
+)
+_WEIGHT: Final = between(1, 100, "must be in the range 1-100")
+_NODE_PREFERENCE: Final = with_version(partial(validate_node_selector_term, allow_invalid_values=True))
+_NODE_AFFINITY: Final = struct(
+    requiredDuringSchedulingIgnoredDuringExecution=with_version(validate_node_selector),
+    preferredDuringSchedulingIgnoredDuringExecution=each(struct(weight=_WEIGHT, preference=_NODE_PREFERENCE)),
+)
+_POD_TERM: Final = struct(
+    _validate_label_keys,
+    _validate_merged_keys,
+    labelSelector=LABEL_SELECTOR,
+    namespaceSelector=LABEL_SELECTOR,
+    namespaces=reported_as("namespace", each(DNS_LABEL, indexed=False)),
+    topologyKey=all_of(not_empty(detail="can not be empty"), QUALIFIED_NAME),
+)
+_POD_AFFINITY: Final = struct(
+    requiredDuringSchedulingIgnoredDuringExecution=each(_POD_TERM),
+    preferredDuringSchedulingIgnoredDuringExecution=each(struct(weight=_WEIGHT, podAffinityTerm=_POD_TERM)),
+)
+_SPREAD_CONSTRAINT: Final = struct(
+    _validate_min_domains,
+    _validate_label_keys,
+    since(Feature.SPREAD_SELECTOR_MERGE, _validate_merged_keys, before=_validate_unmerged_keys),
+    maxSkew=POSITIVE,
+    topologyKey=Required(detail="can not be empty"),
+    whenUnsatisfiable=one_of("DoNotSchedule", "ScheduleAnyway"),
+    minDomains=POSITIVE,
+    nodeAffinityPolicy=one_of("Honor", "Ignore"),
+    nodeTaintsPolicy=one_of("Honor", "Ignore"),
+    labelSelector=LABEL_SELECTOR,
+)
+
+AFFINITY: Final = struct(nodeAffinity=_NODE_AFFINITY, podAffinity=_POD_AFFINITY, podAntiAffinity=_POD_AFFINITY)
+SPREAD_CONSTRAINTS: Final = all_of(each(_SPREAD_CONSTRAINT), _validate_distinct_constraints)
+SCHEDULING_GATES: Final = all_of(each(struct(name=reported_as("", QUALIFIED_NAME))), unique("name", at_item=True))
+TAINT_EFFECT: Final = one_of("NoSchedule", "PreferNoSchedule", "NoExecute")
+TOLERATIONS: Final = each(
+    struct(_validate_operator, _validate_toleration_seconds, key=QUALIFIED_NAME, effect=TAINT_EFFECT)
+)

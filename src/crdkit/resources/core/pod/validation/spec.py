@@ -1,0 +1,104 @@
+"""The rules of a whole pod spec, and what Pods and templates each add to them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.rules import (
+    ANNOTATIONS,
+    DNS_LABEL,
+    DNS_SUBDOMAIN,
+    LABELS,
+    QUALIFIED_NAME,
+    all_of,
+    between,
+    each,
+    forbid,
+    not_empty,
+    one_of,
+    reported_as,
+    struct,
+)
+from crdkit.resources.core.pod.validation.annotations import validate_pod_annotations, validate_profiles_match
+from crdkit.resources.core.pod.validation.common import MAX_INT32, TRIMMED_IMAGE, PodScope
+from crdkit.resources.core.pod.validation.containers import (
+    CONTAINERS,
+    EPHEMERAL_CONTAINERS,
+    INIT_CONTAINERS,
+    validate_container_names,
+)
+from crdkit.resources.core.pod.validation.dns import HOST_ALIASES, HOSTNAME_OVERRIDE, validate_dns_config
+from crdkit.resources.core.pod.validation.requirements import POD_CLAIMS, validate_overhead, validate_pod_resources
+from crdkit.resources.core.pod.validation.scheduling import AFFINITY, SCHEDULING_GATES, SPREAD_CONSTRAINTS, TOLERATIONS
+from crdkit.resources.core.pod.validation.security import POD_SECURITY_CONTEXT, validate_host_namespaces
+from crdkit.resources.core.pod.validation.volumes import validate_volumes
+from crdkit.resources.core.pod.validation.windows import OS, validate_host_process, validate_os_fields
+
+_SPEC: Final = struct(
+    validate_container_names,
+    validate_dns_config,
+    validate_host_process,
+    validate_host_namespaces,
+    validate_os_fields,
+    volumes=validate_volumes,
+    resourceClaims=POD_CLAIMS,
+    containers=CONTAINERS,
+    initContainers=INIT_CONTAINERS,
+    ephemeralContainers=EPHEMERAL_CONTAINERS,
+    resources=validate_pod_resources,
+    restartPolicy=one_of("Always", "OnFailure", "Never"),
+    dnsPolicy=one_of("ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"),
+    nodeSelector=LABELS,
+    securityContext=POD_SECURITY_CONTEXT,
+    affinity=AFFINITY,
+    readinessGates=each(struct(conditionType=QUALIFIED_NAME)),
+    schedulingGates=SCHEDULING_GATES,
+    topologySpreadConstraints=SPREAD_CONSTRAINTS,
+    hostnameOverride=HOSTNAME_OVERRIDE,
+    serviceAccountName=DNS_SUBDOMAIN,
+    nodeName=DNS_SUBDOMAIN,
+    activeDeadlineSeconds=between(1, MAX_INT32),
+    hostname=DNS_LABEL,
+    subdomain=DNS_LABEL,
+    tolerations=TOLERATIONS,
+    hostAliases=HOST_ALIASES,
+    priorityClassName=DNS_SUBDOMAIN,
+    runtimeClassName=DNS_SUBDOMAIN,
+    preemptionPolicy=not_empty(one_of("PreemptLowerPriority", "Never")),
+    overhead=validate_overhead,
+    os=OS,
+)
+
+
+def _validate_token_has_account(_token: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if "serviceAccountName" not in scope.spec:
+        yield errors.forbidden(path, "must not be specified when serviceAccountName is not set")
+
+
+def _validate_not_gated(_node: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
+    if "schedulingGates" in scope.spec:
+        yield errors.forbidden(path, "cannot be set until all schedulingGates have been cleared")
+
+
+_RUNNABLE: Final = struct(
+    volumes=each(struct(projected=struct(sources=each(struct(serviceAccountToken=_validate_token_has_account))))),
+    containers=each(struct(image=TRIMMED_IMAGE)),
+    initContainers=each(struct(image=TRIMMED_IMAGE)),
+)
+
+TEMPLATE: Final = struct(
+    validate_profiles_match,
+    metadata=reported_as("", struct(labels=LABELS, annotations=all_of(ANNOTATIONS, validate_pod_annotations))),
+    spec=all_of(_SPEC, forbid("ephemeralContainers", detail="ephemeral containers not allowed in pod template")),
+)
+POD: Final = struct(metadata=struct(annotations=validate_pod_annotations), spec=all_of(_SPEC, _RUNNABLE))
+NEW_POD: Final = all_of(
+    POD,
+    struct(spec=struct(forbid("ephemeralContainers", detail="cannot be set on create"), nodeName=_validate_not_gated)),
+    validate_profiles_match,
+)
