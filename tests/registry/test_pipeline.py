@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from crdkit.meta.version import V1_33, V1_36
+from crdkit.meta.version import V1_36, V1_37
 from crdkit.registry import metadata
 from crdkit.registry.encoding.patch_types import STRATEGIC_PATCH
 from crdkit.registry.handlers.patchers import PATCHERS
@@ -121,11 +121,12 @@ async def test_update_of_deletion_timestamp_is_ignored(api: Api, timestamp: str 
     assert (await api.request("patch", "a", {"metadata": {"deletionGracePeriodSeconds": 5}}, type=MERGE)).code == 422
 
 
-@pytest.mark.parametrize(("kube", "code"), [(V1_33, 201), (V1_36, 403)])
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 201), (V1_37, 403)])
 async def test_create_under_a_deleted_crd_that_a_finalizer_holds(api: Api, code: int) -> None:
     name = (await api.create_crd()).body["metadata"]["name"]
     await api.request("patch", name, {"metadata": {"finalizers": ["example.com/f"]}}, type=MERGE, of=CRDS)
     await api.request("delete", name, of=CRDS)
+    assert (await api.request("create", body=kiln())).code == 403
     await eventually(lambda: api.registry.crds.get(name).raw["metadata"]["finalizers"] == ["example.com/f"])
     assert (await api.request("create", body=kiln())).code == code
 

@@ -21,6 +21,9 @@ from crdkit.storage.types import Event, EventKind
 WAIT_SECONDS: Final = 60.0
 """How long to wait for the finalizers of custom resources before reporting that some remain."""
 RETRY_SECONDS: Final = 1.0
+HELD_CRD_DELAY_SECONDS: Final = 0.1
+"""The delay before cleaning up a CRD that another finalizer holds anyway. Before 1.37, creates are rejected only until
+the cleanup ends, and ours would otherwise end before the client's next request, which kube-apiserver's does not."""
 
 
 class CRDFinalizer(Controller):
@@ -49,7 +52,10 @@ class CRDFinalizer(Controller):
             self._waiting.discard(name)
         elif name not in self._terminating:  # our own status updates must not cancel a delay
             self._terminating.add(name)
-            self.queue.add(name)
+            if len(crd.raw["metadata"]["finalizers"]) > 1:
+                self.queue.add_after(name, HELD_CRD_DELAY_SECONDS)
+            else:
+                self.queue.add(name)
 
     def _on_instance_event(self, event: Event) -> None:
         if event.kind is EventKind.DELETE:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import cached_property
 from typing import Final
 
 from typing_extensions import override
@@ -171,9 +172,17 @@ class _EndpointTarget(Target):
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint
-        self.requested = self._in_version(endpoint.resource.info.api_version)
-        self.equivalents = [self._in_version(name) for name in endpoint.resource.served_versions(endpoint.subresource)]
         self.becomes_unstructured = endpoint.has_own_kind and not endpoint.resource.info.typed
+
+    @cached_property
+    @override
+    def requested(self) -> EquivalentResource:
+        return self._in_version(self._endpoint.resource.info.api_version)
+
+    @cached_property
+    @override
+    def equivalents(self) -> Sequence[EquivalentResource]:
+        return [self._in_version(name) for name in self._endpoint.resource.served_versions(self._endpoint.subresource)]
 
     def _in_version(self, api_version: str) -> EquivalentResource:
         endpoint = self._endpoint

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import field
 from typing import Any, ParamSpec, Protocol, TypeVar
 
 from crdkit.auth.access_control import AccessControl
+from crdkit.meta.errors import FieldError
 from crdkit.meta.offload import BudgetExceeded, run_by_size, run_coroutine_in_thread
 from crdkit.meta.records import record
 from crdkit.registry.cluster_options import ClusterOptions
@@ -56,6 +57,8 @@ class WriteContext:
     """Whether the new object has been stored. Stays false for dry runs and no-op updates."""
     applied: AppliedValues | None = None
     """Set by server-side apply only."""
+    metadata_errors: Sequence[FieldError] = ()
+    """The result of the metadata validation that all updates share."""
     has_generate_name: bool = False
     generated_name: bool = False
     """Whether the name was actually generated, so that a collision can be retried."""

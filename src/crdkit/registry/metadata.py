@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from typing import Final
 
 from crdkit.gocompat import fmt, json, numeric
@@ -27,7 +26,6 @@ _SUFFIX_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
 _SUFFIX_LENGTH: Final = 5
 _MAX_PREFIX_BYTES: Final = 58
 _SYSTEM_FIELDS: Final = ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
-_random: Final = random.SystemRandom()
 
 
 def metadata_of(obj: JsonObject) -> JsonObject:
@@ -80,7 +78,7 @@ def set_managed_fields(obj: JsonObject, entries: list[JsonObject] | None) -> Non
 
 def generate_name(prefix: str) -> str:
     """Return a name of at most 63 bytes made of ``prefix`` and a random suffix."""
-    suffix = "".join(_random.choices(_SUFFIX_ALPHABET, k=_SUFFIX_LENGTH))
+    suffix = "".join(_SUFFIX_ALPHABET[byte % len(_SUFFIX_ALPHABET)] for byte in uids.random_bytes()[:_SUFFIX_LENGTH])
     return prefix.encode()[:_MAX_PREFIX_BYTES].decode(errors="replace") + suffix
 
 
@@ -147,12 +145,12 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
 
 def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
     """Validate updated metadata by the rules common to all kinds. Many kinds report the same errors again."""
-    return [
-        *objectmeta.check_create(
-            new, METADATA_PATH, namespaced=info.namespaced, name_check=names.path_segment, kube=info.kube
-        ),
-        *objectmeta.check_update(new, old, METADATA_PATH, kube=info.kube),
-    ]
+    field_errors = objectmeta.check_create(
+        new, METADATA_PATH, namespaced=info.namespaced, name_check=names.path_segment, kube=info.kube
+    )
+    if field_errors:
+        return field_errors + objectmeta.check_update(new, old, METADATA_PATH, kube=info.kube)
+    return objectmeta.check_transition(new, old, METADATA_PATH)
 
 
 def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_admission: bool = False) -> None:

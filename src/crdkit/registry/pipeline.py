@@ -64,8 +64,9 @@ def _set_system_fields(ctx: WriteContext, strategy: Strategy, new: JsonObject, o
 
 def _validate(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonObject | None) -> None:
     """Run the metadata checks that all updates share, then the kind's validation."""
-    common_errors = [] if old is None else metadata.validate_update(new["metadata"], old["metadata"], ctx.info)
-    _reject_if_invalid(strategy, new, common_errors + strategy.validate(ctx, new, old))
+    if old is not None:
+        ctx.metadata_errors = metadata.validate_update(new["metadata"], old["metadata"], ctx.info)
+    _reject_if_invalid(strategy, new, [*ctx.metadata_errors, *strategy.validate(ctx, new, old)])
 
 
 def _reject_if_invalid(strategy: Strategy, obj: JsonObject, errors: list[FieldError]) -> None:

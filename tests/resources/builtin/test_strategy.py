@@ -50,7 +50,6 @@ class RecordingPodStrategy(BuiltinStrategy):
 @pytest.fixture
 async def api(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Api]:
     overrides = {"Pod": RecordingPodStrategy, "Deployment": BuiltinStrategy}
-    monkeypatch.setattr("crdkit.resources.registry.kinds", all_kinds)
     monkeypatch.setattr(resource, "strategy_class", lambda kind: overrides.get(kind.kind) or strategy_class(kind))
     async with running(V1_36) as registry:
         yield Api(registry)

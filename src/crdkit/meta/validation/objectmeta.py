@@ -43,6 +43,15 @@ def check_create(
 
 def check_update(new: JsonObject, old: JsonObject, path: FieldPath, *, kube: KubeVersion) -> list[FieldError]:
     """Return the errors in updated metadata, including changes to immutable fields."""
+    return [
+        *check_transition(new, old, path),
+        *_check_common(new, path, kube),
+        *managers.check_managed_fields(new.get("managedFields") or [], path / "managedFields", kube),
+    ]
+
+
+def check_transition(new: JsonObject, old: JsonObject, path: FieldPath) -> list[FieldError]:
+    """Return the errors of `check_update` that `check_create` cannot find, because they depend on the old metadata."""
     field_errors: list[FieldError] = []
     if old.get("deletionTimestamp"):
         field_errors += check_no_new_finalizers(
@@ -54,8 +63,6 @@ def check_update(new: JsonObject, old: JsonObject, path: FieldPath, *, kube: Kub
     for field in _IMMUTABLE:
         if new.get(field) != old.get(field):
             field_errors.append(errors.invalid(path / field, _immutable_value(new, field), "field is immutable"))
-    field_errors += _check_common(new, path, kube)
-    field_errors += managers.check_managed_fields(new.get("managedFields") or [], path / "managedFields", kube)
     return field_errors
 
 

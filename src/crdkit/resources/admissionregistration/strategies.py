@@ -57,7 +57,10 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     @override
     def table(self) -> Table:
         count = column(
-            "Webhooks", "The number of webhooks.", lambda obj: len(obj.get("webhooks", ())), cell_type="integer"
+            "Webhooks",
+            "Webhooks indicates the number of webhooks registered in this configuration",
+            lambda obj: len(obj.get("webhooks", ())),
+            cell_type="integer",
         )
         return build_table(NAME_COLUMN, count, AGE_COLUMN)
 
@@ -89,11 +92,15 @@ class _PolicyStrategy(_ConfigurationStrategy):
             NAME_COLUMN,
             column(
                 field.capitalize(),
-                f"The number of {field}.",
+                f"{field.capitalize()} indicates the number of {field[:-1]} rules defined in this configuration",
                 lambda obj: len(obj["spec"].get(field, ())),
                 cell_type="integer",
             ),
-            column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell),
+            column(
+                "ParamKind",
+                "ParamKind specifies the kind of resources used to parameterize this policy",
+                _param_kind_cell,
+            ),
             AGE_COLUMN,
         )
 
@@ -146,8 +153,14 @@ class _BindingStrategy(_ConfigurationStrategy):
     def table(self) -> Table:
         return build_table(
             NAME_COLUMN,
-            column("PolicyName", "The policy that is bound.", string_field("spec.policyName")),
-            column("ParamRef", "The namespace and name of the parameter.", _param_ref_cell),
+            column(
+                "PolicyName",
+                "PolicyName indicates the policy definition which the policy binding binded to",
+                string_field("spec.policyName"),
+            ),
+            column(
+                "ParamRef", "ParamRef indicates the param resource which sets the configration param", _param_ref_cell
+            ),
             AGE_COLUMN,
         )
 

@@ -81,7 +81,7 @@ class CustomStrategy(Strategy):
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         field_errors = list(self._validate_type(new))
         if not field_errors:
-            field_errors = [*self._validate_metadata(new, old), *self._validate_content(ctx, new, old)]
+            field_errors = [*self._validate_metadata(ctx, new, old), *self._validate_content(ctx, new, old)]
         return field_errors + self._validate_rules(ctx, new, old, field_errors)
 
     @override
@@ -94,8 +94,10 @@ class CustomStrategy(Strategy):
             if obj.get(field) != expected:
                 yield errors.invalid(field, obj.get(field) or "", f"must be {expected}")
 
-    def _validate_metadata(self, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+    def _validate_metadata(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         if old is not None:
+            if not ctx.metadata_errors:
+                return []  # This check can only repeat those errors.
             return objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
         return objectmeta.check_create(
             new["metadata"],

@@ -27,6 +27,7 @@ class RoleBindingStrategy(RbacStrategy):
     """The rules of RoleBindings."""
 
     role_kinds: tuple[str, ...] = ("Role", "ClusterRole")
+    role_scope = "reference a Role in the current namespace or"
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -82,17 +83,23 @@ class RoleBindingStrategy(RbacStrategy):
 
     @override
     def table(self) -> Table:
-        role = column("Role", "The role that is granted.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"]))
-        return build_table(NAME_COLUMN, role, AGE_COLUMN, *map(_subjects_column, ("User", "Group", "ServiceAccount")))
+        description = (
+            f"RoleRef can {self.role_scope} a ClusterRole in the global namespace. "
+            "If the RoleRef cannot be resolved, the Authorizer must return an error. This field is immutable."
+        )
+        role = column("Role", description, lambda obj: "{kind}/{name}".format_map(obj["roleRef"]))
+        subjects = (_subjects_column(kind, self.info.kind) for kind in ("User", "Group", "ServiceAccount"))
+        return build_table(NAME_COLUMN, role, AGE_COLUMN, *subjects)
 
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
     """The rules of ClusterRoleBindings."""
 
     role_kinds = ("ClusterRole",)
+    role_scope = "only reference"
 
 
-def _subjects_column(kind: str) -> TableColumn:
+def _subjects_column(kind: str, binding_kind: str) -> TableColumn:
     def cell(binding: JsonObject) -> str:
         return ", ".join(
             f"{subject.get('namespace', '')}/{subject['name']}" if kind == "ServiceAccount" else subject["name"]
@@ -100,4 +107,4 @@ def _subjects_column(kind: str) -> TableColumn:
             if subject["kind"] == kind
         )
 
-    return column(f"{kind}s", f"The subjects of kind {kind}.", cell, wide=True)
+    return column(f"{kind}s", f"{kind}s in the {binding_kind[0].lower()}{binding_kind[1:]}", cell, wide=True)

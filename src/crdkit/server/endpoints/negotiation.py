@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.status import StatusError, failure
 from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, YAML
@@ -195,6 +196,7 @@ def _unsupported_media_type(types: Sequence[str]) -> StatusError:
     return StatusError(failure(415, "UnsupportedMediaType", message))
 
 
+@cache_short_strings
 def _parse_media_type(header: str) -> str | None:
     """Return the lowercase type of ``type/subtype; name=value``, or None if the header is malformed."""
     media_type = _MEDIA_TYPE.match(header)

@@ -11,7 +11,7 @@ import re
 from collections import deque
 from http import HTTPStatus
 from time import monotonic
-from typing import Final
+from typing import Final, cast
 
 import httptools
 from typing_extensions import override
@@ -41,6 +41,23 @@ class _ProtocolError(Exception):
 
     def __init__(self, status: HTTPStatus) -> None:
         self.status = status
+
+
+class _ResponseWriter:
+    """Sends the headers of a fixed-length response together with its body, saving a TLS record and a system call."""
+
+    def __init__(self, transport: asyncio.Transport) -> None:
+        self._transport = transport
+        self._head: bytes | None = None
+        self.is_closing = transport.is_closing
+        self.close = transport.close
+
+    def write(self, data: bytes) -> None:
+        if self._head is None and b"\r\ncontent-length: " in data:
+            self._head = data
+        else:
+            self._transport.write(self._head + data if self._head else data)
+            self._head = b""
 
 
 class HttpProtocol(HttpToolsProtocol):
@@ -189,6 +206,8 @@ class HttpProtocol(HttpToolsProtocol):
         super().on_headers_complete()
         if self._unknown_method:
             self.scope["method"], self._unknown_method = self._unknown_method, ""
+        if self.scope["method"] != "HEAD":  # uvicorn writes no body for HEAD, not even an empty one
+            self.cycle.transport = cast("asyncio.Transport", _ResponseWriter(self.transport))
         self._pending.append(self.cycle)
         self.used, self._in_headers, self._in_body = True, False, True
         self._budget, self._field_bytes = MAX_CHUNK_OVERHEAD, 0
