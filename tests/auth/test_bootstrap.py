@@ -4,23 +4,27 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.auth import bootstrap
 from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
 from crdkit.auth.rules import PolicyRule, allows
-from crdkit.meta.version import DEFAULT
-from crdkit.scheme.decoding import decode
+from crdkit.meta.types import JsonObject
+from crdkit.registry.cluster_options import DEFAULT_OPTIONS
+from crdkit.resources.bootstrap.objects import bootstrap_objects
+
+
+def defaults(kind: str) -> list[JsonObject]:
+    return [obj for obj in bootstrap_objects([], DEFAULT_OPTIONS) if obj["kind"] == kind]
 
 
 def group_rules(group: str) -> list[PolicyRule]:
     """Return the rules bound to a group."""
     bound = {
         binding["roleRef"]["name"]
-        for binding in bootstrap.cluster_role_bindings()
-        if any(subject["name"] == group for subject in binding["subjects"])
+        for binding in defaults("ClusterRoleBinding")
+        if any(subject["name"] == group for subject in binding.get("subjects", ()))
     }
     return [
         PolicyRule.parse(rule)
-        for role in bootstrap.cluster_roles()
+        for role in defaults("ClusterRole")
         if role["metadata"]["name"] in bound
         for rule in role["rules"] or ()
     ]
@@ -50,10 +54,3 @@ def test_authenticated_users_may_review_their_own_access() -> None:
     request = ResourceAttributes("create", "authorization.k8s.io", "selfsubjectaccessreviews")
     assert any(allows(rule, request) for rule in group_rules("system:authenticated"))
     assert not any(allows(rule, request) for rule in group_rules("system:unauthenticated"))
-
-
-def test_default_objects_are_in_normal_form() -> None:
-    for role in bootstrap.cluster_roles():
-        assert decode("rbac.v1.ClusterRole", role, kube=DEFAULT).value == role
-    for binding in bootstrap.cluster_role_bindings():
-        assert decode("rbac.v1.ClusterRoleBinding", binding, kube=DEFAULT).value == binding

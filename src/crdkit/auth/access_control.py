@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import field
 
+from crdkit.auth.authentication import Authenticator
 from crdkit.auth.authorization import AlwaysAllow, Authorizer
 from crdkit.auth.escalation import EscalationChecker
-from crdkit.auth.user import User
 from crdkit.meta.records import record
 
 
 @record
 class AccessControl:
-    """A server's authorizer and token lookup. The defaults allow every request and know no tokens."""
+    """A server's authorizer and authenticator. The defaults allow every request and know no tokens."""
 
     authorizer: Authorizer = field(default_factory=AlwaysAllow)
-    user_for_token: Callable[[str], User | None] = lambda _token: None
+    authenticator: Authenticator = field(default_factory=lambda: Authenticator({}))
     escalation: EscalationChecker | None = None
     """Prevents privilege escalation through roles and bindings; None disables the check."""

@@ -1,13 +1,14 @@
-"""Bearer token authentication, with static token files as in kube-apiserver's ``--token-auth-file``."""
+"""Bearer token authentication: ServiceAccount tokens, and static tokens as in ``--token-auth-file``."""
 
 from __future__ import annotations
 
 import csv
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from hashlib import blake2b
 from pathlib import Path
 
+from crdkit.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
 from crdkit.auth.user import ANONYMOUS, AUTHENTICATED, User
 from crdkit.meta.status import StatusError, failure
 
@@ -17,19 +18,25 @@ class TokenFileError(ValueError):
 
 
 class Authenticator:
-    """Maps bearer tokens to users.
+    """Maps bearer tokens to users. ``audiences`` are those of the API server itself.
 
-    Tokens are looked up by a digest with a random key, so the lookup time reveals nothing about them.
+    Static tokens are looked up by a digest with a random key, so the lookup time reveals nothing about them.
     """
 
-    def __init__(self, tokens: Mapping[str, User]) -> None:
+    def __init__(
+        self,
+        tokens: Mapping[str, User],
+        service_accounts: ServiceAccountTokens | None = None,
+        audiences: Sequence[str] = (),
+    ) -> None:
+        self.service_accounts, self.audiences = service_accounts, audiences
         self._key = os.urandom(32)
         self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}
 
     def authenticate(self, authorization: str, warnings: list[str]) -> User:
         """Return the user for an Authorization header, or the anonymous user if it has no bearer token.
 
-        Raises `StatusError` (401) for an unknown token.
+        Raises `StatusError` (401) for an invalid token.
         """
         scheme, *rest = authorization.strip().split(" ", 2)
         if not rest or scheme.lower() != "bearer":
@@ -39,14 +46,20 @@ class Authenticator:
                 "the provided Authorization header contains extra space before the bearer token, and is ignored"
             )
             return ANONYMOUS
-        user = self.user_for_token(rest[0])
-        if user is None:
-            raise StatusError(failure(401, "Unauthorized", "Unauthorized"))
-        return user
+        try:
+            return self.review(rest[0]).user
+        except InvalidToken as error:
+            raise StatusError(failure(401, "Unauthorized", "Unauthorized")) from error
 
-    def user_for_token(self, token: str) -> User | None:
-        """Return the user that a token belongs to, or None."""
-        return self._users.get(self._digest(token))
+    def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
+        """Validate a token for any of the audiences, by default the server's own. Raises `InvalidToken`."""
+        if user := self._users.get(self._digest(token)):
+            matching = [audience for audience in self.audiences if not audiences or audience in audiences]
+            if matching or not audiences:
+                return Authenticated(user, matching)
+        if self.service_accounts is None:
+            raise InvalidToken
+        return self.service_accounts.authenticate(token, audiences or self.audiences)
 
     def _digest(self, token: str) -> bytes:
         return blake2b(token.encode("utf-8", "surrogateescape"), key=self._key, digest_size=32).digest()

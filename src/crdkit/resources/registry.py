@@ -27,7 +27,8 @@ from crdkit.registry.store import Store
 from crdkit.resources.admission_plugins.plugins import AdmissionPlugins
 from crdkit.resources.apiextensions.crd_index import CRDIndex
 from crdkit.resources.apiextensions.crd_resource import CRDResource
-from crdkit.resources.bootstrap import create_bootstrap_objects
+from crdkit.resources.bootstrap.objects import bootstrap_objects
+from crdkit.resources.bootstrap.seeding import seed
 from crdkit.resources.builtin.resource import BuiltinResource
 from crdkit.resources.policy_params import Params
 from crdkit.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
@@ -106,7 +107,7 @@ class Registry:
         """Load the stored CRDs and admission configuration, create the bootstrap objects and start background work."""
         self.crds.start()
         self.admission.configurations.start()
-        await create_bootstrap_objects(self, self.kube, self.resource_of)
+        await seed(self.cache, self.builtin(), bootstrap_objects(self._kinds, self.options))
         self._crd_controllers = crd_controllers
         await crd_controllers.start()
         await crd_controllers.sync()

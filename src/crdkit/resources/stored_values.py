@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.auth.service_accounts import key_source
 from crdkit.crd import decoding, defaulting, v1beta1
 from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
@@ -24,12 +25,12 @@ class StoredValueDecoder:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
-        self._builtin_prefixes = tuple(kind.prefix for kind in all_kinds(kube) if kind.prefix)
+        self._prefixes = (key_source.STORAGE_PREFIX, *(kind.prefix for kind in all_kinds(kube) if kind.prefix))
 
     def handles(self, key: str) -> bool:
-        """Report whether a key belongs to a served built-in kind or to a custom resource, whose group has a dot."""
+        """Report whether a key holds a signing key, a built-in object or a custom resource, whose group has a dot."""
         group = key.removeprefix("/registry/").partition("/")[0]
-        return key.startswith(self._builtin_prefixes) or "." in group
+        return key.startswith(self._prefixes) or "." in group
 
     def decode(self, key: str, value: bytes) -> bytes:
         """Convert a stored value to JSON. Raises `ValueError` if it is corrupt, encrypted or of an unknown kind."""

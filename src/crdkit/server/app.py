@@ -42,7 +42,7 @@ class Application:
             filters.handle_errors,
             partial(filters.resolve_request_info, registry.kube),
             filters.enforce_timeout,
-            partial(filters.authenticate, authenticator),
+            partial(filters.authenticate, authenticator, registry.cache),
             partial(filters.sync_cache, registry.cache),
             partial(filters.impersonate, authorizer),
             partial(filters.authorize, authorizer),

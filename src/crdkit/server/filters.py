@@ -134,11 +134,20 @@ def _timeout_seconds(request: HttpRequest) -> float:
     return seconds if 0 < seconds < MAX_REQUEST_SECONDS else MAX_REQUEST_SECONDS
 
 
-async def authenticate(authenticator: Authenticator, call_next: Handler, request: HttpRequest) -> HttpResponse:
+async def authenticate(
+    authenticator: Authenticator, cache: Cache, call_next: Handler, request: HttpRequest
+) -> HttpResponse:
     """Identify the user by client certificate or bearer token. A request with neither is anonymous."""
     user = certificates.user_from_certificate(*request.client_certificate) if request.client_certificate else None
     if user is None:
-        user = authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
+        authorization = request.headers.get(b"authorization")
+        try:
+            user = authenticator.authenticate(authorization, request.warnings)
+        except StatusError:
+            if not cache.shared:
+                raise
+            await cache.catch_up()  # Another server may have just created the token's account or signing key.
+            user = authenticator.authenticate(authorization, request.warnings)
     request.user = request.authenticated_user = user
     return await call_next(request)
 

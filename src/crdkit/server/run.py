@@ -16,12 +16,16 @@ from crdkit.auth.authorization import AlwaysAllow, Authorizer
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.rule_resolver import RuleResolver
+from crdkit.auth.service_accounts.key_source import KeySource
+from crdkit.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.auth.user import MASTERS, User
 from crdkit.controllers.manager import ControllerManager, CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
+from crdkit.resources.bootstrap.client_ca import publish_client_ca
 from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import CONFIG_MAP
 from crdkit.server import kubeconfig
 from crdkit.server.app import Application
 from crdkit.server.directories import ADMIN_TOKEN
@@ -101,7 +105,7 @@ class Server:
         on_close(self._cache.close)
         await self._cache.start()
 
-        authenticator = Authenticator({self._address.token: ADMIN, **settings.tokens})
+        authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
         caller = HttpCaller(settings.services)
@@ -110,20 +114,30 @@ class Server:
             self._cache,
             settings.kube,
             controllers=settings.controllers,
-            access_control=AccessControl(
-                authorizer, authenticator.user_for_token, EscalationChecker(rules, authorizer)
-            ),
+            access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
             conversion=ConverterFactory(caller, settings.conversion_batch_size),
             apis=settings.apis,
             options=settings.cluster,
         )
         await self.registry.start(CRDControllers(self.registry))
         on_close(self.registry.stop)
+        if settings.client_ca_file is not None:
+            ca_bundle = settings.client_ca_file.read_text(errors="replace")
+            await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
         if settings.controllers:
             self._controllers = create_controllers(self.registry, driver, grace=settings.namespace_grace)
             await self._controllers.start()
             on_close(self._controllers.stop)
         self.application = self._build_application(authenticator, authorizer)
+
+    def _create_authenticator(self) -> Authenticator:
+        options = self._settings.cluster
+        keys = KeySource(self._cache, options.service_account_signing_key_file, options.service_account_key_file)
+        return Authenticator(
+            {self._address.token: ADMIN, **self._settings.tokens},
+            ServiceAccountTokens(self._cache, keys, options.service_account_issuer),
+            options.api_audiences or options.service_account_issuer,
+        )
 
     async def _close(self) -> None:
         await self._backend.aclose()

@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 from typing_extensions import override
 
 from crdkit.auth.access_control import AccessControl
+from crdkit.auth.service_accounts.tokens import InvalidToken
 from crdkit.auth.user import User
-from crdkit.gocompat import fmt
 from crdkit.meta import time
 from crdkit.meta.status import bad_request
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.strategy import ReviewStrategy
-
-_AUDIENCES: Final = ("https://localhost",)
 
 
 class SelfSubjectReviewStrategy(ReviewStrategy):
@@ -36,14 +32,11 @@ class TokenReviewStrategy(ReviewStrategy):
 
 
 def _authenticate(spec: JsonObject, access: AccessControl) -> JsonObject:
-    user = access.user_for_token(spec["token"])
-    if user is None:
-        return {"error": "invalid bearer token"}
-    audiences = [audience for audience in spec.get("audiences", _AUDIENCES) if audience in _AUDIENCES]
-    if not audiences:
-        own, requested = (" ".join(map(fmt.quote, values)) for values in (_AUDIENCES, spec["audiences"]))
-        return {"error": f"token audiences [{own}] is invalid for the target audiences [{requested}]"}
-    return {"authenticated": True, "user": _user_info(user), "audiences": audiences}
+    try:
+        user, audiences = access.authenticator.review(spec["token"], spec.get("audiences", ()))
+    except InvalidToken as error:
+        return {"error": f"[invalid bearer token, {error}]" if str(error) else "invalid bearer token"}
+    return {"authenticated": True, "user": _user_info(user), "audiences": list(audiences)}
 
 
 def _user_info(user: User) -> JsonObject:

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
+from crdkit.registry.handlers.action import ActionHandler
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.core.token_request import create_token
 
 _ENFORCE_MOUNTABLE: Final = "kubernetes.io/enforce-mountable-secrets"
 _SECRETS_DESCRIPTION: Final = (
@@ -48,6 +50,10 @@ class ServiceAccountStrategy(BuiltinStrategy):
                 f"metadata.annotations[{_ENFORCE_MOUNTABLE}]: deprecated in v1.32+; "
                 "prefer separate namespaces to isolate access to mounted secrets"
             )
+
+    @override
+    def actions(self) -> Mapping[str, ActionHandler]:
+        return {"token": create_token}
 
     @override
     def table(self) -> Table:

@@ -6,6 +6,7 @@ import platform
 import sys
 from typing import Final
 
+from crdkit.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -15,22 +16,14 @@ from crdkit.server.endpoints.messages import JSON, HttpRequest, HttpResponse
 from crdkit.server.endpoints.routing import method_not_allowed
 from crdkit.server.observability import health
 
-_ISSUER: Final = "https://kubernetes.default.svc.cluster.local"
 _OPENID_PATH: Final = "/.well-known/openid-configuration"
 _JWKS_PATH: Final = "/openid/v1/jwks"
 _API_PATHS: Final = ("/api", "/api/v1", "/apis", "/apis/", "/openapi/v2", "/openapi/v3", "/openapi/v3/")
-_OPENID_CONFIGURATION: Final = {
-    "issuer": _ISSUER,
-    "jwks_uri": _ISSUER + _JWKS_PATH,
-    "response_types_supported": ["id_token"],
-    "subject_types_supported": ["public"],
-    "id_token_signing_alg_values_supported": ["RS256"],
-}
 _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 class RootHandler:
-    """Serves the root documents. The OpenID key set is empty because the server issues no tokens."""
+    """Serves the root documents."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
@@ -44,10 +37,9 @@ class RootHandler:
             return HttpResponse(json.encode(_version_info(self._registry.kube)))
         if request.path in ("/", "/index.html"):
             return HttpResponse(json.encode({"paths": self._paths()}))
-        if request.path == _OPENID_PATH:
-            return HttpResponse(json.encode(_OPENID_CONFIGURATION))
-        if request.path == _JWKS_PATH:
-            return HttpResponse(json.encode({"keys": []}), content_type="application/jwk-set+json")
+        tokens = self._registry.access_control.authenticator.service_accounts
+        if request.path in (_OPENID_PATH, _JWKS_PATH) and tokens is not None:
+            return await _openid_document(request, tokens)
         return None
 
     def _paths(self) -> list[str]:
@@ -58,6 +50,21 @@ class RootHandler:
         for crd in self._registry.crds.served():
             paths |= {f"/apis/{crd.group}", *(f"/apis/{version.api_version}" for version in crd.served_versions)}
         return sorted(paths)
+
+
+async def _openid_document(request: HttpRequest, tokens: ServiceAccountTokens) -> HttpResponse:
+    """Return the OpenID configuration or key set, with which other services verify ServiceAccount tokens."""
+    keys = (await tokens.keys.with_signing_key()).jwks()
+    if request.path == _JWKS_PATH:
+        return HttpResponse(json.encode({"keys": keys}), content_type="application/jwk-set+json")
+    configuration = {
+        "issuer": tokens.issuers[0],
+        "jwks_uri": f"https://{request.headers.get(b'host')}{_JWKS_PATH}",
+        "response_types_supported": ["id_token"],
+        "subject_types_supported": ["public"],
+        "id_token_signing_alg_values_supported": sorted({key["alg"] for key in keys}),
+    }
+    return HttpResponse(json.encode(configuration))
 
 
 def _version_info(kube: KubeVersion) -> JsonObject:

@@ -1,0 +1,45 @@
+"""Record the RBAC, flow control and priority objects that a kube-apiserver creates for itself.
+
+Run it with kubectl pointing at an API server that has no controller manager.
+"""
+
+import json
+import subprocess
+from pathlib import Path
+
+from crdkit.meta.version import DEFAULT
+from crdkit.scheme.decoding import normalize
+from crdkit.scheme.types import type_name_for_kind
+
+OUTPUT = Path(__file__).parents[1] / "src/crdkit/resources/bootstrap/recorded.jsonl"
+RESOURCES = (
+    "clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,flowschemas,prioritylevelconfigurations"
+)
+SERVER_MANAGERS = ("kube-apiserver", "api-priority-and-fairness")
+# The compatibility recordings of 1.33 and 1.36 show these in system:discovery.
+DISCOVERY_URLS = {"/.well-known", "/.well-known/*"}
+
+
+def main() -> None:
+    """Write one line for each object that only the server has written to."""
+    command = ["kubectl", "get", RESOURCES, "--all-namespaces", "--show-managed-fields", "--output=json"]
+    lines = []
+    for obj in json.loads(subprocess.check_output(command))["items"]:
+        metadata = obj["metadata"]
+        entries = metadata.get("managedFields", [])
+        if not entries or not all(entry["manager"].startswith(SERVER_MANAGERS) for entry in entries):
+            continue
+        del metadata["uid"], metadata["resourceVersion"], metadata["creationTimestamp"]
+        for entry in entries:
+            del entry["time"]
+        for condition in obj.get("status", {}).get("conditions", ()):
+            del condition["lastTransitionTime"]
+        if (obj["kind"], metadata["name"]) == ("ClusterRole", "system:discovery"):
+            obj["rules"][0]["nonResourceURLs"] = sorted({*obj["rules"][0]["nonResourceURLs"], *DISCOVERY_URLS})
+        ordered = normalize(type_name_for_kind(obj["apiVersion"], obj["kind"]), obj, kube=DEFAULT)
+        lines.append(json.dumps(ordered, separators=(",", ":")) + "\n")
+    OUTPUT.write_text("".join(lines), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,70 @@
+"""Provides the token keys, from files or from the store."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (the cryptography libraries are imported when a key is first needed)
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from errno import EINVAL
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, TypeVar
+
+from crdkit.gocompat import json
+from crdkit.storage.cache import Cache
+from crdkit.storage.types import ABSENT, Conflict, Entry
+
+if TYPE_CHECKING:
+    from crdkit.auth.service_accounts.keys import KeySet, PrivateKey, PublicKey
+
+T = TypeVar("T")
+
+STORAGE_PREFIX: Final = "/registry/crdkit/keys/"
+"""No API can read this directory: it belongs to no built-in kind, and the group of a CRD must contain a dot."""
+_KEY_NAME: Final = "service-accounts"
+
+
+class KeySource:
+    """The token keys of a server. Raises `OSError` if a key file is unreadable or invalid.
+
+    Without a signing key file, a key is generated on first use. It is stored beside the objects, so it survives
+    restarts and all servers on one etcd share it.
+    """
+
+    def __init__(self, cache: Cache, signing_key_file: Path | None = None, key_files: Sequence[Path] = ()) -> None:
+        self._cache = cache
+        self._signing_key: PrivateKey | None = None
+        self._public_keys: list[PublicKey] = []
+        self._loaded: tuple[Entry | None, KeySet] | None = None
+        if signing_key_file or key_files:
+            from crdkit.auth.service_accounts import keys
+
+            self._signing_key = _read(signing_key_file, keys.parse_private_key) if signing_key_file else None
+            self._public_keys = [key for path in key_files for key in _read(path, keys.parse_public_keys)]
+
+    def current(self) -> KeySet:
+        """Return the keys that exist now, which may not include a signing key."""
+        entry = None if self._signing_key else self._cache.get(STORAGE_PREFIX + _KEY_NAME)
+        if self._loaded is None or self._loaded[0] != entry:
+            from crdkit.auth.service_accounts import keys
+
+            key = keys.parse_private_key(json.decode(entry.value)["pem"].encode()) if entry else self._signing_key
+            self._loaded = entry, keys.KeySet(key, self._public_keys)
+        return self._loaded[1]
+
+    async def with_signing_key(self) -> KeySet:
+        """Return the keys, after generating the signing key if there is none yet."""
+        if self._signing_key is None and self._cache.get(STORAGE_PREFIX + _KEY_NAME) is None:
+            from crdkit.auth.service_accounts import keys
+
+            header = {"apiVersion": "crdkit/v1", "kind": "SigningKey", "metadata": {"name": _KEY_NAME}}
+            value = json.encode({**header, "pem": keys.generate_key().decode()})
+            with suppress(Conflict):  # Another request or server was first, and its key is now in the cache.
+                await self._cache.put(STORAGE_PREFIX + _KEY_NAME, value, expected=ABSENT)
+        return self.current()
+
+
+def _read(path: Path, parse: Callable[[bytes], T]) -> T:
+    try:
+        return parse(path.read_bytes())
+    except ValueError as error:
+        raise OSError(EINVAL, str(error), str(path)) from error

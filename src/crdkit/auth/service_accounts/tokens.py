@@ -1,0 +1,137 @@
+"""Issues and validates bound ServiceAccount tokens (KEP-1205)."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Final, NamedTuple
+
+from crdkit.auth.service_accounts.key_source import KeySource
+from crdkit.auth.user import AUTHENTICATED, User, service_account_user
+from crdkit.gocompat import fmt, json
+from crdkit.meta.types import JsonObject
+from crdkit.meta.uids import new_uid
+from crdkit.scheme.kinds import SERVICE_ACCOUNT, BuiltinKind, find_kind
+from crdkit.storage.cache import Cache
+
+BINDABLE_KINDS: Final = {kind: find_kind("v1", kind) for kind in ("Secret", "Pod", "Node")}
+LEEWAY_SECONDS: Final = 60
+"""How long a token outlives its expiry time, or the deletionTimestamp of an object that it depends on."""
+_PRIVATE_CLAIM: Final = "kubernetes.io"
+_EXTRA_PREFIX: Final = "authentication.kubernetes.io/"
+
+
+class InvalidToken(Exception):
+    """A bearer token does not authenticate anyone. The message is empty if the token is not recognized at all."""
+
+
+class Authenticated(NamedTuple):
+    """The user of a valid token, and those of the requested audiences that the token is meant for."""
+
+    user: User
+    audiences: Sequence[str]
+
+
+class ServiceAccountTokens:
+    """The token authority of a server. It issues tokens as the first of ``issuers``, and accepts all of them."""
+
+    def __init__(
+        self, cache: Cache, keys: KeySource, issuers: Sequence[str], clock: Callable[[], float] = time.time
+    ) -> None:
+        self.keys, self.issuers = keys, issuers
+        self._cache, self._clock = cache, clock
+
+    async def issue(
+        self, account: JsonObject, bound: Mapping[str, JsonObject], audiences: Sequence[str], seconds: int
+    ) -> JsonObject:
+        """Return the status of a TokenRequest, given the metadata of the account and of the bound objects by kind."""
+        now = int(self._clock())
+        references = {
+            kind.lower(): {field: metadata[field] for field in ("name", "uid") if field in metadata}
+            for kind, metadata in {SERVICE_ACCOUNT.kind: account, **bound}.items()
+        }
+        claims = {
+            "aud": list(audiences),
+            "exp": now + seconds,
+            "iat": now,
+            "iss": self.issuers[0],
+            "jti": new_uid(),
+            _PRIVATE_CLAIM: {"namespace": account["namespace"], **references},
+            "nbf": now,
+            "sub": service_account_user(account["namespace"], account["name"]).name,
+        }
+        keys = await self.keys.with_signing_key()
+        return {"token": keys.sign(claims), "expirationTimestamp": _timestamp(now + seconds)}
+
+    def authenticate(self, token: str, audiences: Sequence[str]) -> Authenticated:
+        """Validate a token for any of the audiences. Raises `InvalidToken`."""
+        claims = self.keys.current().verify(token) if token.count(".") == 2 else None
+        if claims is None or claims.get("iss") not in self.issuers:
+            raise InvalidToken
+        try:
+            matching = _matching_audiences(claims["aud"], audiences)
+            self._check_lifetime(claims)
+            self._check_objects(claims[_PRIVATE_CLAIM])
+            return Authenticated(_user(claims), matching)
+        except (KeyError, TypeError) as error:  # Another program can sign tokens with a key from a file.
+            raise InvalidToken("service account token claims could not be validated") from error
+
+    def find(self, kind: BuiltinKind, namespace: str, name: str) -> JsonObject | None:
+        """Return a stored object that tokens can refer to, or None."""
+        entry = self._cache.get(f"{kind.prefix}{namespace}/{name}" if kind.namespaced else kind.prefix + name)
+        return json.decode(entry.value) if entry else None
+
+    def _check_lifetime(self, claims: JsonObject) -> None:
+        if self._clock() > claims["exp"] + LEEWAY_SECONDS:
+            raise InvalidToken("service account token has expired")
+        if self._clock() < claims["nbf"] - LEEWAY_SECONDS:
+            raise InvalidToken("service account token is not valid yet")
+
+    def _check_objects(self, references: JsonObject) -> None:
+        """Check that the account and the bound object still exist. The node of a bound pod is only informational."""
+        bound = [kind for kind in BINDABLE_KINDS.values() if kind.singular in references]
+        for kind in (SERVICE_ACCOUNT, *bound[:1]):
+            reference, is_account = references[kind.singular], kind is SERVICE_ACCOUNT
+            obj = self.find(kind, references["namespace"], reference["name"])
+            if obj is None and is_account:
+                raise InvalidToken(f"serviceaccounts {fmt.quote(reference['name'])} not found")
+            if obj is None or self._is_deleted(obj["metadata"]):
+                raise InvalidToken("service account token has been invalidated")
+            if (uid := obj["metadata"]["uid"]) != reference["uid"]:
+                subject = "service account" if is_account else kind.singular
+                claim = "claim" if is_account else f"service account {subject} ref claim"
+                raise InvalidToken(f"{subject} UID ({uid}) does not match {claim} ({reference['uid']})")
+
+    def _is_deleted(self, metadata: JsonObject) -> bool:
+        deleted_at: str | None = metadata.get("deletionTimestamp")
+        return deleted_at is not None and deleted_at < _timestamp(self._clock() - LEEWAY_SECONDS)
+
+
+def _matching_audiences(claim: str | list[str], requested: Sequence[str]) -> list[str]:
+    own = [claim] if isinstance(claim, str) else claim
+    wanted = set(requested)
+    if matching := [audience for audience in own if audience in wanted]:
+        return matching
+    actual, expected = (" ".join(map(fmt.quote, audiences)) for audiences in (own, requested))
+    raise InvalidToken(f"token audiences [{actual}] is invalid for the target audiences [{expected}]")
+
+
+def _user(claims: JsonObject) -> User:
+    references = claims[_PRIVATE_CLAIM]
+    extra = {
+        f"{_EXTRA_PREFIX}{kind}-{field}": (references[kind][field],)
+        for kind in ("node", "pod")
+        for field in ("name", "uid")
+        if field in references.get(kind, ())
+    }
+    if "jti" in claims:
+        extra[f"{_EXTRA_PREFIX}credential-id"] = (f"JTI={claims['jti']}",)
+    account = references[SERVICE_ACCOUNT.singular]
+    user = service_account_user(references["namespace"], account["name"]).with_group(AUTHENTICATED)
+    return replace(user, uid=account["uid"], extra=extra)
+
+
+def _timestamp(seconds: float) -> str:
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"

@@ -1,0 +1,24 @@
+"""The Available condition of APIServices."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.meta.types import JsonObject
+
+LOCAL_CONDITION: Final = {
+    "type": "Available",
+    "status": "True",
+    "lastTransitionTime": None,
+    "reason": "Local",
+    "message": "Local APIServices are always available",
+}
+
+
+def describe_availability(api_service: JsonObject) -> str:
+    """Summarize the condition for a table: ``True``, ``False (MissingEndpoints)`` or ``Unknown``."""
+    for condition in api_service["status"].get("conditions", ()):
+        if condition["type"] == "Available":
+            status: str = condition["status"]
+            return f"{status} ({condition['reason']})" if status != "True" and "reason" in condition else status
+    return "Unknown"

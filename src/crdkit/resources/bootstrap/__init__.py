@@ -1,0 +1,1 @@
+"""The objects that an API server creates for itself at start-up."""
