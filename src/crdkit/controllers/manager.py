@@ -47,5 +47,5 @@ class ControllerManager(_ControllerSet):
         super().__init__(
             NamespaceController(registry, grace=grace), RoleAggregationController(registry), GarbageCollector(registry)
         )
-        if MIGRATION in registry.kinds():
+        if any(kind.kind == MIGRATION.kind for kind in registry.kinds()):
             self.controllers.append(StorageMigrationController(registry))

@@ -18,6 +18,7 @@ from crdkit.crd import migration as crd_migration
 from crdkit.crd.conditions import Condition, is_true, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
+from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -92,6 +93,7 @@ class StorageMigrationController(Controller):
         self, registry: Registry, *, discovery_timeout: float = DISCOVERY_TIMEOUT, min_duration: float = MIN_DURATION
     ) -> None:
         super().__init__(registry)
+        self._kind = next(kind for kind in registry.kinds() if kind.kind == MIGRATION.kind)
         self._discovery_timeout, self._min_duration = discovery_timeout, min_duration
 
     @override
@@ -118,8 +120,7 @@ class StorageMigrationController(Controller):
         except _MigrationFailed as error:
             failure = str(error)
         await asyncio.sleep(earliest_end - asyncio.get_running_loop().time())
-        await self.client.update(
-            CUSTOM_RESOURCE_DEFINITION,
+        await self._update_crd(
             target,
             lambda crd: crd_migration.finish(crd, time.now(), succeeded=not failure, started_at_generation=generation),
         )
@@ -130,9 +131,7 @@ class StorageMigrationController(Controller):
         crd = self.registry.crds.get(target)
         if crd is None:
             return None
-        await self.client.update(
-            CUSTOM_RESOURCE_DEFINITION, target, lambda old: crd_migration.begin(old, name, time.now())
-        )
+        await self._update_crd(target, lambda old: crd_migration.begin(old, name, time.now()))
         return crd_migration.start_generation(crd.raw) or crd.raw["metadata"].get("generation")
 
     async def _migrate(self, name: str, target: str) -> None:
@@ -185,8 +184,12 @@ class StorageMigrationController(Controller):
         except PlainTextError as error:
             raise _MigrationFailed(f"{failed}: the server could not find the requested resource") from error
 
+    async def _update_crd(self, name: str, change: Callable[[JsonObject], JsonObject]) -> None:
+        if self.registry.kube.has(Feature.MIGRATION_UPDATES_CRD):
+            await self.client.update(CUSTOM_RESOURCE_DEFINITION, name, change)
+
     async def _update_status(self, name: str, change: Callable[[JsonObject], JsonObject]) -> None:
-        if not await self.client.update(MIGRATION, name, change):
+        if not await self.client.update(self._kind, name, change):
             raise _MigrationDeleted
 
 

@@ -47,7 +47,7 @@ class ReviewResponse:
             if document.kind == _KIND and declared != version and declared in REVIEW_VERSIONS:
                 # Decoding errors in the declared version are reported before the version mismatch.
                 decode(f"apiextensions.{declared}.{_KIND}", document.value, kube=kube)
-            check_kind(document, _GROUP, version, _KIND, known_kinds=_KNOWN_KINDS)
+            check_kind(document, _GROUP, version, _KIND, known_kinds=_KNOWN_KINDS, kube=kube)
             self._review = decode(f"apiextensions.{version}.{_KIND}", document.value, kube=kube).value
         except (DocumentError, DecodeError) as error:
             raise InvalidReview(str(error)) from error

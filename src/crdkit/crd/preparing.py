@@ -35,3 +35,10 @@ def prepare_status_update(new: JsonObject, old: JsonObject) -> None:
     """Restore the old spec and generation for a write to ``/status``. Other metadata may change."""
     new["spec"] = deep_copy(old["spec"])
     new["metadata"]["generation"] = old["metadata"].get("generation", 0)
+
+
+def drop_observed_generation(new: JsonObject, old: JsonObject) -> None:
+    """Remove the feature-gated observedGeneration from a status and its conditions, unless the old CRD uses it."""
+    if not any(part.get("observedGeneration") for part in (old["status"], *(old["status"].get("conditions") or ()))):
+        for part in (new["status"], *(new["status"].get("conditions") or ())):
+            part.pop("observedGeneration", None)

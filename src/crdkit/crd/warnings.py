@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from crdkit.crd.schemas import all_nodes
 from crdkit.gocompat import fmt
 from crdkit.meta.features import Feature
@@ -10,17 +12,32 @@ from crdkit.meta.version import KubeVersion
 
 
 def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
-    """Return one warning for each distinct format in a CRD's schemas that will not be validated."""
-    if not kube.has(Feature.UNKNOWN_FORMAT_WARNINGS):
-        return []
-    from crdkit.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
-
-    formats = ((node["format"], node.get("type", "")) for node in all_nodes(crd) if node.get("format"))
-    unrecognized = dict.fromkeys(name for name, type_ in formats if not is_recognized(name, type_, kube))
-    return [f"unrecognized format {fmt.quote(name)}" for name in unrecognized]
+    """Return the distinct warnings about a CRD's schemas."""
+    format_warnings = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
+    set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
+    return list(dict.fromkeys((*format_warnings, *sorted(set_warnings))))
 
 
 def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[str]:
     """Return the warnings for an updated CRD that did not already apply to the old one."""
     existing = set(create_warnings(old, kube=kube))
     return [warning for warning in create_warnings(new, kube=kube) if warning not in existing]
+
+
+def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
+    from crdkit.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
+
+    for node in all_nodes(crd):
+        name, type_ = node.get("format"), node.get("type", "")
+        if name and (type_ == "string" or kube.has(Feature.TYPED_FORMATS)) and not is_recognized(name, type_, kube):
+            yield f"unrecognized format {fmt.quote(name)}"
+
+
+def _set_warnings(crd: JsonObject) -> Iterator[str]:
+    for node in all_nodes(crd):
+        items = node.get("items") if node.get("x-kubernetes-list-type") == "set" else None
+        if isinstance(items, dict) and items.get("type") in ("object", "array"):
+            yield (
+                f'x-kubernetes-list-type: set for items of type "{items["type"]}" '
+                "is not supported by server-side apply or CEL validation rules"
+            )

@@ -7,10 +7,11 @@ Which built-in kinds and fields a release has is data, in the type table of `crd
 from __future__ import annotations
 
 import enum
+from typing import Final, NamedTuple
 
 
 class Feature(enum.Enum):
-    """A behaviour of kube-apiserver, with the release that introduced it and a description."""
+    """A behaviour of kube-apiserver, with the release that added it, a description and any release that removed it."""
 
     # Error messages
     JSON_ERROR_VALUES = "1.34", "Field errors show null and composite values as JSON instead of Go syntax."
@@ -20,20 +21,28 @@ class Feature(enum.Enum):
     LABEL_KEY_WORDING = "1.35", 'Errors say "a valid label key" instead of "a qualified name".'
     NESTED_DECODE_ERROR_PATHS = "1.35", "JSON type errors name embedded structs and fields inside custom-decoded types."
     RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
-    SCALE_SCHEME_LOCATIONS = "1.36", "Scale decoding errors cite the Go source lines of release 1.36."
+    INDEXED_OWNER_ERRORS = "1.37", "Owner reference errors have an index and report empty fields as required."
+    REQUIRED_CONDITION_FIELDS = "1.37", "Conditions report empty fields as required, and duplicates by item."
 
     # CRDs and schemas
+    CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
     NAME_FORMATS = "1.35", "The string formats k8s-short-name and k8s-long-name are validated."
     TYPED_FORMATS = "1.36", "A format applies only to its own type, and numbers must fit their format."
     SYMMETRIC_INTEGER_TOLERANCE = "1.36", "The tolerance for floats that count as integers applies on both sides."
     STRUCTURAL_DOCUMENTATION = "1.36", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
-    UNKNOWN_FORMAT_WARNINGS = "1.36", "Writing a CRD with an unrecognized format returns a warning."
+    UNKNOWN_FORMAT_WARNINGS = "1.34", "Writing a CRD with an unrecognized format returns a warning."
+    NON_SCALAR_SET_WARNINGS = "1.37", "Writing a CRD with a set of objects or arrays returns a warning."
+    CRD_TABLE_COLUMNS = "1.37", "The table of CRDs shows their scope, versions and names."
+    MIGRATION_UPDATES_CRD = "1.36", "A storage version migration updates the CRD's conditions and storedVersions."
+    MIGRATION_API_BY_DEFAULT = "1.37", "StorageVersionMigration is served without being enabled."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
     DELETED_CRD_IS_TERMINATING = "1.37", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
 
     # CEL
     CEL_SEMVER = "1.33", "The semver library is available."
     CEL_LIST_EXTENSIONS = "1.34", "The extended list library is available."
+    CEL_INCLUDES = "1.37", "The includes function is available."
+    CEL_BOUNDED_NAMES = "1.37", "Cost estimates assume that metadata.name has at most 253 characters."
     CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
     CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
@@ -41,7 +50,7 @@ class Feature(enum.Enum):
     # Requests
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
     WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
-    EXACT_LIST_WAITS = "1.35", "A list at an exact future resourceVersion waits for it before failing."
+    EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
     BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
     JSON_PATCH_REJECTS_SCALAR_ROOT = (
@@ -78,14 +87,39 @@ class Feature(enum.Enum):
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."
     STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
     CRD_STATUS_TRACKS_METADATA = "1.36", "Writers of a CRD's /status own the metadata fields that they change."
-    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply stays empty instead of becoming null."
+    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.37"
+    APPLY_ERRORS_SAY_PATCH = "1.37", "Errors in decoding an applied body call it a patch instead of YAML."
 
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
+    STATIC_ADMISSION_NAMES_REJECTED = "1.37", "Names reserved for manifest-based admission are rejected on create."
 
-    def __init__(self, release: str, description: str) -> None:
+    def __init__(self, release: str, description: str, removed_in: str = "") -> None:
         self.since = tuple(map(int, release.split(".")))
+        self.before = tuple(map(int, removed_in.split("."))) if removed_in else None
         self.description = description
+
+
+class SchemeNames(NamedTuple):
+    """The names of kube-apiserver's schemes in decoding errors. Go names a scheme after the line that creates it."""
+
+    custom_resource: str
+    client: str
+    webhook: str
+
+
+_HANDLER: Final = "k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go"
+_CLIENT: Final = "k8s.io/client-go/kubernetes/scheme/register.go"
+_WEBHOOK: Final = "k8s.io/apiserver/pkg/util/webhook/client.go"
+SCHEME_NAMES: Final = {
+    (1, 33): SchemeNames(f"{_HANDLER}:725", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
+    (1, 34): SchemeNames(
+        "pkg/apiserver/customresource_handler.go:730", f"{_CLIENT}:84", "pkg/util/webhook/client.go:71"
+    ),
+    (1, 35): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
+    (1, 36): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:82", f"{_WEBHOOK}:71"),
+    (1, 37): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:74"),
+}

@@ -19,7 +19,7 @@ class KubeVersion(NamedTuple):
 
     def has(self, feature: Feature) -> bool:
         """Return whether this release has the feature."""
-        return self >= feature.since
+        return self >= feature.since and (feature.before is None or self < feature.before)
 
     @property
     def previous(self) -> KubeVersion:

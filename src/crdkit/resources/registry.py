@@ -87,9 +87,13 @@ class Registry:
         conversion = conversion or ConverterFactory()
         self.crd_resource = CRDResource(kube)
         self.crds = CRDIndex(cache, self.crd_resource, conversion)
-        # Without controllers nothing would carry out a migration.
-        serves_migrations = (apis or RuntimeConfig()).is_enabled(MIGRATION, default=controllers)
-        self._kinds = [kind for kind in all_kinds(kube) if kind.kind != MIGRATION.kind or serves_migrations]
+        # Where the migration API is optional, it is served only if a controller will carry migrations out.
+        by_default = controllers or kube.has(Feature.MIGRATION_API_BY_DEFAULT)
+        self._kinds = [
+            kind
+            for kind in all_kinds(kube)
+            if kind.kind != MIGRATION.kind or (apis or RuntimeConfig()).is_enabled(kind, default=by_default)
+        ]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
         self.admission = Admission(
             cache, kube, conversion.caller, self.access_control.authorizer, source=Params(cache, self.find_kind)

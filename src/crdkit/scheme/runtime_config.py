@@ -7,9 +7,9 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.meta.records import record
-from crdkit.scheme.kinds import MIGRATION, BuiltinKind
+from crdkit.scheme.kinds import BuiltinKind
 
-_CONFIGURABLE: Final = (MIGRATION.api_version,)
+_CONFIGURABLE: Final = ("storagemigration.k8s.io/v1", "storagemigration.k8s.io/v1beta1")
 _BOOLEANS: Final = {"": True, "true": True, "1": True, "false": False, "0": False}
 
 

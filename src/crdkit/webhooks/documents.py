@@ -8,8 +8,10 @@ from typing import Final, NamedTuple
 from crdkit.gocompat import fmt, json, yaml
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
+from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import json_type_name
 
 REVIEW_VERSIONS: Final = ("v1", "v1beta1")
@@ -24,8 +26,6 @@ _OPTIONS: Final = frozenset(
     {"WatchEvent", "ListOptions", "GetOptions", "DeleteOptions", "CreateOptions", "UpdateOptions", "PatchOptions"},
 )
 """Kinds that are registered in every group version."""
-_SCHEME: Final = "k8s.io/apiserver/pkg/util/webhook/client.go:71"
-"""The name of kube-apiserver's webhook scheme, which appears in error messages."""
 
 
 class DocumentError(ValueError):
@@ -81,7 +81,13 @@ def _type_error(value: Json, go_target: str) -> str:
 
 
 def check_kind(
-    document: Document, group: str, version: str, kind: str, *, known_kinds: frozenset[tuple[str, str]]
+    document: Document,
+    group: str,
+    version: str,
+    kind: str,
+    *,
+    known_kinds: frozenset[tuple[str, str]],
+    kube: KubeVersion,
 ) -> None:
     """Raise `DocumentError` if a document declares another type. It may omit its apiVersion and kind.
 
@@ -98,8 +104,9 @@ def check_kind(
     if (actual_version, actual_kind) in known_kinds:
         short = actual_version.rpartition("/")[2]
         raise DocumentError(f"converting ({short}.{actual_kind}) to ({version}.{kind}): unknown conversion")
+    scheme = SCHEME_NAMES[kube].webhook
     raise DocumentError(
-        f'no kind "{actual_kind}" is registered for {_describe_version(actual_version)} in scheme "{_SCHEME}"'
+        f'no kind "{actual_kind}" is registered for {_describe_version(actual_version)} in scheme "{scheme}"'
     )
 
 

@@ -46,7 +46,7 @@ def encode_request(version: str, uid: str, request: JsonObject, objects: Objects
 def decode_response(data: bytes, version: str, uid: str, kube: KubeVersion, *, mutating: bool) -> AdmissionResponse:
     """Decode the response to the review with this uid. Raises `DocumentError`, `DecodeError` or `InvalidResponse`."""
     document = decode_document(data)
-    check_kind(document, _GROUP, version, _KIND, known_kinds=_KNOWN_KINDS)
+    check_kind(document, _GROUP, version, _KIND, known_kinds=_KNOWN_KINDS, kube=kube)
     response = decode(f"admission.{version}.{_KIND}", document.value, kube=kube).value.get("response")
     if response is None:
         raise InvalidResponse("webhook response was absent")

@@ -41,3 +41,4 @@ def _traversal_cost(value: Value) -> int:
 
 
 SEARCH_COST: Final = Cost(_estimate, _actual)
+INCLUDES_COST: Final = Cost(lambda site: _estimate(site) if site[0].type.parameters else site[0].size, _actual)

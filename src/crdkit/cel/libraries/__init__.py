@@ -24,3 +24,5 @@ def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library
         yield semver.LIBRARY
     if compatibility.has(Feature.CEL_LIST_EXTENSIONS):
         yield extended_lists.LIBRARY
+    if compatibility.has(Feature.CEL_INCLUDES):
+        yield lists.INCLUDES

@@ -10,12 +10,13 @@ from typing import Final
 from crdkit.cel.comparison import COMPARABLE, compare_or_tie, equal_or_false
 from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError, no_such_overload
-from crdkit.cel.extensions.search_cost import SEARCH_COST
+from crdkit.cel.extensions.search_cost import INCLUDES_COST, SEARCH_COST
 from crdkit.cel.stdlib.arithmetic import add
-from crdkit.cel.types import BOOL, INT, PRIMITIVES, list_of, parameter
-from crdkit.cel.values import Duration, Uint, Value, elements_or_errors
+from crdkit.cel.types import BOOL, DYN, INT, PRIMITIVES, list_of, parameter
+from crdkit.cel.values import LISTS, Duration, Uint, Value, elements_or_errors
 
 LIBRARY: Final = Library("kubernetes.lists")
+INCLUDES: Final = Library("kubernetes.lists.includes")
 
 _A: Final = parameter("A")
 _ZEROS: Final = {"int": 0, "uint": Uint(0), "double": 0.0, "duration": Duration(0)}
@@ -78,3 +79,9 @@ def last_index_of(values: Value, target: Value) -> int:
     """Return the index of the last equal element, or -1: ``[1, 2, 2].lastIndexOf(2) == 2``."""
     elements = list(elements_or_errors(values))
     return next((index for index in range(len(elements) - 1, -1, -1) if equal_or_false(elements[index], target)), -1)
+
+
+@INCLUDES.member("includes", (DYN, DYN), BOOL, cost=INCLUDES_COST)
+def includes(values: Value, target: Value) -> bool:
+    """Return whether a list contains a value. Anything else counts as a list of itself: ``"a".includes("a")``."""
+    return index_of(values if isinstance(values, LISTS) else [values], target) >= 0

@@ -139,10 +139,10 @@ def check_annotations(annotations: dict[str, str], path: FieldPath, kube: KubeVe
 
 
 def check_owners(owners: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield the errors in owner references. As in kube-apiserver, their paths have no index."""
+    """Yield the errors in owner references."""
     controllers: list[str] = []
-    for owner in owners:
-        yield from _check_owner(owner, path, kube)
+    for index, owner in enumerate(owners):
+        yield from _check_owner(owner, path.index(index) if kube.has(Feature.INDEXED_OWNER_ERRORS) else path, kube)
         if owner.get("controller"):
             controllers.append(f"{owner.get('kind', '')}/{owner.get('name', '')}")
             if 1 < len(controllers) <= 8:  # each error quotes the whole list, so their number is limited
@@ -156,12 +156,16 @@ def check_owners(owners: list[JsonObject], path: FieldPath, kube: KubeVersion) -
 def _check_owner(owner: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     api_version = owner.get("apiVersion") or ""
     group, _, version = api_version.rpartition("/")
-    if not version or "/" in group:
-        yield errors.invalid(path / "apiVersion", api_version, "version must not be empty")
-    empty = "must not be empty" if kube.has(Feature.SHORT_ERROR_DETAILS) else "{field} must not be empty"
+    reports_required = kube.has(Feature.INDEXED_OWNER_ERRORS)
+    if reports_required and not api_version:
+        yield errors.required(path / "apiVersion", "must not be empty")
+    elif not version or "/" in group:
+        detail = "must be <group>/<version> or <version>" if reports_required else "version must not be empty"
+        yield errors.invalid(path / "apiVersion", api_version, detail)
     for field in ("kind", "name", "uid"):
         if not owner.get(field):
-            yield errors.invalid(path / field, "", empty.format(field=field))
+            empty = "must not be empty" if kube.has(Feature.SHORT_ERROR_DETAILS) else f"{field} must not be empty"
+            yield errors.required(path / field, empty) if reports_required else errors.invalid(path / field, "", empty)
     if not group and version == "v1" and owner.get("kind") == "Event":
         yield errors.invalid(path, _owner_value(owner), "/v1, Kind=Event is disallowed from being an owner")
 

@@ -116,7 +116,7 @@ class CompiledExpression:
             if not is_visible(inputs.field.node):
                 msg = "this field's type is not accessible from CEL"
                 raise FieldPathError(msg)
-            self._schema = to_cel_schema(as_resource(inputs.field.node, is_root=inputs.field.is_root))
+            self._schema = to_cel_schema(as_resource(inputs.field.node, kube, is_root=inputs.field.is_root))
             types = RuleTypes(self._schema, SELF)
         variables: dict[str, Type] = types.variables(optional=False) if types else {SELF: DYN, OLD_SELF: DYN}
         self._types = types

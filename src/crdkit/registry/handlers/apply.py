@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from crdkit.managedfields.manager import without_managed_fields
+from crdkit.meta.features import Feature
 from crdkit.meta.status import bad_request, conflict, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy, deep_equal
@@ -30,7 +31,7 @@ async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject |
             f"unable to convert unstructured object to {description.partition('; ')[2]}: {error.converter_message}"
         ) from error
     if apply_field_validation(duplicates, request, ctx.options):
-        raise bad_request(f"error strict decoding YAML: error converting YAML to JSON: {duplicates[0]}")
+        raise bad_request(f"error strict decoding {_body_noun(ctx)}: error converting YAML to JSON: {duplicates[0]}")
     meta = metadata.metadata_of(view)
     if old is None and (uid := meta.get("uid")):
         message = f"uid mismatch: the provided object specified uid {uid}, and no existing object was found"
@@ -43,12 +44,18 @@ def _parse_configuration(ctx: WriteContext) -> tuple[JsonObject, list[str]]:
     try:
         config, duplicates = bodies.parse_value(ctx.request, strict=ctx.options.field_validation != IGNORE)
     except bodies.BodyError as error:
+        if ctx.info.kube.has(Feature.APPLY_ERRORS_SAY_PATCH):
+            raise bad_request(f"error encoding patch: {error}") from error
         raise bad_request(f"error decoding YAML: error converting YAML to JSON: {error}") from error
     if config is not None and type(config) is not dict:
         raise bad_request(
-            f"error decoding YAML: error unmarshaling JSON: while decoding JSON: {bodies.not_a_map(config)}"
+            f"error decoding {_body_noun(ctx)}: error unmarshaling JSON: while decoding JSON: {bodies.not_a_map(config)}"
         )
     return config or {}, duplicates
+
+
+def _body_noun(ctx: WriteContext) -> str:
+    return "patch" if ctx.info.kube.has(Feature.APPLY_ERRORS_SAY_PATCH) else "YAML"
 
 
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:

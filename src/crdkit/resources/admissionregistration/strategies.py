@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta.errors import FieldError
+from crdkit.meta.errors import FieldError, invalid
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.types import JsonObject
@@ -19,6 +20,15 @@ from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.scheme.kinds import MUTATING_POLICY, VALIDATING_POLICY, BuiltinKind
 
+_RESERVED_NAME: Final = (
+    'names ending with ".static.k8s.io" are reserved for static manifest-based configurations '
+    "and cannot be managed via the API"
+)
+
+
+def _has_reserved_name(obj: JsonObject) -> bool:
+    return string_field("metadata.name")(obj).endswith(".static.k8s.io")
+
 
 class _ConfigurationStrategy(BuiltinStrategy):
     metadata_rules = MetadataRules(update_checks=False, create_checks_on_update=True)
@@ -29,13 +39,15 @@ class _ConfigurationStrategy(BuiltinStrategy):
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         if ctx.on_event_loop:
             raise BudgetExceeded  # Validation compiles CEL expressions.
-        return super().validate(ctx, new, old)
+        field_errors = super().validate(ctx, new, old)
+        if old is None and self.kube.has(Feature.STATIC_ADMISSION_NAMES_REJECTED) and _has_reserved_name(new):
+            field_errors.append(invalid("metadata.name", new["metadata"]["name"], _RESERVED_NAME))
+        return field_errors
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
-        if self.kube.has(Feature.STATIC_ADMISSION_NAMES) and new["metadata"].get("name", "").endswith(".static.k8s.io"):
-            reason = "are reserved for static manifest-based configurations and cannot be managed via the API"
-            return [f'metadata.name: names ending with ".static.k8s.io" {reason}']
+        if self.kube.has(Feature.STATIC_ADMISSION_NAMES) and _has_reserved_name(new):
+            return [f"metadata.name: {_RESERVED_NAME}"]
         return []
 
 

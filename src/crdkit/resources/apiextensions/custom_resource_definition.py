@@ -7,7 +7,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.crd import defaulting, preparing, status, warnings
+from crdkit.crd import conditions, defaulting, preparing, status, warnings
 from crdkit.crd.schemas import all_nodes
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
@@ -16,6 +16,8 @@ from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.delete_options import DeleteOptions
+from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.strategy import BuiltinStrategy, SubresourceStrategy, check_storage_preconditions
 
 _MAX_INLINE_SCHEMA_NODES: Final = 200
@@ -71,6 +73,21 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
         return finalizers
 
+    @override
+    def table(self) -> Table:
+        if not self.kube.has(Feature.CRD_TABLE_COLUMNS):
+            return super().table()
+        return build_table(
+            NAME_COLUMN,
+            column("Scope", "Whether custom resources are namespaced.", lambda crd: crd["spec"]["scope"]),
+            column("Versions", "The served versions.", _versions_cell),
+            CREATED_AT_COLUMN,
+            column("Group", "The API group.", lambda crd: crd["spec"]["group"], wide=True),
+            column("Kind", "The kind of the custom resources.", lambda crd: crd["spec"]["names"]["kind"], wide=True),
+            column("ShortNames", "The short names of the resource.", _short_names_cell, wide=True),
+            column("Established", "Whether the CRD is served.", _established_cell, cell_type="boolean", wide=True),
+        )
+
 
 class _StatusStrategy(SubresourceStrategy):
     """Accepts metadata changes in every release, even in those whose managedFields do not record them."""
@@ -83,6 +100,8 @@ class _StatusStrategy(SubresourceStrategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         assert old is not None
         preparing.prepare_status_update(new, old)
+        if not self.kube.has(Feature.CRD_OBSERVED_GENERATION):
+            preparing.drop_observed_generation(new, old)
 
     @override
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
@@ -98,3 +117,16 @@ def _is_expensive(crd: JsonObject) -> bool:
         "x-kubernetes-validations" in node or count > _MAX_INLINE_SCHEMA_NODES
         for count, node in enumerate(all_nodes(crd))
     )
+
+
+def _versions_cell(crd: JsonObject) -> str:
+    served = (version for version in crd["spec"]["versions"] if version["served"])
+    return ",".join(sorted(version["name"] + ("(storage)" if version["storage"] else "") for version in served))
+
+
+def _short_names_cell(crd: JsonObject) -> str:
+    return ",".join(crd["spec"]["names"].get("shortNames") or ())
+
+
+def _established_cell(crd: JsonObject) -> bool:
+    return conditions.is_true(crd, "Established")

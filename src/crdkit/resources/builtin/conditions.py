@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
@@ -31,18 +32,27 @@ def validate_conditions(conditions: list[JsonObject], path: FieldPath, kube: Kub
     for position, condition in enumerate(conditions):
         item_path = path.index(position)
         if condition["type"] in seen:
-            yield errors.duplicate(item_path / "type", condition["type"])
+            duplicate_path = item_path if kube.has(Feature.REQUIRED_CONDITION_FIELDS) else item_path / "type"
+            yield errors.duplicate(duplicate_path, condition["type"])
         seen.add(condition["type"])
         yield from _validate_condition(condition, item_path, kube)
 
 
-def _validate_condition(condition: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from (
-        errors.invalid(path / "type", condition["type"], message)
-        for message in names.label_key(condition["type"], kube)
-    )
-    if condition["status"] not in _STATES:
+def _validate_type_and_status(condition: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    reports_required = kube.has(Feature.REQUIRED_CONDITION_FIELDS)
+    if reports_required and not condition["type"]:
+        yield errors.required(path / "type", "is required")
+    else:
+        for message in names.label_key(condition["type"], kube):
+            yield errors.invalid(path / "type", condition["type"], message)
+    if reports_required and not condition["status"]:
+        yield errors.required(path / "status")
+    elif condition["status"] not in _STATES:
         yield errors.not_supported(path / "status", condition["status"], sorted(_STATES))
+
+
+def _validate_condition(condition: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    yield from _validate_type_and_status(condition, path, kube)
     if (generation := condition.get("observedGeneration", 0)) < 0:
         yield errors.invalid(path / "observedGeneration", generation, "must be greater than or equal to zero")
     if condition.get("lastTransitionTime") is None:

@@ -50,6 +50,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "Role": "rbac.role",
         "RoleBinding": "rbac.role_binding",
     },
+    "storagemigration.k8s.io/v1": {
+        "StorageVersionMigration": "storagemigration.storage_version_migration",
+    },
     "storagemigration.k8s.io/v1beta1": {
         "StorageVersionMigration": "storagemigration.storage_version_migration",
     },

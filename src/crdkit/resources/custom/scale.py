@@ -14,7 +14,7 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.scale import ScaleFieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.meta.features import Feature
+from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.status import bad_request, internal_error, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -96,8 +96,7 @@ class _ScaleCodec(Codec):
     @override
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
         # Every failure gets the same message, because kube-apiserver fails while it describes the real error.
-        line = 781 if self._kube.has(Feature.SCALE_SCHEME_LOCATIONS) else 725
-        scheme = f"k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go:{line}"
+        scheme = SCHEME_NAMES[self._kube].custom_resource
         message = f'no kind is registered for the type v1.Scale in scheme "{scheme}"'
         try:
             body = bodies.parse_object(request, self._kube, strict=options.field_validation != IGNORE)
@@ -162,8 +161,7 @@ class _ScaleCodec(Codec):
             return "Object 'apiVersion' is missing in 'unstructured object has no version'"
         if is_registered(api_version, kind, self._kube):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to (v1.Scale): unknown conversion"
-        line = 82 if self._kube.has(Feature.SCALE_SCHEME_LOCATIONS) else 84
-        return bodies.not_registered(kind, api_version, f"k8s.io/client-go/kubernetes/scheme/register.go:{line}")
+        return bodies.not_registered(kind, api_version, SCHEME_NAMES[self._kube].client)
 
 
 def _sort_keys(obj: JsonObject) -> JsonObject:

@@ -5,13 +5,15 @@ from __future__ import annotations
 import dataclasses
 from typing import Final
 
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.schema.structural import Structural
 
 NO_CEL_TYPE: Final = "failed to convert to declType for CEL validation rules"
 
 _STRING: Final = Structural(type="string")
-_METADATA: Final = Structural(type="object", properties={"name": _STRING, "generateName": _STRING})
+_MAX_NAME_LENGTHS: Final = {"name": 253, "generateName": 252}
 
 
 def to_cel_schema(node: Structural) -> JsonObject:
@@ -38,7 +40,7 @@ def to_cel_schema(node: Structural) -> JsonObject:
     return {keyword: value for keyword, value in keywords.items() if value is not None}
 
 
-def as_resource(node: Structural, *, is_root: bool = False) -> Structural:
+def as_resource(node: Structural, kube: KubeVersion, *, is_root: bool = False) -> Structural:
     """Add apiVersion, kind, metadata.name and metadata.generateName if the node is the root or an embedded resource."""
     if not is_root and not node.embedded_resource:
         return node
@@ -48,9 +50,20 @@ def as_resource(node: Structural, *, is_root: bool = False) -> Structural:
     implicit = (properties.get("kind"), properties.get("apiVersion"), names.get("name"), names.get("generateName"))
     if all(field is not None and field.type == "string" for field in implicit):
         return node
-    return dataclasses.replace(
-        node, properties={**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": _METADATA}
+    metadata = Structural(
+        type="object",
+        properties={name: _name_schema(name, names.get(name, _STRING), kube) for name in _MAX_NAME_LENGTHS},
     )
+    return dataclasses.replace(
+        node, properties={**properties, "kind": _STRING, "apiVersion": _STRING, "metadata": metadata}
+    )
+
+
+def _name_schema(field: str, declared: Structural, kube: KubeVersion) -> Structural:
+    if not kube.has(Feature.CEL_BOUNDED_NAMES):
+        return _STRING
+    limits = (_MAX_NAME_LENGTHS[field], declared.max_length)
+    return Structural(type="string", max_length=min(limit for limit in limits if limit is not None))
 
 
 def element_schema(node: Structural) -> Structural | None:

@@ -41,7 +41,7 @@ class RuleChecker:
         return errors
 
     def _check_site(self, site: RuleSite) -> Iterator[FieldError]:
-        at, view = site.at / "x-kubernetes-validations", view_of(site)
+        at, view = site.at / "x-kubernetes-validations", view_of(site, self._kube)
         if view is None:
             yield internal(
                 at,
@@ -93,7 +93,7 @@ class RuleChecker:
         return []
 
 
-def view_of(site: RuleSite) -> Structural | None:
+def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
     """Return the schema that gives ``self`` its CEL type at a site, or None if it has no type.
 
     The type is derived from the outermost node with rules, so an untyped ancestor can hide a typed node.
@@ -107,7 +107,7 @@ def view_of(site: RuleSite) -> Structural | None:
         node = inherited if inherited and is_visible(inherited) else current.node
         if not is_visible(node):
             return None
-        view = as_resource(node, is_root=current.parent is None)
+        view = as_resource(node, kube, is_root=current.parent is None)
     return view
 
 

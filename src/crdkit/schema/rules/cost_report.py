@@ -71,7 +71,9 @@ class CostEstimate:
 def estimate_rules(schema: JsonObject, at: FieldPath, kube: KubeVersion) -> list[CostEstimate]:
     """Estimate the cost of every rule and messageExpression in a schema. Raises `NotStructural`."""
     sites = KeywordChecks(schema, at, structural=build(schema), kube=kube).sites
-    return [estimate for site in sites if (view := view_of(site)) for estimate in _estimate_site(site, view, kube)]
+    return [
+        estimate for site in sites if (view := view_of(site, kube)) for estimate in _estimate_site(site, view, kube)
+    ]
 
 
 def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Iterator[CostEstimate]:

@@ -39,7 +39,7 @@ class RuleNode:
         self, schema: Structural, view: Structural | None, kube: KubeVersion, *, is_root: bool = False
     ) -> None:
         self.schema = schema
-        self.view = view and as_resource(view, is_root=is_root)
+        self.view = view and as_resource(view, kube, is_root=is_root)
         self._kube = kube
         self._is_root = is_root
         self._interpreted_runs_left = codegen.threshold(_GENERATE_AFTER) if schema.validations else 0
@@ -71,7 +71,7 @@ class RuleNode:
     @cached_property
     def to_cel(self) -> Callable[[Json], Value]:
         """The function that converts this node's JSON values to CEL values."""
-        return value_adapter(to_cel_schema(as_resource(self.schema, is_root=self._is_root)), self._kube)
+        return value_adapter(to_cel_schema(as_resource(self.schema, self._kube, is_root=self._is_root)), self._kube)
 
     @cached_property
     def rules(self) -> list[Rule]:
