@@ -54,8 +54,8 @@ compat: $(STAMP) ## Replay the recorded conversations and print a score for each
 compat-accept: $(STAMP) ## Add the cases that now pass to tests/compat/passing.txt
 	$(BIN)/python -m tests.compat --accept
 
-compat-sync: ## Import recordings from $(SHARED)/compat
-	scripts/compat-sync $(SHARED)/compat
+compat-sync: $(STAMP) ## Import recordings from $(SHARED)/compat
+	$(BIN)/python scripts/compat-sync $(SHARED)/compat
 
 bench: $(STAMP) ## Run the benchmarks
 	-$(PIP) --group bench

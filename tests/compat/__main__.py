@@ -11,10 +11,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--accept", action="store_true", help="add the passing cases to passing.txt")
     parser.add_argument("--area", help="comma-separated areas to replay")
+    parser.add_argument("--kube", choices=recorded.KUBE_VERSIONS, help="replay only this Kubernetes version")
     options = parser.parse_args()
     passing = set(recorded.passing())
     for run in recorded.runs():
-        if options.area and run.area not in options.area.split(","):
+        if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
             continue
         results = recorded.replay(run)
         passed = {case for case, matched in results.items() if matched}

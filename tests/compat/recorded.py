@@ -16,11 +16,13 @@ from tests.support.server_process import server_process
 HERE: Final = Path(__file__).parent
 CASES: Final = HERE / "cases"
 PASSING: Final = HERE / "passing.txt"
-KUBE_VERSIONS: Final = ("1.36", "1.33")
+KUBE_VERSIONS: Final = ("1.36", "1.33", "1.34")
 RETRIES: Final = 3
 MAX_RETRIED_CASES: Final = 2
 WITH_CONTROLLERS: Final = "controllers"
-"""The only area recorded with kube-controller-manager running. It exists only for 1.36."""
+"""The only area recorded with kube-controller-manager running. It was not recorded for 1.33."""
+CODEGEN_AREAS: Final = ("admission", "rules", "values")
+"""The areas that cover schema validation and CEL evaluation."""
 
 
 @dataclass(frozen=True)
@@ -39,6 +41,11 @@ class Run:
         """
         return os.environ.get("CRDKIT_CODEGEN") or ("never", "always")[KUBE_VERSIONS.index(self.kube) % 2]
 
+    @property
+    def repeats_base(self) -> bool:
+        """Whether the run of the first version already covers the cases that are the same in all versions."""
+        return self.kube != KUBE_VERSIONS[0] and not (self.codegen == "always" and self.area in CODEGEN_AREAS)
+
     def __str__(self) -> str:
         return f"{self.kube}-{self.area}"
 
@@ -46,12 +53,7 @@ class Run:
 def runs() -> list[Run]:
     """Return a run for each recorded version and area."""
     areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
-    return [
-        Run(kube, area)
-        for kube in KUBE_VERSIONS
-        for area in areas
-        if area != WITH_CONTROLLERS or kube == KUBE_VERSIONS[0]
-    ]
+    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (area, kube) != (WITH_CONTROLLERS, "1.33")]
 
 
 def passing() -> frozenset[str]:
@@ -59,8 +61,11 @@ def passing() -> frozenset[str]:
     return frozenset(PASSING.read_text().splitlines())
 
 
-def replay(run: Run, *, only: str = "") -> dict[str, bool]:
-    """Replay an area on a new server, and return whether each case matches, keyed as in `passing`."""
+def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bool | None]:
+    """Replay an area on a new server, and return whether each case matches, keyed as in `passing`.
+
+    ``differing`` skips the cases whose responses are the same in all versions. Their result is None.
+    """
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     if run.area != WITH_CONTROLLERS:
         options.append("--no-controllers")
@@ -70,7 +75,12 @@ def replay(run: Run, *, only: str = "") -> dict[str, bool]:
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
         result = subprocess.run(
-            [*command, "--only", only], cwd=HERE.parents[1], capture_output=True, text=True, timeout=900, check=False
+            [*command, "--only", only, *(["--differing"] if differing else [])],
+            cwd=HERE.parents[1],
+            capture_output=True,
+            text=True,
+            timeout=900,
+            check=False,
         )
     assert result.returncode == 0, result.stderr[-4000:]
     return {f"{run.kube} {case}": matched for case, matched in json.loads(result.stdout).items()}
@@ -82,8 +92,8 @@ def regressions(run: Run) -> list[str]:
     Some kubectl output depends on the wall clock, so isolated failures are retried individually.
     """
     expected = {case for case in passing() if case.startswith(f"{run.kube} {run.area}/")}
-    results = replay(run)
-    failed = sorted(case for case in expected if not results.get(case))
+    results = replay(run, differing=run.repeats_base)
+    failed = sorted(case for case in expected if results.get(case, False) is False)
     for _ in range(RETRIES if len(failed) <= MAX_RETRIED_CASES else 0):
         failed = [case for case in failed if not replay(run, only=case.partition(" ")[2]).get(case)]
     return failed

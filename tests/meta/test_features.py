@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import crdkit
-from crdkit.meta.features import Feature
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.features import SCHEME_NAMES, Feature
+from crdkit.meta.version import SUPPORTED, KubeVersion
 
 PACKAGE = Path(crdkit.__file__).parent
 VERSION_TABLES = ("meta/features.py", "meta/version.py", "scheme/table_files.py")
@@ -57,3 +57,11 @@ def test_release_has_the_features_introduced_up_to_it() -> None:
     assert kube.has(Feature.JSON_ERROR_VALUES)
     assert not kube.previous.has(Feature.JSON_ERROR_VALUES)
     assert not kube.has(Feature.RULE_ERRORS_SHOW_VALUE)
+
+
+def test_removed_feature_is_absent_from_later_releases() -> None:
+    assert [kube.minor for kube in SUPPORTED if kube.has(Feature.APPLY_KEEPS_EMPTY_CONTAINERS)] == [36]
+
+
+def test_every_release_has_scheme_names() -> None:
+    assert tuple(SCHEME_NAMES) == SUPPORTED

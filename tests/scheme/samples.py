@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from crdkit.meta.types import Json
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.scheme import types
 
-VERSIONS = [KubeVersion(1, minor) for minor in range(33, 37)]
+VERSIONS = list(SUPPORTED)
 
 # For each type without fields: an ordinary value, and the one closest to zero.
 LEAVES = {

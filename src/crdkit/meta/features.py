@@ -109,6 +109,8 @@ class SchemeNames(NamedTuple):
     custom_resource: str
     client: str
     webhook: str
+    builtin: str = "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"
+    options: str = "k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"
 
 
 _HANDLER: Final = "k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go"
@@ -117,7 +119,11 @@ _WEBHOOK: Final = "k8s.io/apiserver/pkg/util/webhook/client.go"
 SCHEME_NAMES: Final = {
     (1, 33): SchemeNames(f"{_HANDLER}:725", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
     (1, 34): SchemeNames(
-        "pkg/apiserver/customresource_handler.go:730", f"{_CLIENT}:84", "pkg/util/webhook/client.go:71"
+        "pkg/apiserver/customresource_handler.go:730",
+        f"{_CLIENT}:84",
+        "pkg/util/webhook/client.go:71",
+        "pkg/api/legacyscheme/scheme.go:30",
+        "pkg/apis/meta/internalversion/scheme/register.go:27",
     ),
     (1, 35): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
     (1, 36): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:82", f"{_WEBHOOK}:71"),

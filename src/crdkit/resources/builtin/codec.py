@@ -11,6 +11,7 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.versions import Versions
+from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
@@ -106,7 +107,7 @@ class BuiltinCodec(Codec):
         """Return the message for an object of another kind."""
         if is_registered(api_version, kind, self.kube):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to ({self.go_type}): unknown conversion"
-        return bodies.not_registered(kind, api_version, "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30")
+        return bodies.not_registered(kind, api_version, SCHEME_NAMES[self.kube].builtin)
 
     def _decode_and_default(self, value: JsonObject, duplicates: Sequence[str]) -> tuple[JsonObject, Decoded]:
         try:
