@@ -12,8 +12,9 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.controllers.storage_migration import StorageMigrationController, is_pending, mark_finished, mark_running
 from crdkit.conversion.factory import ConverterFactory
-from crdkit.meta.version import V1_36
+from crdkit.meta.version import V1_35, V1_36, V1_37, KubeVersion
 from crdkit.resources.registry import Registry
+from crdkit.resources.storagemigration.storage_version_migration import is_true
 from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
@@ -38,9 +39,9 @@ def webhook() -> FakeWebhook:
 
 
 @asynccontextmanager
-async def migrating(cache: Cache, webhook: FakeWebhook) -> AsyncIterator[Api]:
+async def migrating(cache: Cache, webhook: FakeWebhook, kube: KubeVersion = V1_36) -> AsyncIterator[Api]:
     """Run a registry and the migration controller on an existing cache."""
-    registry = Registry(cache, V1_36, conversion=ConverterFactory(webhook))
+    registry = Registry(cache, kube, conversion=ConverterFactory(webhook))
     await registry.start(CRDControllers(registry))
     controller = StorageMigrationController(registry, discovery_timeout=0.05, min_duration=0.01)
     await controller.start()
@@ -294,4 +295,34 @@ async def test_status_validation(webhook, given, causes):
     response = await status(api, **given)
     assert (response.causes if causes else response.code) == (causes or 200)
     await registry.stop()
+    await cache.close()
+
+
+@pytest.mark.parametrize(("kube", "version", "stored"), [(V1_35, "v1beta1", ["v1beta1", "v1"]), (V1_37, "v1", ["v1"])])
+async def test_other_releases(webhook: FakeWebhook, kube: KubeVersion, version: str, stored: list[str]) -> None:
+    resource = (MIGRATIONS[0], version, MIGRATIONS[2])
+    cache = Cache(MemoryDriver())
+    await cache.start()
+    async with migrating(cache, webhook, kube) as api:
+        await api.create_crd(versions=versions("v1beta1"))
+        await api.request("patch", NAME, {"spec": {"versions": versions("v1")}}, of=CRDS, type=MERGE)
+        await api.request("create", body=migration("m") | {"apiVersion": "/".join(resource[:2])}, of=resource)
+
+        async def succeeded() -> bool:
+            return is_true((await api.request("get", "m", of=resource)).body, "Succeeded")
+
+        await eventually(succeeded)
+        assert (await api.request("get", NAME, of=CRDS)).body["status"]["storedVersions"] == stored
+    await cache.close()
+
+
+async def test_beta_migration_is_served_as_v1_after_an_upgrade(webhook: FakeWebhook) -> None:
+    cache = Cache(MemoryDriver())
+    await cache.start()
+    async with migrating(cache, webhook) as api:
+        await create_migration(api, resource="secrets", group="")
+        await outcome(api)
+    async with migrating(cache, webhook, V1_37) as api:
+        response = await api.request("get", "m", of=(MIGRATIONS[0], "v1", MIGRATIONS[2]))
+        assert response.body["apiVersion"] == "storagemigration.k8s.io/v1"
     await cache.close()

@@ -2,7 +2,9 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.cel.environment import environment
 from crdkit.cel.values import Duration, Uint
+from crdkit.meta.version import V1_37
 from tests.cel.helpers import Rule, compile_errors, cost, evaluated, failure
 
 
@@ -56,3 +58,16 @@ def test_estimates_count_elements_and_their_sizes() -> None:
     assert Rule(strings, "self.isSorted()").estimate() == (1, 10)
     numbers = {"type": "array", "maxItems": 3, "items": {"type": "integer"}}
     assert Rule(numbers, "self.isSorted()").estimate() == (1, 4)
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [
+        ("[1, 2].includes(2)", True),
+        ("[1, 2].includes('2')", False),
+        ("'ab'.includes('ab')", True),
+        ("'ab'.includes('a')", False),
+    ],
+)
+def test_includes_in_stored_expressions(source: str, expected: bool) -> None:
+    assert environment(V1_37, stored=True).compile(source, {}).program().evaluate({})[0] is expected

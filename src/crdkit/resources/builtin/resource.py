@@ -64,7 +64,8 @@ class BuiltinResource(Resource):
 
     @override
     async def decode(self, value: bytes) -> JsonObject:
-        return self.strategy.from_storage(json.decode(value))
+        # An earlier release may have stored a beta version with the same fields.
+        return self.strategy.from_storage(json.decode(value)) | {"apiVersion": self.info.api_version}
 
     @override
     async def encode(self, obj: JsonObject) -> Encoded:
