@@ -10,6 +10,8 @@ from hypothesis import HealthCheck, settings
 
 from tests.storage.etcd import Etcd, running
 
+collect_ignore = [] if os.name == "posix" else ["envtest", "cli/test_envtest.py"]
+
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.register_profile("ci", parent=settings.get_profile("default"), derandomize=True)
 settings.load_profile("ci" if os.environ.get("CI") else "default")

@@ -21,7 +21,7 @@ def test_help_has_examples_that_use_existing_options(name: str) -> None:
     command = main.get_command(click.Context(main), name)
     assert command is not None
     assert examples
-    used = {word for example in examples for word in shlex.split(example) if word.startswith("--")}
+    used = {word for example in examples for word in shlex.split(example) if re.match("--.", word)}
     assert used <= {option for param in command.params for option in (*param.opts, *param.secondary_opts)}
 
 

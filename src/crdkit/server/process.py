@@ -54,7 +54,7 @@ async def _serve(settings: Settings, on_ready: Callable[[Address], object]) -> N
         await stop.wait()
     finally:
         tuning.cancel()
-        await server.stop()
+        await server.stop(seconds=settings.shutdown_timeout)
 
 
 def _handle_signals(stop: asyncio.Event) -> None:

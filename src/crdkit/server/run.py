@@ -36,12 +36,11 @@ from crdkit.server.http.listener import Listener
 from crdkit.server.observability.access_log import AccessLog
 from crdkit.server.observability.audit_log import AuditLog
 from crdkit.server.observability.metrics import Metrics
-from crdkit.server.settings import Settings
+from crdkit.server.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.server.stores import ElectedControllers, create_controllers, open_store
 from crdkit.storage.cache import Cache
 from crdkit.webhooks.client import HttpCaller
 
-SHUTDOWN_GRACE_SECONDS: Final = 30.0
 ADMIN: Final = User("admin", (MASTERS,), "admin")
 
 

@@ -18,6 +18,7 @@ from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.services import ServiceResolver
 
 LOOPBACK: Final = "127.0.0.1"
+SHUTDOWN_GRACE_SECONDS: Final = 30.0
 DEFAULT_EVENT_TTL: Final = 3600.0
 
 
@@ -38,6 +39,8 @@ class Settings:
     rbac: bool = True
     """False allows every request."""
     in_memory: bool = False
+    fsync: bool = True
+    """Whether SQLite flushes each write to disk."""
     etcd: EtcdSettings | None = None
     event_ttl: float = DEFAULT_EVENT_TTL
     """Seconds after its last write at which an Event is deleted; 0 keeps Events forever."""
@@ -52,5 +55,7 @@ class Settings:
     """Maps the Services that webhooks refer to onto addresses."""
     conversion_batch_size: int = 1
     """The number of objects sent to a conversion webhook per call."""
+    shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
+    """Seconds that requests may take to finish after a signal."""
     access_log: bool = False
     audit_log: Path | None = None

@@ -37,7 +37,7 @@ async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
         return MemoryDriver(ttl=ttl, reservation=RevisionReservation(settings.directory / REVISIONS))
     from crdkit.storage.sqlite import SqliteDriver
 
-    return await SqliteDriver.open(settings.directory / STORE, ttl=ttl)
+    return await SqliteDriver.open(settings.directory / STORE, ttl=ttl, fsync=settings.fsync)
 
 
 @asynccontextmanager

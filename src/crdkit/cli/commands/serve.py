@@ -50,6 +50,9 @@ Examples:
 @click.option("--tls-private-key-file", type=_INPUT_FILE, help="Unencrypted PEM private key for --tls-cert-file.")
 @options.data_dir
 @click.option("--memory", is_flag=True, help="Store objects in memory only; they are lost on exit.")
+@click.option(
+    "--unsafe-no-fsync", is_flag=True, help="Do not flush writes to disk. A power failure can corrupt the data."
+)
 @etcd_options
 @click.option("--etcd-shared", is_flag=True, help="Share etcd with a real cluster, and leave compaction to it.")
 @click.option(
@@ -86,6 +89,14 @@ Examples:
     show_default=True,
     type=click.IntRange(1, 10_000),
     help="Number of objects per conversion webhook call. kube-apiserver sends one.",
+)
+@click.option(
+    "--shutdown-timeout",
+    default=30,
+    show_default=True,
+    type=click.IntRange(0),
+    metavar="SECONDS",
+    help="How long requests may take to finish after SIGTERM.",
 )
 @click.option("--access-log", is_flag=True, help="Log each request to standard error.")
 @click.option("--audit-log-path", type=_OUTPUT_FILE, help="Write an audit log, which `crdkit versions` can read.")
@@ -146,6 +157,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         tokens=tokens,
         rbac=flags.authorization_mode == "RBAC",
         in_memory=flags.memory,
+        fsync=not flags.unsafe_no_fsync,
         etcd=replace(flags.etcd, compacts=not flags.etcd_shared) if flags.etcd else None,
         event_ttl=_event_ttl(flags.event_ttl),
         kube=flags.kube_version,
@@ -154,6 +166,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
         conversion_batch_size=flags.conversion_batch_size,
         cluster=flags.cluster,
+        shutdown_timeout=flags.shutdown_timeout,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
     )

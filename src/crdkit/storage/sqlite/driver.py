@@ -111,12 +111,18 @@ class SqliteDriver(LocalDriver):
         retention: Retention = DEFAULT_RETENTION,
         clock: Callable[[], float] = time.monotonic,
         ttl: TimeToLive | None = None,
+        fsync: bool = True,
     ) -> SqliteDriver:
-        """Open the store in a directory, creating it if needed. Raises `StorageError`."""
+        """Open the store in a directory, creating it if needed. Raises `StorageError`.
+
+        Without ``fsync``, writes survive a crash of the process but not of the machine.
+        """
         path = directory / connections.NAME
         lock, connection, state = await asyncio.to_thread(_prepare, directory)
         try:
             with connections.translated(path):
+                if not fsync:
+                    connection.execute("PRAGMA synchronous = OFF")
                 return cls(path, lock, connection, state, CompactionSchedule(retention, clock=clock), ttl)
         except BaseException:
             connection.close()

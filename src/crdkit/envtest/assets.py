@@ -1,0 +1,101 @@
+"""The directory of programs that envtest calls its assets, and the variables that point test frameworks at it."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import platform
+import re
+import shlex
+import shutil
+import sys
+import tempfile
+from collections.abc import Sequence
+from importlib import metadata
+from pathlib import Path
+from typing import Final
+
+from crdkit.envtest.stand_in import LOG_VARIABLE, PARENT_VARIABLE
+from crdkit.meta.records import record
+from crdkit.meta.version import KubeVersion
+
+_GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
+
+
+@record
+class Assets:
+    """The configuration of the stand-ins, which is written into their shell scripts."""
+
+    version: str
+    """The Kubernetes version as the user spelled it. The patch level only appears in a directory name."""
+    server_options: Sequence[str] = ()
+    """Options of ``crdkit serve``, with absolute paths."""
+
+    def write(self, directory: Path, log: Path | None = None) -> None:
+        """Write the programs to a directory, and link them into ``k8s/VERSION-OS-ARCH`` below it for fabric8."""
+        versioned = directory / "k8s" / self._versioned_name()
+        versioned.mkdir(parents=True)
+        for name, script in self._scripts(log).items():
+            (directory / name).write_bytes(os.fsencode(script))
+            (directory / name).chmod(0o755)
+            (versioned / name).symlink_to(f"../../{name}")
+
+    def install(self, cache: Path) -> Path:
+        """Return a lasting directory with the programs, creating it atomically in ``cache`` on first use.
+
+        Its name depends on the configuration and on crdkit's version, so Go's test cache never mixes them up.
+        """
+        identity = repr((self._scripts(None), self._versioned_name(), metadata.version("crdkit")))
+        directory = cache / hashlib.sha256(identity.encode()).hexdigest()[:16]
+        if not directory.exists():
+            cache.mkdir(parents=True, exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=cache) as temporary:
+                self.write(Path(temporary, "assets"))
+                try:
+                    Path(temporary, "assets").rename(directory)
+                except OSError:
+                    if not directory.exists():  # otherwise another process has just created it
+                        raise
+        return directory
+
+    def _versioned_name(self) -> str:
+        release = re.search(r"[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}", self.version)
+        version = release[0] if release else f"{KubeVersion.parse(self.version)}.0"
+        return f"{version}-{sys.platform}-{_GO_ARCHITECTURES.get(platform.machine(), platform.machine())}"
+
+    def _scripts(self, log: Path | None) -> dict[str, str]:
+        options = (f"--kube-version={self.version}", *self.server_options)
+        scripts = {
+            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", *options, "--"),
+            "etcd": _script(log, "crdkit.envtest.etcd"),
+            "kubectl": _script(log, "crdkit.envtest.kubectl"),
+        }
+        if kubectl := shutil.which("kubectl"):
+            scripts["kubectl"] = f'#!/bin/sh\nexec {shlex.quote(str(Path(kubectl).absolute()))} "$@"\n'
+        return scripts
+
+
+def _script(log: Path | None, module: str, *arguments: str) -> str:
+    """Return a script that execs a Python module. It handles --help itself, since envtest runs that at every start."""
+    return f"""#!/bin/sh
+case "$1" in -h | --help)
+    echo "This program is a stand-in for tests. See: crdkit envtest --help"
+    exit 0
+esac
+export {PARENT_VARIABLE}="$PPID" {LOG_VARIABLE}={shlex.quote(str(log or ""))}
+exec {shlex.join((sys.executable, "-P", "-m", module, *arguments))} "$@"
+"""
+
+
+def environment(directory: Path) -> dict[str, str]:
+    """Return the environment variables that make envtest, setup-envtest and fabric8 use an assets directory."""
+    return {
+        "KUBEBUILDER_ASSETS": str(directory),
+        # kubebuilder's Makefile overwrites KUBEBUILDER_ASSETS, but these take precedence.
+        "TEST_ASSET_KUBE_APISERVER": str(directory / "kube-apiserver"),
+        "TEST_ASSET_ETCD": str(directory / "etcd"),
+        "ENVTEST_USE_ENV": "true",  # setup-envtest downloads nothing
+        "USE_EXISTING_CLUSTER": "false",
+        "KUBE_API_TEST_DIR": str(directory),
+        "KUBE_API_TEST_OFFLINE_MODE": "true",
+    }

@@ -1,0 +1,38 @@
+"""Parses the command line of a Go program without knowing which flags it defines."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+
+Flags = dict[str, list[str]]
+"""The values of each flag in order, by its name without leading dashes."""
+
+
+def parse(arguments: Iterable[str]) -> tuple[Flags, list[str]]:
+    """Split a command line into flags and positional arguments.
+
+    A flag has one or two dashes and its value after ``=`` or in the next argument. Without a value it is ``true``.
+    """
+    flags: Flags = {}
+    positional = []
+    remaining = deque(arguments)
+    while remaining:
+        argument = remaining.popleft()
+        if not _is_flag(argument):
+            positional.append(argument)
+            continue
+        name, equals, value = argument.lstrip("-").partition("=")
+        if not equals:
+            value = remaining.popleft() if remaining and not _is_flag(remaining[0]) else "true"
+        flags.setdefault(name.replace("_", "-"), []).append(value)
+    return flags, positional
+
+
+def split_lists(values: Iterable[str]) -> list[str]:
+    """Return the items of a repeatable flag whose values are comma-separated lists."""
+    return [item.strip() for value in values for item in value.split(",") if item.strip()]
+
+
+def _is_flag(argument: str) -> bool:
+    return argument.startswith("-") and argument != "-"

@@ -1,0 +1,58 @@
+"""Ties a stand-in process to its test run.
+
+envtest discards the output of its servers, and leaves them running if the test process crashes or is interrupted.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import signal
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Final
+
+PARENT_VARIABLE: Final = "CRDKIT_ENVTEST_PARENT"
+"""The ID of the test process. The shell script records it, since the process may exit while Python starts."""
+LOG_VARIABLE: Final = "CRDKIT_ENVTEST_LOG"
+"""The run log of ``crdkit envtest -- COMMAND``. Stand-ins lock it while they run, and exit when it is deleted."""
+POLL_SECONDS: Final = 0.1
+
+
+class StandIn:
+    """The current process in the role of ``program``. It receives SIGTERM when the test process or the run ends."""
+
+    def __init__(self, program: str) -> None:
+        self._program = program
+        self._parent = int(os.environ[PARENT_VARIABLE])
+        self._log_path = os.environ[LOG_VARIABLE]
+        self._log: int | None = None
+        if self._log_path:
+            self._log = os.open(self._log_path, os.O_WRONLY | os.O_APPEND)
+            fcntl.flock(self._log, fcntl.LOCK_SH)
+            os.write(self._log, b"\n")  # an empty log means that no stand-in was used
+        threading.Thread(target=self._terminate_after_run, name="envtest-watchdog", daemon=True).start()
+
+    def report(self, message: str) -> None:
+        """Show a message to the user: in the run log, on the terminal, or on the test's standard error (Linux)."""
+        line = f"crdkit envtest: {self._program}: {message}\n"
+        sys.stderr.write(line)
+        if self._log is not None:
+            os.write(self._log, line.encode(errors="replace"))
+            return
+        for path in ("/dev/tty", f"/proc/{self._parent}/fd/2"):
+            with contextlib.suppress(OSError), open(path, "a", opener=_open_existing) as output:
+                output.write(line)
+                return
+
+    def _terminate_after_run(self) -> None:
+        while os.getppid() == self._parent and (self._log is None or Path(self._log_path).exists()):
+            time.sleep(POLL_SECONDS)
+        os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _open_existing(path: str, flags: int) -> int:
+    return os.open(path, flags & ~os.O_CREAT | os.O_NONBLOCK)  # a pipe may have no reader

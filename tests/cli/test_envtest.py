@@ -1,0 +1,84 @@
+"""The ``crdkit envtest`` command."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner, Result
+
+from crdkit.cli.main import main
+from tests.envtest.control_plane import is_listening
+from tests.storage.etcd import free_ports
+from tests.support.waiting import TIMEOUT, wait_until
+
+ENVTEST = (sys.executable, "-m", "crdkit", "envtest")
+
+
+@pytest.fixture(autouse=True)
+def isolated_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
+    monkeypatch.chdir(tmp_path)
+
+
+def envtest(*arguments: str) -> Result:
+    return CliRunner().invoke(main, ["envtest", *arguments], catch_exceptions=False)
+
+
+def assets(*options: str) -> Path:
+    return Path(envtest("--path", *options).output.strip())
+
+
+def test_each_configuration_has_its_own_directory() -> None:
+    assert assets() == assets()
+    assert len({assets(), assets("--controllers"), assets("--kube-version", "1.33")}) == 3
+    assert {"etcd", "kube-apiserver", "kubectl"} <= {path.name for path in assets().iterdir()}
+
+
+def test_server_options_are_passed_on_with_absolute_paths(tmp_path: Path) -> None:
+    (tmp_path / "users.csv").touch()
+    script = (assets("--token-file", "users.csv", "--audit-log-path=audit.log") / "kube-apiserver").read_text()
+    assert f"--no-controllers --token-file {tmp_path}/users.csv --audit-log-path={tmp_path}/audit.log" in script
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("", "expected either --path or a command"),
+        ("go test", "expected either --path or a command"),
+        ("--path -- true", "expected either --path or a command"),
+        ("--kube-version 1.2 -- true", "unsupported Kubernetes version"),
+        ("--controlers -- true", "No such option"),
+        ("--port 1 -- true", "--port cannot be used here"),
+        ("-- no-such-program", "no-such-program: No such file"),
+    ],
+)
+def test_usage_errors(arguments: str, message: str) -> None:
+    result = envtest(*arguments.split())
+    assert result.exit_code != 0
+    assert message in result.output
+
+
+def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
+    result = envtest("--", "sh", "-c", '"$TEST_ASSET_KUBE_APISERVER"; "$KUBEBUILDER_ASSETS/kube-apiserver"; exit 7')
+    assert result.output == "crdkit envtest: kube-apiserver: error: --etcd-servers must be specified\n"
+    assert result.exit_code == 7
+
+
+def test_a_command_that_starts_no_server_gets_a_warning() -> None:
+    assert "the command did not start crdkit" in envtest("--", "true").output
+
+
+def test_a_signal_stops_the_command_and_its_servers() -> None:
+    (port,) = free_ports(1)
+    # The subshell outlives the command, so the server does not lose its parent.
+    script = f'("$TEST_ASSET_ETCD" --listen-client-urls=http://127.0.0.1:{port}; true) & exec sleep 60'
+    with subprocess.Popen([*ENVTEST, "--", "sh", "-c", script], start_new_session=True) as process:
+        wait_until(lambda: is_listening(port))
+        process.terminate()
+        assert process.wait(TIMEOUT) == 128 + signal.SIGTERM
+    wait_until(lambda: not is_listening(port))
