@@ -7,6 +7,7 @@ from dataclasses import field, replace
 from typing import Final
 
 from crdkit.meta.records import record
+from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 
 MASTERS: Final = "system:masters"
@@ -27,6 +28,11 @@ class User:
     def with_group(self, group: str) -> User:
         """Return this user as a member of one more group."""
         return self if group in self.groups else replace(self, groups=(*self.groups, group))
+
+    def to_user_info(self) -> JsonObject:
+        """Return the fields of a UserInfo, including the empty ones."""
+        extra = {name: list(values) for name, values in self.extra.items()}
+        return {"username": self.name, "uid": self.uid, "groups": list(self.groups), "extra": extra}
 
 
 ANONYMOUS: Final = User("system:anonymous", (UNAUTHENTICATED,))

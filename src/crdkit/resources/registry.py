@@ -19,6 +19,7 @@ from crdkit.registry.encoding.cache_sweeper import sweep_periodically
 from crdkit.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.registry.handlers.action import ActionEndpoint, perform_action
 from crdkit.registry.handlers.list_options import list_options
+from crdkit.registry.handlers.virtual import VirtualEndpoint
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import write_options
 from crdkit.registry.request import Request, Response, WatchResponse
@@ -212,6 +213,8 @@ class Registry:
 
     def _dispatch(self, endpoint: Endpoint, request: Request) -> Awaitable[Response | WatchResponse]:
         info, verb = endpoint.resource.info, request.verb
+        if isinstance(endpoint, VirtualEndpoint):
+            return endpoint.handler(self.store, endpoint, request)
         if isinstance(endpoint, ActionEndpoint):
             if verb == "create":
                 return perform_action(self.store, endpoint, request)

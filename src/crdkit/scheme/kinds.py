@@ -14,6 +14,8 @@ from crdkit.scheme.types import find_type_name, to_openapi_name, type_name_for_k
 
 ALL_VERBS: Final = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
 STATUS_VERBS: Final = ("get", "patch", "update")
+STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
+"""These stream to or from containers, so their requests and responses are not API objects."""
 
 _SEPARATE_SCHEMES: Final = ("apidiscovery.", "apiextensions.", "apiregistration.", "meta.")
 _UNPUBLISHED_CORE_KINDS: Final = ("PodStatusResult", "RangeAllocation", "SerializedReference")

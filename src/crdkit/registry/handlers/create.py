@@ -26,7 +26,8 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
     """Decode the body of a POST, clear its system fields and record its field manager. Raises `StatusError`."""
     obj = await ctx.run(endpoint.codec.decode, ctx.request, ctx.options)
     meta = metadata.metadata_of(obj)
-    metadata.wipe_system_fields(meta)
+    if not endpoint.subresource:  # In the body of an action, the UID is a precondition.
+        metadata.wipe_system_fields(meta)
     metadata.ensure_namespace(meta, ctx.info, ctx.request.namespace)
     metadata.dedupe_owner_references(meta, ctx.request.warnings)
     await field_management.track_write(ctx, endpoint, obj, None)

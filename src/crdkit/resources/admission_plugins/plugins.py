@@ -13,6 +13,9 @@ from crdkit.registry.resource import Endpoint
 
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
+    "certificates:CertificateApproval": ("certificatesigningrequests.certificates.k8s.io/approval",),
+    "certificates:CertificateSigning": ("certificatesigningrequests.certificates.k8s.io/status",),
+    "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
 }
 """Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 

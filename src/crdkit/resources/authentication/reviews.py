@@ -18,7 +18,7 @@ class SelfSubjectReviewStrategy(ReviewStrategy):
 
     @override
     def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
-        return {"metadata": {"creationTimestamp": time.now()}, "status": {"userInfo": _user_info(user)}}
+        return {"metadata": {"creationTimestamp": time.now()}, "status": {"userInfo": user.to_user_info()}}
 
 
 class TokenReviewStrategy(ReviewStrategy):
@@ -36,9 +36,4 @@ def _authenticate(spec: JsonObject, access: AccessControl) -> JsonObject:
         user, audiences = access.authenticator.review(spec["token"], spec.get("audiences", ()))
     except InvalidToken as error:
         return {"error": f"[invalid bearer token, {error}]" if str(error) else "invalid bearer token"}
-    return {"authenticated": True, "user": _user_info(user), "audiences": list(audiences)}
-
-
-def _user_info(user: User) -> JsonObject:
-    extra = {name: list(values) for name, values in user.extra.items()}
-    return {"username": user.name, "uid": user.uid, "groups": list(user.groups), "extra": extra}
+    return {"authenticated": True, "user": user.to_user_info(), "audiences": list(audiences)}

@@ -19,15 +19,17 @@ from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.handlers.action import ActionEndpoint
+from crdkit.registry.handlers.virtual import VirtualEndpoint
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.resource import Endpoint, Resource
 from crdkit.resources.builtin.codec import BuiltinCodec, internal_package
 from crdkit.resources.builtin.scale import BuiltinScaleEndpoint
 from crdkit.resources.builtin.strategies import strategy_class
 from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
+from crdkit.resources.builtin.streaming import reject_connection
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import normalize
-from crdkit.scheme.kinds import BuiltinKind, Subresource, all_kinds
+from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind, Subresource, all_kinds
 
 
 class BuiltinResource(Resource):
@@ -98,15 +100,20 @@ class BuiltinResource(Resource):
         strategy, actions = self.strategy, self.strategy.actions()
         strategies = {"status": StatusStrategy(strategy), **strategy.subresource_strategies()}
         codec = self.create_codec("", ("status",) if strategy.has_status else ())
-        yield (
-            ActionEndpoint(self, codec, strategy, "", actions[""]) if "" in actions else Endpoint(self, codec, strategy)
-        )
+        if "" in actions:
+            yield ActionEndpoint(self, codec, strategy, "", actions[""])
+        elif handler := strategy.virtual_handler():
+            yield VirtualEndpoint(self, codec, strategy, "", handler)
+        else:
+            yield Endpoint(self, codec, strategy)
         for subresource in self.builtin_kind.subresources:
             name = subresource.name
             if name in actions:
                 yield ActionEndpoint(self, self._own_kind_codec(subresource), strategy, name, actions[name])
             elif name in strategies:
                 yield Endpoint(self, self.create_codec(name, strategies[name].reset_fields), strategies[name], name)
+            elif name in STREAMING_SUBRESOURCES:
+                yield VirtualEndpoint(self, codec, strategy, name, reject_connection)
             elif name == "scale":
                 yield BuiltinScaleEndpoint(self, self._own_kind_codec(subresource), strategy)
 
@@ -116,7 +123,7 @@ class BuiltinResource(Resource):
             self.builtin_kind,
             self.info.kube,
             subresource,
-            reset_fields,
+            (*reset_fields, *self.strategy.unowned_fields),
             self.strategy.set_defaults,
             _ManagedFieldsVersions(self, self._versions),
         )

@@ -11,6 +11,7 @@ from crdkit.scheme.kinds import BuiltinKind
 
 STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "v1": {
+        "ComponentStatus": "core.component_status",
         "ConfigMap": "core.config_map",
         "Event": "core.event",
         "Namespace": "core.namespace",
@@ -28,6 +29,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "apiextensions.k8s.io/v1": {
         "CustomResourceDefinition": "apiextensions.custom_resource_definition",
     },
+    "apiregistration.k8s.io/v1": {
+        "APIService": "apiregistration.api_service",
+    },
     "authentication.k8s.io/v1": {
         "SelfSubjectReview": "authentication.reviews",
         "TokenReview": "authentication.reviews",
@@ -38,17 +42,30 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "SelfSubjectRulesReview": "authorization.rules_review",
         "SubjectAccessReview": "authorization.access_review",
     },
+    "certificates.k8s.io/v1": {
+        "CertificateSigningRequest": "certificates.certificate_signing_request",
+    },
     "coordination.k8s.io/v1": {
         "Lease": "coordination.lease",
     },
     "events.k8s.io/v1": {
         "Event": "events.event",
     },
+    "flowcontrol.apiserver.k8s.io/v1": {
+        "FlowSchema": "flowcontrol.strategies",
+        "PriorityLevelConfiguration": "flowcontrol.strategies",
+    },
     "rbac.authorization.k8s.io/v1": {
         "ClusterRole": "rbac.role",
         "ClusterRoleBinding": "rbac.role_binding",
         "Role": "rbac.role",
         "RoleBinding": "rbac.role_binding",
+    },
+    "resource.k8s.io/v1": {
+        "DeviceClass": "resource.strategies",
+        "ResourceClaim": "resource.strategies",
+        "ResourceClaimTemplate": "resource.strategies",
+        "ResourceSlice": "resource.strategies",
     },
     "storagemigration.k8s.io/v1": {
         "StorageVersionMigration": "storagemigration.storage_version_migration",

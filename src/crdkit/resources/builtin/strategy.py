@@ -19,6 +19,7 @@ from crdkit.meta.values import deep_copy
 from crdkit.registry.context import WriteContext
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.handlers.action import ActionHandler
+from crdkit.registry.handlers.virtual import VirtualHandler
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
@@ -54,6 +55,8 @@ class BuiltinStrategy(Strategy):
     metadata_rules = MetadataRules()
     tracks_generation = False
     keeps_status_on_create = False
+    unowned_fields: tuple[str, ...] = ()
+    """The top-level fields, besides status, that managedFields do not track."""
     status_resets_metadata = False
     """Whether a write to /status ignores changes to metadata."""
 
@@ -111,6 +114,10 @@ class BuiltinStrategy(Strategy):
     def actions(self) -> Mapping[str, ActionHandler]:
         """Return the handlers of POST requests that store no body, by subresource. "" is the resource itself."""
         return {}
+
+    def virtual_handler(self) -> VirtualHandler | None:
+        """Return the handler of all requests, for a read-only kind whose objects are not stored."""
+        return None
 
     def to_storage(self, obj: JsonObject) -> JsonObject:
         """Convert an object to the storage version, if that differs, without modifying it."""

@@ -39,6 +39,7 @@ class APIResource(NamedTuple):
     categories: Sequence[str]
     storage_version_hash: str
     subresources: Sequence[Subresource]
+    builtin: bool = False
 
 
 Catalog = dict[str, dict[str, list[APIResource]]]
@@ -73,6 +74,7 @@ def _builtin_resource(kind: BuiltinKind) -> APIResource:
         kind.categories,
         kind.storage_version_hash,
         kind.subresources,
+        builtin=True,
     )
 
 

@@ -95,6 +95,8 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject
 
 
 def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:
+    if resource.builtin:  # Empty values stand for the enclosing group and version.
+        group = version = ""
     kind = {"group": group, "version": version, "kind": resource.kind}
     subresources = [
         {"subresource": each.name, "responseKind": kind | _subresource_kind(resource, each), "verbs": list(each.verbs)}

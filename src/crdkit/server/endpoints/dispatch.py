@@ -8,6 +8,7 @@ from functools import partial
 from crdkit.meta.status import StatusError
 from crdkit.registry.request import Request, WatchResponse
 from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import STREAMING_SUBRESOURCES
 from crdkit.server.endpoints import negotiation, rendering
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, HttpRequest, HttpResponse, PathHandler
 from crdkit.server.endpoints.negotiation import Media, Payload
@@ -39,9 +40,12 @@ class Dispatcher:
         payload = self._router.route(request)
         request.routed = True
         api_request = _api_request(request)
-        media = self._negotiate(request, api_request, payload)
-        api_request.response_format = media.response_format
-        await self._read_body(request, api_request)
+        if api_request.subresource in STREAMING_SUBRESOURCES:
+            media = Media()
+        else:
+            media = self._negotiate(request, api_request, payload)
+            api_request.response_format = media.response_format
+            await self._read_body(request, api_request)
         result = await self._registry.handle(api_request)
         if isinstance(result, WatchResponse):
             return self._start_watch(result, media)

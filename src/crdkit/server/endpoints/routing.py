@@ -10,7 +10,7 @@ from typing import Final
 
 from crdkit.meta.status import GroupResource, PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.server.endpoints import negotiation
 from crdkit.server.endpoints.messages import HttpRequest
 from crdkit.server.endpoints.negotiation import Payload
@@ -75,6 +75,8 @@ class Router:
             raise self.not_found(info.path)
         if not allowed:
             raise method_not_allowed()
+        if info.subresource in STREAMING_SUBRESOURCES:
+            return
 
         content_type = request.headers.get(b"content-type")
         if info.verb == "patch":
@@ -118,8 +120,8 @@ def _verbs_at(kind: BuiltinKind, info: RequestInfo, segments: list[str]) -> froz
     if in_namespace and not kind.namespaced:
         return frozenset()
     prefix_length = 2 if segments[0] == "namespaces" and not is_namespace_kind else 0
-    if len(segments) != prefix_length + 1 + info.named_in_path + bool(info.subresource):
-        return frozenset()  # only custom resources ignore extra segments
+    if len(segments) != prefix_length + 1 + info.named_in_path + bool(info.subresource) and info.subresource != "proxy":
+        return frozenset()  # only proxies and custom resources accept extra segments
     if kind.namespaced and not in_namespace:
         verbs = _COLLECTION_VERBS.intersection(() if info.named_in_path else kind.verbs)
         return verbs & _LIST_VERBS or verbs

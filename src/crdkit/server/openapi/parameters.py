@@ -37,6 +37,13 @@ _OPTIONS_BY_ACTION: Final = {
         "propagationPolicy": "string",
     },
 }
+_BUILTIN_OPTIONS: Final = _OPTIONS_BY_ACTION | {
+    "get": {},
+    "deletecollection": {
+        **{name: _LIST_OPTIONS[name] for name in _LIST_OPTIONS.keys() - {"allowWatchBookmarks", "watch"}},
+        **_OPTIONS_BY_ACTION["delete"],
+    },
+}
 
 
 class Parameter(NamedTuple):
@@ -48,12 +55,13 @@ class Parameter(NamedTuple):
     location: str = "query"
 
 
-def parameters_for(action: str, path: str, kind: str, kube: KubeVersion) -> list[Parameter]:
+def parameters_for(action: str, path: str, kind: str, kube: KubeVersion, *, builtin: bool) -> list[Parameter]:
     """Return the parameters of an action on a path template, sorted by name."""
     described = descriptions()["parameters"]
+    options = (_BUILTIN_OPTIONS if builtin else _OPTIONS_BY_ACTION)[action]
     parameters = [
         Parameter(name, json_type, described.get(f"{name}.{action}") or described[name])
-        for name, json_type in {**_OPTIONS_BY_ACTION[action], "pretty": "string"}.items()
+        for name, json_type in {**options, "pretty": "string"}.items()
         if name != "shardSelector" or kube.has(Feature.SHARD_SELECTOR)
     ]
     if "{namespace}" in path:

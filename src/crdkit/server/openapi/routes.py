@@ -9,20 +9,19 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.kinds import ALL_VERBS, BuiltinKind, Subresource
+from crdkit.scheme.kinds import ALL_VERBS, STREAMING_SUBRESOURCES, BuiltinKind, Subresource
 from crdkit.scheme.openapi import META, group_version_kind
 from crdkit.scheme.types import to_openapi_name, type_name_for_kind
 from crdkit.server.openapi.crd_schemas import schema_name
 from crdkit.server.openapi.parameters import Parameter, parameters_for
 
-MEDIA_TYPES: Final = ("application/json", "application/yaml")
-
+_MEDIA_TYPES: Final = ("application/json", "application/yaml")
+_PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
+_WATCH_TYPES: Final = ("application/json;stream=watch", f"{_PROTOBUF};stream=watch")
 _JSON_PATCHES: Final = ("application/json-patch+json", "application/merge-patch+json")
 _CRD_PATCHES: Final = (*_JSON_PATCHES, "application/apply-patch+yaml")
 _BUILTIN_PATCHES: Final = (*_JSON_PATCHES, "application/strategic-merge-patch+json", "application/apply-patch+yaml")
 _SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
-# These stream to or from containers, so they have no request or response schema.
-_STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
 
 
 class Action(NamedTuple):
@@ -44,13 +43,14 @@ _ACTIONS: Final = {
     "patch": Action("patch", "patch", "patch", "partially update {part}the specified {kind}"),
     "delete": Action("delete", "delete", "delete", "delete {article}{kind}", (200, 202)),
 }
+_BUILTIN_ACTIONS: Final = _ACTIONS | {"patch": _ACTIONS["patch"]._replace(codes=(200, 201))}
 
 
 class RequestBody(NamedTuple):
     """The schema name and media types of a request body."""
 
     schema: str
-    media_types: tuple[str, ...] = MEDIA_TYPES
+    media_types: tuple[str, ...]
     required: bool = True
 
 
@@ -66,6 +66,9 @@ class Operation:
     parameters: list[Parameter]
     body: RequestBody | None
     response_schema: str
+    request_types: tuple[str, ...]
+    """The media types that the operation accepts unless its body has its own."""
+    response_types: tuple[str, ...]
 
 
 class Route(NamedTuple):
@@ -129,10 +132,12 @@ class _Resource:
 
     def _route(self, path: str, verbs: Iterable[str], target: Subresource, kube: KubeVersion) -> Iterator[Route]:
         """Yield the route for those of the verbs that the target supports, if there are any."""
-        actions = [_ACTIONS[verb] for verb in verbs if verb in target.verbs]
+        actions = [(_BUILTIN_ACTIONS if self.builtin else _ACTIONS)[verb] for verb in verbs if verb in target.verbs]
         if not actions:
             return
-        parameters = {action: parameters_for(action.name, path, self.kind, kube) for action in actions}
+        parameters = {
+            action: parameters_for(action.name, path, self.kind, kube, builtin=self.builtin) for action in actions
+        }
         shared = set.intersection(*map(set, parameters.values()))
         operations = [
             self._operation(action, path, target, [each for each in parameters[action] if each not in shared])
@@ -159,7 +164,18 @@ class _Resource:
             parameters=parameters,
             body=self._request_body(action, schema),
             response_schema=responses.get(action.name, schema),
+            request_types=self._request_types,
+            response_types=self._response_types(action),
         )
+
+    @property
+    def _request_types(self) -> tuple[str, ...]:
+        return ("*/*",) if self.builtin else _MEDIA_TYPES
+
+    def _response_types(self, action: Action) -> tuple[str, ...]:
+        if not self.builtin:
+            return _MEDIA_TYPES
+        return (*_MEDIA_TYPES, _PROTOBUF, *(_WATCH_TYPES if action.name == "list" else ()))
 
     def _noun(self, action: Action, path: str) -> str:
         """Return the part of an operation ID that names the objects, such as ``CollectionNamespacedPod``."""
@@ -171,9 +187,9 @@ class _Resource:
     def _request_body(self, action: Action, schema: str) -> RequestBody | None:
         if action.name == "patch":
             return RequestBody(f"{META}Patch", _BUILTIN_PATCHES if self.builtin else _CRD_PATCHES)
-        if action.name == "delete":
-            return RequestBody(f"{META}DeleteOptions", required=False)
-        return RequestBody(schema) if action.name in ("post", "put") else None
+        if action.name == "delete" or (self.builtin and action.name == "deletecollection"):
+            return RequestBody(f"{META}DeleteOptions", self._request_types, required=False)
+        return RequestBody(schema, self._request_types) if action.name in ("post", "put") else None
 
 
 def _builtin_resource(kind: BuiltinKind) -> _Resource:
@@ -183,7 +199,7 @@ def _builtin_resource(kind: BuiltinKind) -> _Resource:
         plural=kind.plural,
         namespaced=kind.namespaced,
         verbs=kind.verbs,
-        subresources=[each for each in kind.subresources if each.name not in _STREAMING_SUBRESOURCES],
+        subresources=[each for each in kind.subresources if each.name not in STREAMING_SUBRESOURCES],
         schema=kind.openapi_name,
         list_schema=f"{kind.openapi_name}List",
         builtin=True,

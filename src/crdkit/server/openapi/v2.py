@@ -15,7 +15,7 @@ from crdkit.scheme.kinds import BuiltinKind
 from crdkit.scheme.openapi import META, REF_PREFIX
 from crdkit.server.openapi import builtin_schemas, crd_schemas
 from crdkit.server.openapi.parameters import Parameter
-from crdkit.server.openapi.routes import MEDIA_TYPES, Operation, RequestBody, Route, build_routes, referenced_schemas
+from crdkit.server.openapi.routes import Operation, RequestBody, Route, build_routes, referenced_schemas
 from crdkit.server.openapi.v3 import server_info
 
 _DEFINITIONS: Final = "#/definitions/"
@@ -117,8 +117,8 @@ def _operation(operation: Operation, shared: _SharedParameters) -> JsonObject:
     }
     return {
         "description": operation.description,
-        "consumes": list(operation.body.media_types if operation.body else MEDIA_TYPES),
-        "produces": list(MEDIA_TYPES),
+        "consumes": list(operation.body.media_types if operation.body else operation.request_types),
+        "produces": list(operation.response_types),
         "schemes": ["https"],
         "tags": [operation.tag],
         "operationId": operation.operation_id,

@@ -12,7 +12,7 @@ from crdkit.scheme.kinds import BuiltinKind
 from crdkit.scheme.openapi import reference
 from crdkit.server.openapi import builtin_schemas, crd_schemas
 from crdkit.server.openapi.parameters import Parameter
-from crdkit.server.openapi.routes import MEDIA_TYPES, Operation, Route, build_routes, referenced_schemas
+from crdkit.server.openapi.routes import Operation, Route, build_routes, referenced_schemas
 
 
 def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
@@ -50,7 +50,7 @@ def _operation(operation: Operation) -> JsonObject:
         result["requestBody"] = {"content": _content(body.schema, body.media_types)}
         if body.required:
             result["requestBody"]["required"] = True
-    content = _content(operation.response_schema, MEDIA_TYPES)
+    content = _content(operation.response_schema, operation.response_types)
     successes = {
         str(code): {"description": HTTPStatus(code).phrase, "content": content} for code in operation.action.codes
     }

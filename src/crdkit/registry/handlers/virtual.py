@@ -1,0 +1,24 @@
+"""Endpoints whose responses are computed instead of read from storage."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import TypeAlias
+
+from crdkit.registry.encoding.codec import Codec
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint, Resource
+from crdkit.registry.store import Store
+from crdkit.registry.strategy import Strategy
+
+VirtualHandler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Response]]
+
+
+class VirtualEndpoint(Endpoint):
+    """An endpoint that passes every request to ``handler``, without decoding or admission."""
+
+    def __init__(
+        self, resource: Resource, codec: Codec, strategy: Strategy, subresource: str, handler: VirtualHandler
+    ) -> None:
+        super().__init__(resource, codec, strategy, subresource)
+        self.handler = handler

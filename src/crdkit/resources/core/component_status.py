@@ -1,0 +1,71 @@
+"""ComponentStatus (v1), which is computed instead of stored."""
+
+from __future__ import annotations
+
+from typing_extensions import override
+
+from crdkit.meta.status import GroupResource, not_found
+from crdkit.meta.types import JsonObject
+from crdkit.registry.encoding import response_formats
+from crdkit.registry.handlers import listing
+from crdkit.registry.handlers.selection import Selection
+from crdkit.registry.handlers.virtual import VirtualHandler
+from crdkit.registry.request import Request, Response
+from crdkit.registry.resource import Endpoint
+from crdkit.registry.store import Store
+from crdkit.registry.tables.builder import NAME_COLUMN, Cell, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.strategy import BuiltinStrategy
+from crdkit.storage.types import ABSENT, Entry
+
+
+class ComponentStatusStrategy(BuiltinStrategy):
+    """Reports the store as ``etcd-0`` and the built-in controllers as ``controller-manager``."""
+
+    @override
+    def deprecation_warning(self) -> str:
+        return "v1 ComponentStatus is deprecated in v1.19+"
+
+    @override
+    def virtual_handler(self) -> VirtualHandler:
+        return _read
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Status", "Whether the component is healthy.", _health_cell),
+            column("Message", "The result of the health check.", _condition_cell("message")),
+            column("Error", "The error of the health check.", _condition_cell("error")),
+        )
+
+
+async def _read(store: Store, endpoint: Endpoint, request: Request) -> Response:
+    resource = endpoint.resource
+    components = {"controller-manager": store.cluster.controllers, "etcd-0": True, "scheduler": False}
+    entries = {
+        name: Entry(name, (await resource.encode(_component(name, running=running))).data, ABSENT)
+        for name, running in components.items()
+    }
+    if request.verb == "list":
+        selection = Selection(resource, await listing.parse_options(store, resource, request))
+        matching = await selection.filter(list(entries.values()))
+        return Response(
+            200, await response_formats.render_list(endpoint, request, matching, response_formats.ListMeta(ABSENT))
+        )
+    if request.name not in entries:
+        raise not_found(GroupResource("", "componentstatus"), request.name)
+    return Response(200, await response_formats.render_entry(endpoint, request, entries[request.name]))
+
+
+def _component(name: str, *, running: bool) -> JsonObject:
+    condition = {"type": "Healthy", "status": str(running), "message": "ok" if running else "not running"}
+    return {"metadata": {"name": name}, "conditions": [condition]}
+
+
+def _condition_cell(field: str) -> Cell:
+    return lambda obj: obj["conditions"][0].get(field, "")
+
+
+def _health_cell(obj: JsonObject) -> str:
+    return "Healthy" if obj["conditions"][0]["status"] == "True" else "Unhealthy"
