@@ -186,7 +186,7 @@ async def test_conflict_names_the_manager_and_force_overrides(api: Api) -> None:
 
 async def test_rejects_malformed_apply_bodies(api: Api) -> None:
     body = json.dumps(kiln(spec={"odd": 1}))
-    for text, code, message in (
+    for document, code, message in (
         (
             body,
             500,
@@ -199,15 +199,15 @@ async def test_rejects_malformed_apply_bodies(api: Api) -> None:
             "error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal array into Go value of type map[string]interface {}",
         ),
     ):
-        response = await api.request("patch", "a", text.encode(), type=APPLY, query="fieldManager=ann")
+        response = await api.request("patch", "a", document.encode(), type=APPLY, query="fieldManager=ann")
         assert (response.code, response.message) == (code, message)
 
 
 async def test_duplicate_keys_follow_field_validation(api: Api) -> None:
-    text = json.dumps(kiln())[:-1].encode() + b', "spec": {"heat": 1, "heat": 2}}'
-    reported = await api.request("patch", "a", text, type=APPLY, query="fieldManager=ann")
+    document = json.dumps(kiln())[:-1].encode() + b', "spec": {"heat": 1, "heat": 2}}'
+    reported = await api.request("patch", "a", document, type=APPLY, query="fieldManager=ann")
     assert (reported.code, reported.warnings) == (201, ['line 1: key "heat" already set in map'])
-    rejected = await api.request("patch", "a", text, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
+    rejected = await api.request("patch", "a", document, type=APPLY, query="fieldManager=ann&fieldValidation=Strict")
     assert (rejected.code, rejected.message) == (
         400,
         'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 1: key "heat" already set in map',

@@ -17,7 +17,7 @@ def test_dedupes_many_owner_references() -> None:
     warnings: list[str] = []
     metadata.dedupe_owner_references(meta, warnings)
     assert meta["ownerReferences"] == [*many, owner(1, controller=True)]
-    assert [text.rpartition(": ")[2] for text in warnings] == ["u7, u8, u8"]
+    assert [warning.rpartition(": ")[2] for warning in warnings] == ["u7, u8, u8"]
 
 
 def test_dedupes_references_to_the_same_dict() -> None:

@@ -48,10 +48,13 @@ class EquivalentResource(NamedTuple):
 class Target(Protocol):
     """The resource or subresource being written, with the operations that admission needs on its objects."""
 
-    requested: EquivalentResource
-    """The version in the request URL."""
-    equivalents: Sequence[EquivalentResource]
-    """Every version that serves this resource or subresource, for ``matchPolicy: Equivalent``."""
+    @property
+    def requested(self) -> EquivalentResource:
+        """The version in the request URL."""
+
+    @property
+    def equivalents(self) -> Sequence[EquivalentResource]:
+        """Every version that serves this resource or subresource, for ``matchPolicy: Equivalent``."""
 
     becomes_unstructured: bool
     """Whether kube-apiserver decodes a patched object into another Go type, making any patch count as a change."""

@@ -24,15 +24,15 @@ def test_number_overflow_error_names_the_kind(number: str, after: str) -> None:
 
 @pytest.mark.parametrize("number", LARGE)
 @pytest.mark.parametrize(
-    ("after", "why"),
+    ("after", "expected"),
     [
         (",", "unexpected end of JSON input"),
         ("} z", "invalid character 'z' after top-level value"),
         (',"y":tru}', "invalid character '}' in literal true (expecting 'e')"),
     ],
 )
-def test_syntax_errors_take_precedence_over_number_overflow(number: str, after: str, why: str) -> None:
+def test_syntax_errors_take_precedence_over_number_overflow(number: str, after: str, expected: str) -> None:
     body = f'{{"kind":"Kite","apiVersion":"example.com/v1","x":{number}{after}'.encode()
     with pytest.raises(bodies.BodyError) as rejected:
         bodies.parse_object(Request("create", "example.com", "v1", "kites", body=body), V1_36, strict=True)
-    assert str(rejected.value) == f"couldn't get version/kind; json parse error: {why}"
+    assert str(rejected.value) == f"couldn't get version/kind; json parse error: {expected}"

@@ -58,7 +58,7 @@ async def test_reordering_map_keys_is_a_no_op(api: Api) -> None:
 
 
 @pytest.mark.parametrize(
-    ("api_version", "kind", "why"),
+    ("api_version", "kind", "expected"),
     [
         ("v1", "Secret", "converting (v1.Secret) to (core.ConfigMap): unknown conversion"),
         ("v1", "Pod", "converting (v1.Pod) to (core.ConfigMap): unknown conversion"),
@@ -74,11 +74,14 @@ async def test_reordering_map_keys_is_a_no_op(api: Api) -> None:
         ),
     ],
 )
-async def test_rejects_a_body_of_another_kind(api: Api, api_version: str, kind: str, why: str) -> None:
+async def test_rejects_a_body_of_another_kind(api: Api, api_version: str, kind: str, expected: str) -> None:
     response = await api.request(
         "create", body={"apiVersion": api_version, "kind": kind}, of=CONFIG_MAPS, namespace="default"
     )
-    assert (response.code, response.message) == (400, f'{kind} in version "v1" cannot be handled as a ConfigMap: {why}')
+    assert (response.code, response.message) == (
+        400,
+        f'{kind} in version "v1" cannot be handled as a ConfigMap: {expected}',
+    )
 
 
 async def test_rejects_an_event_of_the_other_group(api: Api) -> None:
@@ -168,7 +171,7 @@ async def test_events_are_shared_by_both_groups(api: Api) -> None:
 
 
 @pytest.mark.parametrize(
-    ("of", "field", "text"),
+    ("of", "field", "expected"),
     [
         (CONFIG_MAPS, "data.k", '"data.k" is not a known field selector: only "metadata.name", "metadata.namespace"'),
         (SECRETS, "immutable", "field label not supported: immutable"),
@@ -176,9 +179,11 @@ async def test_events_are_shared_by_both_groups(api: Api) -> None:
         (NEW_EVENTS, "note", "field label not supported: note"),
     ],
 )
-async def test_rejects_unsupported_field_selectors(api: Api, of: tuple[str, str, str], field: str, text: str) -> None:
+async def test_rejects_unsupported_field_selectors(
+    api: Api, of: tuple[str, str, str], field: str, expected: str
+) -> None:
     response = await api.request("list", of=of, namespace="default", query=f"fieldSelector={field}%3Dx")
-    assert (response.code, response.message) == (400, text)
+    assert (response.code, response.message) == (400, expected)
 
 
 async def test_selects_secrets_by_type(api: Api) -> None:
@@ -218,7 +223,7 @@ async def test_bootstrap_roles_exist(api: Api) -> None:
 
 
 @pytest.mark.parametrize(
-    ("spec", "text"),
+    ("spec", "expected"),
     [
         (
             {},
@@ -230,9 +235,9 @@ async def test_bootstrap_roles_exist(api: Api) -> None:
         ),
     ],
 )
-async def test_access_review_needs_exactly_one_attribute_set(api: Api, spec: dict[str, Any], text: str) -> None:
+async def test_access_review_needs_exactly_one_attribute_set(api: Api, spec: dict[str, Any], expected: str) -> None:
     response = await api.request("create", body={"spec": spec}, of=REVIEWS)
-    assert (response.code, response.message) == (422, f'.authorization.k8s.io "" is invalid: {text}')
+    assert (response.code, response.message) == (422, f'.authorization.k8s.io "" is invalid: {expected}')
 
 
 async def test_access_review_is_not_stored(api: Api) -> None:

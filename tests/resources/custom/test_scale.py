@@ -72,7 +72,7 @@ async def test_all_decode_errors_share_one_message(scaled: Api, body: bytes) -> 
 
 
 @pytest.mark.parametrize(
-    ("patch", "why"),
+    ("patch", "expected"),
     [
         (
             {"kind": "Foo"},
@@ -86,10 +86,10 @@ async def test_all_decode_errors_share_one_message(scaled: Api, body: bytes) -> 
         ({"spec": []}, "json: cannot unmarshal array into Go struct field Scale.spec of type v1.ScaleSpec"),
     ],
 )
-async def test_patch_errors_use_struct_field_order(scaled: Api, patch: object, why: str) -> None:
+async def test_patch_errors_use_struct_field_order(scaled: Api, patch: object, expected: str) -> None:
     await scaled.request("create", body=kiln(spec={"pots": 3}))
     response = await scaled.request("patch", "a", patch, type=MERGE, subresource="scale")
-    assert (response.code, response.message.endswith(f": {why}")) == (422, True)
+    assert (response.code, response.message.endswith(f": {expected}")) == (422, True)
     assert '\\"metadata\\":{\\"name\\":\\"a\\",\\"namespace\\":\\"default\\",\\"uid\\"' in response.message
     assert '{\\"apiVersion\\":' in response.message
 
