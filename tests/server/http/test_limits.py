@@ -157,7 +157,11 @@ def test_slow_clients_time_out(connect: Connect, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("handshake", [False, True])
-def test_unused_connections_are_evicted_first(connect: Connect, handshake: bool) -> None:
+def test_unused_connections_are_evicted_first(
+    connect: Connect, handshake: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(protocol, "READ_TIMEOUT", 600)  # only eviction may close a connection
+    monkeypatch.setattr(listener, "HANDSHAKE_TIMEOUT", 600)
     established = connect()
     assert established.is_served()
     silent = [connect(handshake=handshake) for _ in range(60)]

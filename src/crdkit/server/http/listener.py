@@ -56,6 +56,7 @@ class Listener:
         self._state = ServerState()
         self._connections = cast("set[HttpProtocol]", self._state.connections)
         self._handshakes: dict[HttpProtocol, asyncio.Task[None]] = {}
+        self._cancelled: set[HttpProtocol] = set()
         self._stopping = False
 
     def start(self) -> None:
@@ -134,12 +135,14 @@ class Listener:
             self._connections.discard(connection)
         finally:
             self._handshakes.pop(connection, None)
+            self._cancelled.discard(connection)
 
     def _reserve_slot(self) -> bool:
         """Return whether another connection fits, after closing an idle one if necessary."""
         if len(self._connections) + len(self._handshakes) < self._max_connections:
             return True
         connections = self._connections.union(self._handshakes)  # a new connection is briefly in both
+        connections -= self._cancelled  # these may still register themselves; evicting one again would free nothing
         if len(connections) < self._max_connections:
             return True
         idle = [connection for connection in connections if not connection.busy]
@@ -157,6 +160,7 @@ class Listener:
             self._connections.remove(connection)
             connection.abort()
         elif handshake is not None:
+            self._cancelled.add(connection)
             self._loop.call_soon(handshake.cancel)  # a task cancelled before it starts would leak the socket
 
     def _sweep(self) -> None:
