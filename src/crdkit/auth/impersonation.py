@@ -5,7 +5,6 @@ See https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import fields, replace
 from typing import Final
@@ -27,13 +26,13 @@ from crdkit.meta import errors
 from crdkit.meta.features import Feature
 from crdkit.meta.status import PlainTextError, StatusError, bad_request
 from crdkit.meta.validation import names
+from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
 from crdkit.meta.version import KubeVersion
 
 _EXTRA_PREFIX: Final = "impersonate-extra-"
 _NODE_PREFIX: Final = "system:node:"
 _NODE_NAME_KEY: Final = "authentication.kubernetes.io/node-name"
 _AUTHENTICATION: Final = "authentication.k8s.io"
-_EXTRA_KEY_PATH: Final = re.compile(r"[A-Za-z0-9/\-._~%!$&'()*+,;=:]+")
 _WILDCARD_THRESHOLD: Final = 4
 """With this many groups or extra values, constrained impersonation also accepts a permission on the name ``*``."""
 
@@ -158,23 +157,12 @@ def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]
         for key, values in target.extra.items():
             if not key:
                 yield "", "the empty string key in extra is not allowed"
-            elif key_errors := list(_validate_extra_key(key)):
+            elif key_errors := list(validate_domain_prefixed_path(key, "extra.key")):
                 yield "", f"an invalid key in extra is not allowed: {errors.aggregate(key_errors)}"
             elif key != key.lower():
                 yield "", f"a non-lowercase key in extra is not allowed: {fmt.quote(key)}"
             elif "" in values:
                 yield "", "the empty string value in extra is not allowed"
-
-
-def _validate_extra_key(key: str) -> Iterator[errors.FieldError]:
-    domain, _, path = key.partition("/")
-    if not domain or not path:
-        yield errors.invalid("extra.key", key, 'must be a domain-prefixed path (such as "acme.io/foo")')
-        return
-    yield from (errors.invalid("extra.key", domain, message) for message in names.dns1123_subdomain(domain))
-    if not _EXTRA_KEY_PATH.fullmatch(path):
-        detail = f"Invalid path (regex used for validation is '{_EXTRA_KEY_PATH.pattern}')"
-        yield errors.invalid("extra.key", path, detail)
 
 
 def _add_implied_groups(target: User) -> User:

@@ -82,6 +82,21 @@ class Feature(enum.Enum):
     POD_DEVICE_STATUS = "1.36", "A pod's status keeps device health and extended resource claims."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
 
+    # Workloads and autoscalers
+    STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
+    STATEFUL_SET_MAX_UNAVAILABLE = "1.37", "The rolling update of a StatefulSet has maxUnavailable."
+    TERMINATING_REPLICAS = "1.35", "Deployments and ReplicaSets have status.terminatingReplicas."
+    MUTABLE_SUSPENDED_JOBS = "1.36", "A suspended Job's placement and resources may change, even after it has run."
+    JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
+    HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
+    HPA_TOLERANCE = "1.35", "The scaling rules of an autoscaler have a tolerance."
+    HPA_MAX_REPLICAS_REQUIRED = (
+        "1.36",
+        "An autoscaler's maxReplicas of 0 is a required value instead of an invalid one.",
+    )
+    HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
+    HPA_GENERATION = "1.37", "Autoscalers have a generation."
+
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."

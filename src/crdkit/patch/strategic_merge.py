@@ -13,7 +13,10 @@ from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
 
 MergeKeys: TypeAlias = Mapping[str, str]
-"""The merge key of each merged list, by its path without indexes (``spec.ports``); empty for a list of scalars."""
+"""The merge key of each merged list, by its path without indexes (``spec.ports``); empty for a list of scalars.
+
+The path of a map is present if the map is replaced instead of merged.
+"""
 
 _PATCH: Final = "$patch"
 _RETAIN_KEYS: Final = "$retainKeys"
@@ -71,7 +74,7 @@ def _retain_keys(target: JsonObject, patch: JsonObject) -> JsonObject:
 def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, path: str) -> None:
     old = result.get(name)
     if type(value) is dict and type(old) is dict:
-        result[name] = apply_patch(old, value, keys, path)
+        result[name] = value if path in keys else apply_patch(old, value, keys, path)
     elif type(value) is list and type(old) is list:
         result[name] = _merge_list(old, value, keys, path) if path in keys else value
     elif value is None or _is_directive(value):

@@ -82,14 +82,14 @@ def validated_delete_options(fields: JsonObject, kube: KubeVersion) -> DeleteOpt
     return options
 
 
-def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions) -> list[str]:
-    """Return ``finalizers`` with the one for the requested propagation policy, or else with the existing one."""
+def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions, default: str) -> list[str]:
+    """Return ``finalizers`` with the one for the requested propagation policy, else the existing or default one."""
     others = [name for name in finalizers if name not in _POLICY_FINALIZERS.values()]
     policy = options.propagation
     if options.orphan_dependents is not None:
         policy = ORPHAN if options.orphan_dependents else BACKGROUND
     if policy is None:
-        return others + [name for name in finalizers if name in _POLICY_FINALIZERS.values()][:1]
+        policy = next((name for name, finalizer in _POLICY_FINALIZERS.items() if finalizer in finalizers), default)
     return [*others, _POLICY_FINALIZERS[policy]] if policy in _POLICY_FINALIZERS else others
 
 

@@ -163,7 +163,7 @@ class Resource(ABC):
         if field == "metadata.namespace" and (self.info.namespaced or self.info.typed):
             return
         if self._selectable_fields or not self.info.typed:
-            raise bad_request(f"field label not supported: {field}")
+            raise bad_request(self.main.strategy.unselectable_field_message(field))
         raise bad_request(f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"')
 
     def field_value(self, obj: JsonObject, field: str) -> str:

@@ -10,7 +10,7 @@ from crdkit.meta.status import GroupResource, conflict
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_equal
 from crdkit.registry.context import Cluster, WriteContext
-from crdkit.registry.delete_options import DeleteOptions, with_propagation_finalizer
+from crdkit.registry.delete_options import BACKGROUND, DeleteOptions, with_propagation_finalizer
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
@@ -30,6 +30,8 @@ class Strategy:
     """Whether an update may omit resourceVersion."""
     return_deleted_object = False
     """Whether DELETE responds with the object instead of a Status."""
+    default_propagation = BACKGROUND
+    """The propagation policy of a deletion when neither the request nor a finalizer names one."""
 
     def __init__(self, info: ResourceInfo) -> None:
         self.info = info
@@ -44,6 +46,10 @@ class Strategy:
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         """Return the fields that field selectors may use besides the name and namespace."""
         return {}
+
+    def unselectable_field_message(self, field: str) -> str:
+        """Return the error message for a field selector that uses none of the `selectable_fields`."""
+        return f"field label not supported: {field}"
 
     def deprecation_warning(self) -> str | None:
         """Return the warning that accompanies every response for this resource, if it is deprecated."""
@@ -81,6 +87,10 @@ class Strategy:
 
     # Deletion
 
+    def deletion_warnings(self, options: DeleteOptions) -> Iterable[str]:
+        """Return the warnings for a delete or deletecollection request."""
+        return ()
+
     def check_delete_preconditions(self, metadata: JsonObject, options: DeleteOptions) -> None:
         """Raise `StatusError` (409) unless the object has the UID and resourceVersion that the client specified."""
         if mismatch := options.failed_precondition(metadata):
@@ -102,7 +112,7 @@ class Strategy:
 
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
         """Return the finalizers of an object being deleted, including the one for the propagation policy."""
-        return with_propagation_finalizer(finalizers, options)
+        return with_propagation_finalizer(finalizers, options, self.default_propagation)
 
     def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
         """Return whether an update removes the last thing that kept a terminating object alive."""

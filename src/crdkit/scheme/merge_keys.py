@@ -11,7 +11,10 @@ from crdkit.scheme.types import json_fields
 
 @cache
 def merge_keys(type_name: str, kube: KubeVersion) -> Mapping[str, str]:
-    """Map the path of each merged list (``webhooks.matchConditions``) to its merge key, which is empty for scalars."""
+    """Map the path of each merged list (``webhooks.matchConditions``) to its merge key, which is empty for scalars.
+
+    The maps that a patch replaces as a whole are included, without a key.
+    """
     return dict(_merged_lists(type_name, kube, "", ()))
 
 
@@ -19,6 +22,6 @@ def _merged_lists(name: str, kube: KubeVersion, prefix: str, ancestors: tuple[st
     if name in ancestors:
         return
     for field in json_fields(name, kube).values():
-        if "merge" in field.patch_strategies:
+        if "merge" in field.patch_strategies or "replace" in field.patch_strategies:
             yield prefix + field.name, field.patch_merge_key
         yield from _merged_lists(field.element_type, kube, f"{prefix}{field.name}.", (*ancestors, name))

@@ -38,6 +38,7 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
     """Delete one object. Raises `StatusError`."""
     resource = endpoint.resource
     options = await delete_options(request, store.kube)
+    request.warnings += endpoint.strategy.deletion_warnings(options)
     metadata.check_path_segment(request.name)
     key = resource.info.key(request.namespace, request.name)
     obj, entry, removed = await delete_entry(store, resource, key, options, request=request)
@@ -57,6 +58,7 @@ async def delete_collection(store: Store, endpoint: Endpoint, request: Request) 
     resource = endpoint.resource
     list_options = listing.with_exact_match(await listing.parse_options(store, resource, request))
     options = await delete_options(request, store.kube)
+    request.warnings += endpoint.strategy.deletion_warnings(options)
     entries, list_meta = await listing.select(store, resource, request, list_options)
     await resource.prefetch(entries)
     async for entry in time_sliced(entries):

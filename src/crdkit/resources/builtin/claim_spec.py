@@ -12,10 +12,17 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.resource_lists import fractional_byte_warnings, quantity
+from crdkit.resources.builtin.resource_lists import fractional_byte_warnings, quantity, round_up
 from crdkit.resources.builtin.rules import LABEL_SELECTOR, Required, Scope, all_of, each, one_of, string_format, struct
 
 _SHARED_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce")
+
+
+def set_claim_spec_defaults(spec: JsonObject) -> None:
+    """Apply the defaults of a PersistentVolumeClaimSpec in place."""
+    spec.setdefault("volumeMode", "Filesystem")
+    for resources in spec["resources"].values():
+        round_up(resources)
 
 
 def validate_claim_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterable[FieldError]:

@@ -55,10 +55,11 @@ def _validate_condition(condition: JsonObject, path: FieldPath, kube: KubeVersio
     yield from _validate_type_and_status(condition, path, kube)
     if (generation := condition.get("observedGeneration", 0)) < 0:
         yield errors.invalid(path / "observedGeneration", generation, "must be greater than or equal to zero")
+    missing = "" if kube.has(Feature.SHORT_ERROR_DETAILS) else "must be set"
     if condition.get("lastTransitionTime") is None:
-        yield errors.required(path / "lastTransitionTime")
+        yield errors.required(path / "lastTransitionTime", missing)
     if not (reason := condition["reason"]):
-        yield errors.required(path / "reason")
+        yield errors.required(path / "reason", missing)
     elif not _REASON.fullmatch(reason):
         yield errors.invalid(path / "reason", reason, _INVALID_REASON)
     if len(reason) > _REASON_LIMIT:

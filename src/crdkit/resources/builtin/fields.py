@@ -1,4 +1,4 @@
-"""Helpers for showing the fields of built-in objects in selectors, tables and errors."""
+"""Helpers for defaulting the fields of built-in objects and showing them in selectors, tables and errors."""
 
 from __future__ import annotations
 
@@ -7,6 +7,12 @@ from collections.abc import Mapping
 from crdkit.gocompat import fmt
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import FieldGetter
+
+
+def set_missing(struct: JsonObject, /, **defaults: object) -> None:
+    """Set the fields that a struct lacks to their defaults."""
+    for name, value in defaults.items():
+        struct.setdefault(name, value)
 
 
 def string_field(path: str) -> FieldGetter:

@@ -15,6 +15,7 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "ConfigMap": "core.config_map",
         "Event": "core.event",
         "Namespace": "core.namespace",
+        "ReplicationController": "core.replication_controller",
         "Secret": "core.secret",
         "ServiceAccount": "core.service_account",
     },
@@ -32,6 +33,13 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "apiregistration.k8s.io/v1": {
         "APIService": "apiregistration.api_service",
     },
+    "apps/v1": {
+        "ControllerRevision": "apps.controller_revision",
+        "DaemonSet": "apps.daemon_set",
+        "Deployment": "apps.deployment",
+        "ReplicaSet": "apps.replica_set",
+        "StatefulSet": "apps.stateful_set",
+    },
     "authentication.k8s.io/v1": {
         "SelfSubjectReview": "authentication.reviews",
         "TokenReview": "authentication.reviews",
@@ -45,6 +53,16 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "certificates.k8s.io/v1": {
         "CertificateSigningRequest": "certificates.certificate_signing_request",
     },
+    "autoscaling/v1": {
+        "HorizontalPodAutoscaler": "autoscaling.autoscaler_v1",
+    },
+    "autoscaling/v2": {
+        "HorizontalPodAutoscaler": "autoscaling.autoscaler_v2",
+    },
+    "batch/v1": {
+        "CronJob": "batch.cron_job",
+        "Job": "batch.job",
+    },
     "coordination.k8s.io/v1": {
         "Lease": "coordination.lease",
     },
@@ -54,6 +72,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "flowcontrol.apiserver.k8s.io/v1": {
         "FlowSchema": "flowcontrol.strategies",
         "PriorityLevelConfiguration": "flowcontrol.strategies",
+    },
+    "policy/v1": {
+        "PodDisruptionBudget": "policy.pod_disruption_budget",
     },
     "rbac.authorization.k8s.io/v1": {
         "ClusterRole": "rbac.role",

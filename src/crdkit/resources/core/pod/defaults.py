@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.claim_spec import set_claim_spec_defaults
 from crdkit.resources.builtin.resource_lists import round_up
 from crdkit.resources.core.pod.traversal import HOOKS, PROBES, all_containers
 
@@ -114,5 +115,4 @@ def _set_volume_defaults(volume: JsonObject) -> None:
     if (image := volume.get("image")) is not None:
         image.setdefault("pullPolicy", _pull_policy(image.get("reference", "")))
     if claim := volume.get("ephemeral", {}).get("volumeClaimTemplate"):
-        claim["spec"].setdefault("volumeMode", "Filesystem")
-        _round_requirements(claim["spec"])
+        set_claim_spec_defaults(claim["spec"])

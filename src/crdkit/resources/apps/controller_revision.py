@@ -1,0 +1,53 @@
+"""ControllerRevision (apps/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import immutable, non_negative
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+
+class ControllerRevisionStrategy(BuiltinStrategy):
+    """The rules of ControllerRevisions. Their data is compared as JSON, where kube-apiserver compares its bytes."""
+
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from non_negative(obj, ROOT, "revision")
+        if obj.get("data") is None:
+            yield errors.required("data", "data is mandatory")
+        elif not isinstance(obj["data"], dict):
+            yield errors.required("data", "data must be a valid JSON object")
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from non_negative(new, ROOT, "revision")
+        yield from immutable("runtime.RawExtension", new.get("data"), old.get("data"), ROOT / "data", self.kube)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Controller", "The object whose state the revision records.", _controller),
+            column("Revision", "The number of the revision.", lambda obj: obj["revision"]),
+            AGE_COLUMN,
+        )
+
+
+def _controller(obj: JsonObject) -> str:
+    for owner in obj["metadata"].get("ownerReferences", ()):
+        if owner.get("controller"):
+            group = owner["apiVersion"].rpartition("/")[0]
+            kind = f"{owner['kind']}.{group}" if group else owner["kind"]
+            return f"{kind.lower()}/{owner['name']}"
+    return "<none>"

@@ -1,0 +1,150 @@
+"""DaemonSet (apps/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import numeric
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.encoding.codec import ObjectDecodeError
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin import percentages
+from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
+from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
+from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.scheme.equality import semantic_equal
+from crdkit.scheme.error_values import error_value
+
+_TEMPLATE_GENERATION: Final = "deprecated.daemonset.template.generation"
+"""An annotation that the server maintains. It counts the changes of the pod template."""
+_STATUS_COUNTS: Final = (
+    "currentNumberScheduled",
+    "numberMisscheduled",
+    "desiredNumberScheduled",
+    "numberReady",
+    "observedGeneration",
+    "updatedNumberScheduled",
+    "numberAvailable",
+    "numberUnavailable",
+    "collisionCount",
+)
+
+
+class DaemonSetStrategy(WorkloadStrategy):
+    """The rules of DaemonSets."""
+
+    metadata_rules = CORE_METADATA_RULES
+    warns_about_name = False
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        super().set_defaults(obj)
+        _set_template_generation(obj, _template_generation(obj))
+        obj["spec"].setdefault("revisionHistoryLimit", 10)
+        strategy = obj["spec"]["updateStrategy"]
+        if strategy.setdefault("type", "RollingUpdate") == "RollingUpdate":
+            set_missing(strategy.setdefault("rollingUpdate", {}), maxUnavailable=1)
+        if "rollingUpdate" in strategy:
+            set_missing(strategy["rollingUpdate"], maxUnavailable=0, maxSurge=0)
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        super().prepare_for_create(obj)
+        _set_template_generation(obj, max(_template_generation(obj), 1))
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        super().prepare_for_update(new, old)
+        same = semantic_equal("core.v1.PodTemplateSpec", self.pod_template(new), self.pod_template(old), self.kube)
+        _set_template_generation(new, min(_template_generation(old) + (not same), 2**63 - 1))
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        _set_template_generation(new, _template_generation(old))
+
+    @override
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
+        spec, kube = obj["spec"], self.kube
+        if validation.has_malformed_selector(spec, kube):
+            yield from validation.validate_selector(spec, kube)
+        else:
+            yield from validation.validate_selector_matches(spec, kube)
+        yield from validation.validate_selector_not_empty(spec, "daemonset", kube)
+        yield from self.validate_pod_template(obj, old)
+        yield from validation.validate_long_running(spec, "DaemonSet")
+        yield from non_negative(spec, SPEC, "minReadySeconds")
+        yield from _validate_strategy(spec["updateStrategy"], kube)
+        yield from non_negative(spec, SPEC, "revisionHistoryLimit")
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from list(self.validate_spec(new, old)) * 2  # kube-apiserver lists each cause twice.
+        yield from validation.validate_selector_unchanged(new, old, self.kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from non_negative(new["status"], STATUS, *_STATUS_COUNTS)
+        yield from validation.validate_collision_count(new, old)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            columns.count_column("Desired", "How many nodes should run the pod.", "status.desiredNumberScheduled"),
+            columns.count_column("Current", "How many of them run it.", "status.currentNumberScheduled"),
+            columns.count_column("Ready", "How many nodes have a ready pod.", "status.numberReady"),
+            columns.count_column("Up-to-date", "How many nodes have an updated pod.", "status.updatedNumberScheduled"),
+            columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
+            column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
+            AGE_COLUMN,
+            *columns.container_columns(self.pod_template),
+            columns.selector_column(self.scale_selector),
+        )
+
+
+def _template_generation(obj: JsonObject) -> int:
+    try:
+        return numeric.atoi(obj["metadata"].get("annotations", {}).get(_TEMPLATE_GENERATION, "0"))
+    except ValueError as error:
+        raise ObjectDecodeError(str(error).replace("Atoi", "ParseInt", 1)) from error
+
+
+def _set_template_generation(obj: JsonObject, generation: int) -> None:
+    annotations = obj["metadata"].get("annotations", {}) | {_TEMPLATE_GENERATION: str(generation)}
+    obj["metadata"]["annotations"] = dict(sorted(annotations.items()))
+
+
+def _node_selector(obj: JsonObject) -> str:
+    labels = obj["spec"]["template"]["spec"].get("nodeSelector")
+    return structured_selectors.to_string({"matchLabels": labels}) or "<none>"
+
+
+def _validate_strategy(strategy: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    path = SPEC / "updateStrategy"
+    if strategy["type"] == "RollingUpdate":
+        yield from _validate_rolling_update(strategy["rollingUpdate"], path / "rollingUpdate", kube)
+    elif strategy["type"] != "OnDelete":
+        value = error_value("apps.v1.DaemonSetUpdateStrategy", strategy, kube)
+        yield errors.not_supported(path, value, ["RollingUpdate", "OnDelete"])
+
+
+def _validate_rolling_update(limits: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    for check in (percentages.validate, percentages.validate_at_most_100):
+        for name in ("maxUnavailable", "maxSurge"):
+            yield from check(limits, path, name, kube)
+    zeros = [percentages.is_zero(value) for value in limits.values()]
+    if all(zeros):
+        yield errors.required(path / "maxUnavailable", "cannot be 0 when maxSurge is 0")
+    elif not any(zeros):
+        yield percentages.invalid(limits, path, "maxSurge", "may not be set when maxUnavailable is non-zero", kube)

@@ -1,0 +1,99 @@
+"""HorizontalPodAutoscaler (autoscaling/v2), the version that is stored and validated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.info import ResourceInfo
+from crdkit.registry.tables.table import Table
+from crdkit.resources.autoscaling import metrics
+from crdkit.resources.autoscaling.behavior import set_behavior_defaults, validate_behavior
+from crdkit.resources.autoscaling.columns import autoscaler_table
+from crdkit.resources.autoscaling.conversion import without_conversion_annotations
+from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
+from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.scheme.kinds import BuiltinKind
+
+_DEFAULT_CPU_UTILIZATION: Final = 80
+
+
+class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
+    """The rules of HorizontalPodAutoscalers."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info, kind)
+        self.tracks_generation = self.kube.has(Feature.HPA_GENERATION)
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        obj["metadata"] = without_conversion_annotations(obj["metadata"])
+        set_missing(obj["spec"], minReplicas=1, metrics=[metrics.cpu_metric(_DEFAULT_CPU_UTILIZATION)])
+        if "behavior" in obj["spec"]:
+            set_behavior_defaults(obj["spec"]["behavior"])
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        if not self.kube.has(Feature.HPA_TOLERANCE):
+            for rules in obj["spec"].get("behavior", {}).values():
+                rules.pop("tolerance", None)
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        if not any("tolerance" in rules for rules in old["spec"].get("behavior", {}).values()):
+            self.prepare_for_create(new)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        return _validate_spec(obj["spec"], {}, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        return _validate_spec(new["spec"], old["spec"], self.kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        return non_negative(new["status"], STATUS, "currentReplicas", "desiredReplicas")
+
+    @override
+    def table(self) -> Table:
+        return autoscaler_table(self.to_storage)
+
+
+def _validate_spec(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    yield from _validate_bounds(spec, old_spec, kube)
+    target, path = spec["scaleTargetRef"], SPEC / "scaleTargetRef"
+    yield from metrics.validate_reference(target, path)
+    if any(target.get(name) != old_spec.get("scaleTargetRef", {}).get(name) for name in ("apiVersion", "kind")):
+        needs_group = target["kind"] != "ReplicationController"
+        yield from metrics.validate_api_version(target, path, kube, needs_group=needs_group)
+    for position, metric in enumerate(spec["metrics"]):
+        yield from metrics.validate_metric(metric, (SPEC / "metrics").index(position), kube)
+    if spec["minReplicas"] == 0 and not any(metric["type"] in ("Object", "External") for metric in spec["metrics"]):
+        detail = "must specify at least one Object or External metric to support scaling to zero replicas"
+        yield errors.forbidden(SPEC / "metrics", detail)
+    if "behavior" in spec:
+        yield from validate_behavior(spec["behavior"])
+
+
+def _validate_bounds(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    minimum, maximum = spec["minReplicas"], spec["maxReplicas"]
+    lowest = 0 if kube.has(Feature.HPA_SCALE_TO_ZERO) or old_spec.get("minReplicas") == 0 else 1
+    if minimum < lowest:
+        yield errors.invalid(SPEC / "minReplicas", minimum, f"must be greater than or equal to {lowest}")
+    if maximum == 0 and kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
+        yield errors.required(SPEC / "maxReplicas", "must be set and greater than 0")
+    elif maximum <= 0:
+        yield errors.invalid(SPEC / "maxReplicas", maximum, "must be greater than 0")
+    if maximum < minimum:
+        yield errors.invalid(SPEC / "maxReplicas", maximum, "must be greater than or equal to `minReplicas`")

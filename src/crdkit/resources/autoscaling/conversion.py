@@ -1,0 +1,184 @@
+"""Converts autoscalers between autoscaling/v1 and v2. What v1 has no fields for is kept in annotations, as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import Final
+
+from crdkit.gocompat import json
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.autoscaling.metrics import cpu_metric
+from crdkit.scheme.decode_errors import DecodeError
+from crdkit.scheme.decoding import normalize
+
+_PREFIX: Final = "autoscaling.alpha.kubernetes.io/"
+_ANNOTATIONS: Final = {
+    _PREFIX + "metrics": ("spec", "metrics"),
+    _PREFIX + "behavior": ("spec", "behavior"),
+    _PREFIX + "current-metrics": ("status", "currentMetrics"),
+    _PREFIX + "conditions": ("status", "conditions"),
+}
+"""The v2 field that each annotation holds."""
+
+_RESOURCE_FIELDS: Final = {
+    "name": "name",
+    "{}AverageUtilization": "{}.averageUtilization",
+    "{}AverageValue": "{}.averageValue",
+}
+_SOURCE_FIELDS: Final = {
+    "object": {
+        "target": "describedObject",
+        "metricName": "metric.name",
+        "{}Value": "{}.value",
+        "selector": "metric.selector",
+        "averageValue": "{}.averageValue",
+    },
+    "pods": {"metricName": "metric.name", "{}AverageValue": "{}.averageValue", "selector": "metric.selector"},
+    "resource": _RESOURCE_FIELDS,
+    "containerResource": _RESOURCE_FIELDS | {"container": "container"},
+    "external": {
+        "metricName": "metric.name",
+        "metricSelector": "metric.selector",
+        "{}Value": "{}.value",
+        "{}AverageValue": "{}.averageValue",
+    },
+}
+"""The v2 path of each field of a v1 metric source. The braces stand for a role: ``target`` or ``current``."""
+_ROLES: Final = {"metrics": "target", "currentMetrics": "current"}
+_REQUIRED_QUANTITIES: Final = {
+    "object": ("targetValue", "currentValue"),
+    "pods": ("targetAverageValue", "currentAverageValue"),
+    "resource": ("currentAverageValue",),
+    "containerResource": ("currentAverageValue",),
+    "external": ("currentValue",),
+}
+"""The v1 fields that are 0 instead of absent."""
+_RULE_FIELDS: Final = ("stabilizationWindowSeconds", "selectPolicy", "policies", "tolerance")
+
+
+def without_conversion_annotations(metadata: JsonObject) -> JsonObject:
+    """Return a copy of an autoscaler's metadata without the annotations that exist only in v1."""
+    annotations = {key: value for key, value in metadata.get("annotations", {}).items() if key not in _ANNOTATIONS}
+    result = metadata | {"annotations": annotations}
+    if not annotations:
+        del result["annotations"]
+    return result
+
+
+def to_v1(obj: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Convert a v2 autoscaler without modifying it."""
+    spec, status = dict(obj["spec"]), dict(obj["status"])
+    metrics = spec.get("metrics", [])
+    spec["targetCPUUtilizationPercentage"] = _cpu_utilization(metrics, "target")
+    spec["metrics"] = [metric for metric in metrics if _cpu_utilization([metric], "target") is None]
+    status["currentCPUUtilizationPercentage"] = _cpu_utilization(
+        reversed(status.get("currentMetrics") or []), "current"
+    )
+    content = {"spec": spec, "status": status}
+    metadata = without_conversion_annotations(obj["metadata"])
+    for key, (section, field) in _ANNOTATIONS.items():
+        if value := content[section].pop(field, None):
+            annotations = metadata.get("annotations", {}) | {key: json.encode(_field_to_v1(field, value)).decode()}
+            metadata["annotations"] = dict(sorted(annotations.items()))
+    return _autoscaler("v1", content, kube) | {"metadata": metadata}
+
+
+def to_v2(obj: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Convert a v1 autoscaler without modifying it. As in kube-apiserver, a malformed annotation is dropped."""
+    spec, status = dict(obj["spec"]), dict(obj["status"])
+    if (current := status.pop("currentCPUUtilizationPercentage", None)) is not None:
+        source = {"name": "cpu", "current": {"averageUtilization": current}}
+        status["currentMetrics"] = [{"type": "Resource", "resource": source}]
+    content = {"spec": spec, "status": status}
+    annotations = obj["metadata"].get("annotations", {})
+    for key, (section, field) in _ANNOTATIONS.items():
+        if key in annotations and (value := _parse_annotation(annotations[key], section, field, kube)):
+            content[section][field] = value
+    if (target := spec.pop("targetCPUUtilizationPercentage", None)) is not None:
+        spec.setdefault("metrics", []).append(cpu_metric(target))
+    return _autoscaler("v2", content, kube) | {"metadata": without_conversion_annotations(obj["metadata"])}
+
+
+def _autoscaler(version: str, content: JsonObject, kube: KubeVersion) -> JsonObject:
+    obj = {"kind": "HorizontalPodAutoscaler", "apiVersion": f"autoscaling/{version}", **content}
+    return normalize(f"autoscaling.{version}.HorizontalPodAutoscaler", obj, kube=kube)
+
+
+def _cpu_utilization(metrics: Iterable[JsonObject], role: str) -> int | None:
+    sources = (metric["resource"] for metric in metrics if metric["type"] == "Resource" and "resource" in metric)
+    values = (source[role] for source in sources if source["name"] == "cpu")
+    return next((value["averageUtilization"] for value in values if "averageUtilization" in value), None)
+
+
+def _field_to_v1(field: str, value: Json) -> Json:
+    if field in _ROLES:
+        return _convert_metrics(value, _ROLES[field], _source_to_v1)
+    if field == "behavior":  # kube-apiserver writes its internal type, which has no JSON tags.
+        rules = {name: dict.fromkeys(_RULE_FIELDS) | value[name] for name in ("scaleUp", "scaleDown") if name in value}
+        return _change_initials(rules, str.upper)
+    return value
+
+
+def _parse_annotation(annotation: str, section: str, field: str, kube: KubeVersion) -> Json:
+    """Return the decoded v2 field that an annotation holds, or None if the annotation is malformed."""
+    try:
+        value = json.decode(annotation.encode())
+        if field in _ROLES:
+            value = _convert_metrics(value, _ROLES[field], _source_to_v2)
+        elif field == "behavior":
+            value = _change_initials(value, str.lower)
+        return _autoscaler("v2", {section: {field: value}}, kube)[section].get(field)
+    except (json.JsonError, DecodeError):
+        return None
+
+
+def _change_initials(value: Json, change: Callable[[str], str], depth: int = 4) -> Json:
+    """Change the case of the first letter of each key in a behavior, which is ``depth`` levels deep."""
+    if depth and isinstance(value, list):
+        return [_change_initials(item, change, depth - 1) for item in value]
+    if depth and isinstance(value, dict):
+        return {change(key[:1]) + key[1:]: _change_initials(item, change, depth - 1) for key, item in value.items()}
+    return value
+
+
+def _convert_metrics(metrics: Json, role: str, convert: Callable[[str, JsonObject, str], JsonObject]) -> Json:
+    """Convert the sources in a list of metrics. Values of the wrong type are left for decoding to reject."""
+    if not isinstance(metrics, list) or not all(isinstance(metric, dict) for metric in metrics):
+        return metrics
+    return [
+        metric
+        | {name: convert(name, metric[name], role) for name in _SOURCE_FIELDS if isinstance(metric.get(name), dict)}
+        for metric in metrics
+    ]
+
+
+def _source_fields(source_name: str, role: str) -> Iterator[tuple[str, str, str, str | None]]:
+    """Yield each field's v1 name, its v2 parent (empty at the top level), its v2 name and its value when absent."""
+    for pattern, path in _SOURCE_FIELDS[source_name].items():
+        name, (parent, _, leaf) = pattern.format(role), path.format(role).rpartition(".")
+        yield name, parent, leaf, "0" if name in _REQUIRED_QUANTITIES[source_name] else None
+
+
+def _source_to_v1(source_name: str, source: JsonObject, role: str) -> JsonObject:
+    return {
+        name: value
+        for name, parent, leaf, default in _source_fields(source_name, role)
+        if (value := (source[parent] if parent else source).get(leaf, default)) is not None
+    }
+
+
+def _source_to_v2(source_name: str, source: JsonObject, role: str) -> JsonObject:
+    result: JsonObject = {role: {}}
+    for name, parent, leaf, default in _source_fields(source_name, role):
+        if (value := source.get(name, default)) is not None:
+            (result.setdefault(parent, {}) if parent else result)[leaf] = value
+    if role == "target":
+        result[role]["type"] = _target_type(result[role])
+    return result
+
+
+def _target_type(target: JsonObject) -> str:
+    if "averageUtilization" in target:
+        return "Utilization"
+    return "Value" if target.keys() == {"value"} else "AverageValue"

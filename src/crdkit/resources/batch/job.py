@@ -1,0 +1,184 @@
+"""Job (batch/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from datetime import datetime
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.delete_options import ORPHAN, DeleteOptions
+from crdkit.registry.strategy import FieldGetter
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.durations import human_duration
+from crdkit.registry.tables.printer_columns import elapsed
+from crdkit.registry.tables.table import Table
+from crdkit.resources.batch.job_spec import job_spec_warnings, set_failure_policy_defaults, validate_job_spec
+from crdkit.resources.batch.job_status import JobStatusUpdate, conditions_with
+from crdkit.resources.batch.job_update import validate_job_changes
+from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
+from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
+from crdkit.scheme.error_values import error_value
+
+_UID_LABEL: Final = "batch.kubernetes.io/controller-uid"
+_MAX_INT32: Final = 2**31 - 1
+_STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarget", "SuccessCriteriaMet")
+"""The values of the Status column besides Running, in order of precedence."""
+
+
+class JobStrategy(WorkloadStrategy):
+    """The rules of Jobs. Unless ``manualSelector`` is set, the server generates the selector and its labels."""
+
+    metadata_rules = CORE_METADATA_RULES
+    default_propagation = ORPHAN
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        super().set_defaults(obj)
+        spec = obj["spec"]
+        if "parallelism" not in spec:
+            set_missing(spec, parallelism=1, completions=1)
+        set_missing(
+            spec,
+            backoffLimit=_MAX_INT32 if "backoffLimitPerIndex" in spec else 6,
+            completionMode="NonIndexed",
+            suspend=False,
+            manualSelector=False,
+            podReplacementPolicy="Failed" if "podFailurePolicy" in spec else "TerminatingOrFailed",
+        )
+        set_failure_policy_defaults(spec)
+        _inherit_labels(obj)
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        super().prepare_for_create(obj)
+        spec = obj["spec"]
+        if not spec["manualSelector"]:
+            labels = spec["template"]["metadata"].setdefault("labels", {})
+            set_missing(labels, **_generated_labels(obj))
+            spec.setdefault("selector", {}).setdefault("matchLabels", {}).setdefault(_UID_LABEL, obj["metadata"]["uid"])
+
+    @override
+    def to_storage(self, obj: JsonObject) -> JsonObject:
+        # A template may have no labels but the generated ones, which the Job inherits only after validation.
+        labels = obj["metadata"].get("labels") or self.pod_template(obj)["metadata"].get("labels")
+        return obj | {"metadata": obj["metadata"] | {"labels": dict(sorted(labels.items()))}} if labels else obj
+
+    @override
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
+        spec, kube = obj["spec"], self.kube
+        spec_errors = [
+            *validate_job_spec(spec, SPEC, kube),
+            *self.validate_pod_template(obj, old),
+            *validation.validate_selector(spec, kube),
+        ]
+        if not validation.has_malformed_selector(spec, kube):
+            spec_errors += validation.validate_selector_matches(spec, kube)
+        if "selector" in spec and not spec["manualSelector"]:
+            yield from _validate_generated_selector(obj, kube)
+        yield from spec_errors
+        yield from _validate_hostnames(obj)
+        if old:
+            yield from spec_errors  # kube-apiserver lists these causes twice.
+            yield from validate_job_changes(obj, old, kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        return JobStatusUpdate(new, old, self.kube).validate()
+
+    @override
+    def spec_warnings(self, obj: JsonObject) -> Iterator[str]:
+        return job_spec_warnings(obj["spec"], SPEC, self.kube)
+
+    @override
+    def deletion_warnings(self, options: DeleteOptions) -> Iterator[str]:
+        if options.propagation is None and options.orphan_dependents is None:
+            yield (
+                "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to "
+                "remove them or set propagationPolicy=Orphan to suppress this warning"
+            )
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {"status.successful": lambda obj: str(obj["status"].get("succeeded", 0))}
+
+    @override
+    def unselectable_field_message(self, field: str) -> str:
+        return f"field label {fmt.quote(field)} not supported for Job"
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Status", "The stage of its life cycle that the Job is in.", _state),
+            column("Completions", "The number of pods that have succeeded and that must succeed.", _completions),
+            column("Duration", "How long the Job has run.", _duration),
+            AGE_COLUMN,
+            *columns.container_columns(self.pod_template),
+            columns.selector_column(self.scale_selector),
+        )
+
+
+def _inherit_labels(job: JsonObject) -> None:
+    """Give a Job without labels its template's. They share the dictionary, so that both get the generated labels."""
+    if labels := job["spec"]["template"]["metadata"].get("labels"):
+        job["metadata"].setdefault("labels", labels)
+
+
+def _generated_labels(job: JsonObject) -> dict[str, str]:
+    name, uid = job["metadata"].get("name", ""), job["metadata"]["uid"]
+    return {"controller-uid": uid, "job-name": name, _UID_LABEL: uid, "batch.kubernetes.io/job-name": name}
+
+
+def _validate_generated_selector(job: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    spec, generated = job["spec"], _generated_labels(job)
+    labels = spec["template"]["metadata"].get("labels", {})
+    for key, value in generated.items():
+        path, detail = (TEMPLATE / "metadata" / "labels").key(key), f"must be '{value}'"
+        if key not in labels:
+            yield errors.required(path, detail)
+        elif labels[key] != value:
+            yield errors.invalid(path, error_value("map[string]string", labels, kube), detail)
+    if not (validation.has_malformed_selector(spec, kube) or structured_selectors.matches(spec["selector"], generated)):
+        yield validation.invalid_selector(spec, "`selector` not auto-generated", kube)
+
+
+def _validate_hostnames(job: JsonObject) -> Iterator[FieldError]:
+    """Validate the longest hostname that a pod of an Indexed Job will have."""
+    name, completions = job["metadata"].get("name", ""), job["spec"].get("completions", 0)
+    hostname = f"{name}-{completions - 1}"
+    if job["spec"]["completionMode"] == "Indexed" and completions > 0 and names.dns1123_label(hostname):
+        yield errors.invalid("metadata.name", name, f"will not able to create pod with invalid DNS label: {hostname}")
+
+
+def _state(job: JsonObject) -> str:
+    states = conditions_with(job["status"]) - {"Terminating"}
+    if job["metadata"].get("deletionTimestamp"):
+        states.add("Terminating")
+    return next((state for state in _STATES if state in states), "Running")
+
+
+def _completions(job: JsonObject) -> str:
+    spec = job["spec"]
+    ratio = f"{job['status'].get('succeeded', 0)}/{spec.get('completions', 1)}"
+    return f"{ratio} of {spec['parallelism']}" if "completions" not in spec and spec["parallelism"] > 1 else ratio
+
+
+def _duration(job: JsonObject) -> str:
+    start, end = job["status"].get("startTime"), job["status"].get("completionTime")
+    if not start:
+        return ""
+    if not end or start.startswith("0000"):  # Python has no year 0.
+        return elapsed(start)
+    return human_duration((datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds())

@@ -1,0 +1,102 @@
+"""The rules for a JobSpec that apply both in a Job and in a CronJob's job template."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.batch.job_policies import validate_failure_policy, validate_success_policy
+from crdkit.resources.builtin.checks import non_negative, one_of
+from crdkit.resources.core.pod.template import template_warnings
+
+_COUNTS: Final = ("parallelism", "completions", "activeDeadlineSeconds", "backoffLimit", "ttlSecondsAfterFinished")
+_PER_INDEX_COUNTS: Final = ("backoffLimitPerIndex", "maxFailedIndexes")
+_MAX_MANAGED_BY_LENGTH: Final = 63
+# These two limits keep the lists of indexes in the status small.
+_INDEXED_LIMIT: Final = 100_000
+_LARGE_JOB_LIMIT: Final = 10_000
+
+
+def set_failure_policy_defaults(spec: JsonObject) -> None:
+    """Make the pod condition patterns that name no status match ``True``."""
+    for rule in spec.get("podFailurePolicy", {}).get("rules") or ():
+        for pattern in rule.get("onPodConditions", ()):
+            pattern["status"] = pattern.get("status") or "True"
+
+
+def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate a JobSpec, apart from its selector and pod template. It need not have a Job's defaults."""
+    yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)
+    if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:
+        yield errors.required(path / "backoffLimitPerIndex", "when maxFailedIndexes is specified")
+    if "managedBy" in spec:
+        yield from validate_domain_prefixed_path(spec["managedBy"], path / "managedBy")
+        if len(spec["managedBy"]) > _MAX_MANAGED_BY_LENGTH:
+            yield errors.too_long(path / "managedBy", _MAX_MANAGED_BY_LENGTH, kube)
+    yield from _validate_completion_mode(spec, path)
+    if "podFailurePolicy" in spec:
+        yield from validate_failure_policy(spec, path, kube)
+    if "successPolicy" in spec:
+        yield from validate_success_policy(spec, path, kube)
+    replacement_policies = ["Failed"] if "podFailurePolicy" in spec else ["Failed", "TerminatingOrFailed"]
+    yield from one_of(spec, path, "podReplacementPolicy", replacement_policies)
+    yield from _validate_restart_policy(spec, path / "template" / "spec" / "restartPolicy")
+
+
+def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
+    """Yield the warnings for a valid JobSpec."""
+    if spec.get("completionMode") == "Indexed" and _is_large(spec) and spec.get("parallelism", 0) > _LARGE_JOB_LIMIT:
+        yield (
+            f"{path}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than "
+            "10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail"
+        )
+    yield from template_warnings(spec["template"], path / "template", kube)
+
+
+def _is_large(spec: JsonObject) -> bool:
+    return bool(spec.get("completions", 0) > _INDEXED_LIMIT)
+
+
+def _validate_completion_mode(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    yield from one_of(spec, path, "completionMode", ["NonIndexed", "Indexed"])
+    mode = spec.get("completionMode", "NonIndexed")
+    if mode == "Indexed":
+        yield from _validate_indexed(spec, path)
+    elif mode == "NonIndexed":
+        detail = "requires indexed completion mode"
+        yield from (errors.invalid(path / name, spec[name], detail) for name in _PER_INDEX_COUNTS if name in spec)
+
+
+def _validate_indexed(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    limits = [
+        ("parallelism", _INDEXED_LIMIT, "{} when completion mode is Indexed"),
+        ("maxFailedIndexes", spec.get("completions"), "completions"),
+        ("maxFailedIndexes", _INDEXED_LIMIT, "{}"),
+    ]
+    if "completions" not in spec:
+        yield errors.required(path / "completions", "when completion mode is Indexed")
+    elif _is_large(spec) and "backoffLimitPerIndex" in spec:
+        if "maxFailedIndexes" not in spec:
+            detail = f"must be specified when completions is above {_INDEXED_LIMIT}"
+            yield errors.required(path / "maxFailedIndexes", detail)
+        wording = f"{{}} when completions are above {_INDEXED_LIMIT} and used with backoff limit per index"
+        limits += [(name, _LARGE_JOB_LIMIT, wording) for name in ("parallelism", "maxFailedIndexes")]
+    for name, limit, wording in limits:
+        if limit is not None and spec.get(name, limit) > limit:
+            yield errors.invalid(path / name, spec[name], f"must be less than or equal to {wording.format(limit)}")
+
+
+def _validate_restart_policy(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    policy = spec["template"]["spec"]["restartPolicy"]
+    if policy == "Always":  # The default of pod templates, so the client probably named none.
+        yield errors.required(path, 'valid values: "OnFailure", "Never"')
+    elif policy not in ("OnFailure", "Never"):
+        yield errors.not_supported(path, policy, ["OnFailure", "Never"])
+    elif policy == "OnFailure" and "podFailurePolicy" in spec:
+        yield errors.invalid(path, policy, 'only "Never" is supported when podFailurePolicy is specified')
