@@ -97,6 +97,16 @@ class Feature(enum.Enum):
     HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
     HPA_GENERATION = "1.37", "Autoscalers have a generation."
 
+    # Networking and storage
+    PREFER_SAME_TRAFFIC_DISTRIBUTION = "1.34", "Services can prefer the same zone or node; endpoints have node hints."
+    HEADLESS_SERVICE_WARNINGS = "1.34", "Fields that a headless Service ignores cause warnings."
+    PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
+    EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
+    RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
+    VOLUME_ATTRIBUTES_CLASS = "1.34", "Volumes and claims can refer to a VolumeAttributesClass."
+    MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
+    STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
+
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
     STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."

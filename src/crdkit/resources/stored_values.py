@@ -12,6 +12,7 @@ from crdkit.crd import decoding, defaulting, v1beta1
 from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.core.service.allocator import SHARD_PREFIX
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, all_kinds
 from crdkit.scheme.protobuf import envelope
@@ -25,10 +26,14 @@ class StoredValueDecoder:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
-        self._prefixes = (key_source.STORAGE_PREFIX, *(kind.prefix for kind in all_kinds(kube) if kind.prefix))
+        self._prefixes = (
+            key_source.STORAGE_PREFIX,
+            SHARD_PREFIX,
+            *(kind.prefix for kind in all_kinds(kube) if kind.prefix),
+        )
 
     def handles(self, key: str) -> bool:
-        """Report whether a key holds a signing key, a built-in object or a custom resource, whose group has a dot."""
+        """Report whether a key holds server state, a built-in object or a custom resource, whose group has a dot."""
         group = key.removeprefix("/registry/").partition("/")[0]
         return key.startswith(self._prefixes) or "." in group
 

@@ -86,6 +86,18 @@ def dns1123_subdomain(value: str, unit: str = "characters") -> list[str]:
     return errors
 
 
+def wildcard_subdomain(value: str) -> list[str]:
+    """Validate a host name pattern such as ``*.example.com``."""
+    errors = [_too_long(SUBDOMAIN_LIMIT)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
+    if not (value.startswith("*.") and _is_subdomain_1123(value[2:])):
+        rule = (
+            "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must "
+            "consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character"
+        )
+        errors.append(_regex_error(rule, r"\*\." + _SUBDOMAIN_1123, "*.example.com"))
+    return errors
+
+
 def dns1035_label(value: str) -> list[str]:
     """Validate an RFC 1035 label, such as a resource's plural name."""
     errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []

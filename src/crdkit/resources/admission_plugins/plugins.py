@@ -13,9 +13,17 @@ from crdkit.registry.resource import Endpoint
 
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
+    "default_classes:DefaultStorageClass": ("persistentvolumeclaims",),
+    "volumes:StorageObjectInUseProtection": (
+        "persistentvolumes",
+        "persistentvolumeclaims",
+        "volumeattributesclasses.storage.k8s.io",
+    ),
+    "volumes:PersistentVolumeClaimResize": ("persistentvolumeclaims",),
     "certificates:CertificateApproval": ("certificatesigningrequests.certificates.k8s.io/approval",),
     "certificates:CertificateSigning": ("certificatesigningrequests.certificates.k8s.io/status",),
     "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
+    "default_classes:DefaultIngressClass": ("ingresses.networking.k8s.io",),
 }
 """Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 

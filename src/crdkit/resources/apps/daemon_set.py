@@ -11,13 +11,13 @@ from crdkit.gocompat import numeric
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import percentages
+from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
@@ -127,7 +127,7 @@ def _set_template_generation(obj: JsonObject, generation: int) -> None:
 
 def _node_selector(obj: JsonObject) -> str:
     labels = obj["spec"]["template"]["spec"].get("nodeSelector")
-    return structured_selectors.to_string({"matchLabels": labels}) or "<none>"
+    return labels_cell(labels)
 
 
 def _validate_strategy(strategy: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:

@@ -41,6 +41,7 @@ def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> 
         yield from map(json.decode, lines)
     yield from _api_services(kinds)
     yield _service_cidr(options)
+    yield _kubernetes_service(options)
 
 
 def _namespace(name: str) -> JsonObject:
@@ -78,6 +79,27 @@ def _api_services(kinds: Sequence[BuiltinKind]) -> Iterator[JsonObject]:
                 },
                 "status": {"conditions": [dict(LOCAL_CONDITION)]},
             }
+
+
+def _kubernetes_service(options: ClusterOptions) -> JsonObject:
+    network = options.service_cluster_ip_range[0]
+    labels = {"component": "apiserver", "provider": "kubernetes"}
+    return {
+        "apiVersion": "v1",
+        "kind": "Service",
+        "metadata": {"name": "kubernetes", "namespace": "default", "labels": labels},
+        "spec": {
+            "ports": [{"name": "https", "protocol": "TCP", "port": 443, "targetPort": 6443}],
+            "clusterIP": str(network[1]),
+            "clusterIPs": [str(network[1])],
+            "type": "ClusterIP",
+            "sessionAffinity": "None",
+            "ipFamilies": [f"IPv{network.version}"],
+            "ipFamilyPolicy": "SingleStack",
+            "internalTrafficPolicy": "Cluster",
+        },
+        "status": {"loadBalancer": {}},
+    }
 
 
 def _service_cidr(options: ClusterOptions) -> JsonObject:

@@ -34,9 +34,21 @@ def parse_ip(string: str) -> IPv4Address | IPv6Address | None:
 
 def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate the IP address in a field that predates strict validation."""
+    return _validate_ip(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
+
+
+def validate_canonical_ip(string: str, path: FieldPath) -> list[FieldError]:
+    """Validate the IP address in a field that has always required the canonical form."""
+    field_errors, canonical = list(_validate_ip(string, path, legacy=False)), str(parse_ip(string))
+    if field_errors or canonical == string:
+        return field_errors
+    return [errors.invalid(path, string, f'must be in canonical form ("{canonical}")')]
+
+
+def _validate_ip(string: str, path: FieldPath, *, legacy: bool) -> Iterator[FieldError]:
     if (address := parse_ip(string)) is None:
         yield errors.invalid(path, string, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")
-    elif kube.has(Feature.STRICT_IP_VALIDATION) and (strict := _parse_strictly(string)) != address:
+    elif not legacy and (strict := _parse_strictly(string)) != address:
         yield errors.invalid(
             path, string, "must not be an IPv4-mapped IPv6 address" if strict else "must not have leading 0s"
         )

@@ -44,6 +44,16 @@ def all_of(*checks: Check) -> Check:
     return checks[0] if len(checks) == 1 else validate
 
 
+def first_failure(*checks: Check) -> Check:
+    """Run checks in order until one of them reports errors."""
+    return lambda value, path, scope: next(filter(None, (list(check(value, path, scope)) for check in checks)), [])
+
+
+def unless_empty(check: Check) -> Check:
+    """Accept an empty value, and run ``check`` on any other."""
+    return lambda value, path, scope: check(value, path, scope) if value else ()
+
+
 def not_empty(*checks: Check, detail: str = "") -> Check:
     """Reject an empty value as missing, and run ``checks`` on any other."""
     check = all_of(*checks)
@@ -107,6 +117,11 @@ def repeated(values: Iterable[Json]) -> Iterator[tuple[int, Json]]:
         if value in seen and value is not None:
             yield index, value
         seen.add(value)
+
+
+def distinct(values: list[Json], path: FieldPath, _scope: Scope) -> list[FieldError]:
+    """Reject the items of a list of scalars that repeat an earlier one."""
+    return [errors.duplicate(path.index(index), value) for index, value in repeated(values)]
 
 
 def unique(name: str, *, at_item: bool = False) -> Check:

@@ -13,10 +13,14 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "v1": {
         "ComponentStatus": "core.component_status",
         "ConfigMap": "core.config_map",
+        "Endpoints": "core.service.endpoints",
         "Event": "core.event",
         "Namespace": "core.namespace",
+        "PersistentVolume": "core.volumes.persistent_volume",
+        "PersistentVolumeClaim": "core.volumes.claim",
         "ReplicationController": "core.replication_controller",
         "Secret": "core.secret",
+        "Service": "core.service.strategy",
         "ServiceAccount": "core.service_account",
     },
     "admissionregistration.k8s.io/v1": {
@@ -66,12 +70,20 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "coordination.k8s.io/v1": {
         "Lease": "coordination.lease",
     },
+    "discovery.k8s.io/v1": {
+        "EndpointSlice": "discovery.endpoint_slice",
+    },
     "events.k8s.io/v1": {
         "Event": "events.event",
     },
     "flowcontrol.apiserver.k8s.io/v1": {
         "FlowSchema": "flowcontrol.strategies",
         "PriorityLevelConfiguration": "flowcontrol.strategies",
+    },
+    "networking.k8s.io/v1": {
+        "Ingress": "networking.ingress",
+        "IngressClass": "networking.ingress_class",
+        "NetworkPolicy": "networking.network_policy",
     },
     "policy/v1": {
         "PodDisruptionBudget": "policy.pod_disruption_budget",
@@ -87,6 +99,14 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "ResourceClaim": "resource.strategies",
         "ResourceClaimTemplate": "resource.strategies",
         "ResourceSlice": "resource.strategies",
+    },
+    "storage.k8s.io/v1": {
+        "CSIDriver": "storage.csi_driver",
+        "CSINode": "storage.csi_node",
+        "CSIStorageCapacity": "storage.csi_storage_capacity",
+        "StorageClass": "storage.classes",
+        "VolumeAttachment": "storage.volume_attachment",
+        "VolumeAttributesClass": "storage.classes",
     },
     "storagemigration.k8s.io/v1": {
         "StorageVersionMigration": "storagemigration.storage_version_migration",

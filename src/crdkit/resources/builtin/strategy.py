@@ -103,6 +103,10 @@ class BuiltinStrategy(Strategy):
         """Validate a write to /status, apart from its metadata."""
         return ()
 
+    def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
+        """Return the warnings for a valid write to /status."""
+        return ()
+
     def scale_selector(self, obj: JsonObject) -> str:
         """Return the label selector string that /scale reports."""
         return structured_selectors.to_string(obj["spec"].get("selector") or {})
@@ -221,6 +225,11 @@ class StatusStrategy(SubresourceStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return self.parent.validate_status_update(new, old)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        assert old is not None
+        return self.parent.status_warnings(new, old)
 
 
 class ReviewStrategy(BuiltinStrategy, ABC):

@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.validation import names, objectmeta
+from crdkit.meta.validation import names
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.printer_columns import elapsed

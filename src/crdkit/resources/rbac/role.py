@@ -14,7 +14,6 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.registry.request import Request
 from crdkit.resources.rbac.strategy import RbacStrategy
 

@@ -1,0 +1,47 @@
+"""The DefaultStorageClass and DefaultIngressClass admission plugins."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from typing_extensions import override
+
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
+from crdkit.registry.admission import AdmissionPlugin
+from crdkit.registry.context import Cluster, WriteContext
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.core.volumes.common import storage_class_name
+from crdkit.resources.networking.ingress_class import CLASS_ANNOTATION, is_default_ingress_class
+from crdkit.resources.storage.classes import is_default_storage_class
+
+
+def _default_class(cluster: Cluster, api_version: str, kind: str, is_default: Callable[[JsonObject], bool]) -> str:
+    """Return the name of the newest default class, or "" if there is none. Among equals, the first name wins."""
+    info = cluster.resolve_kind(api_version, kind)
+    entries = cluster.cache.list(info.prefix).entries if info else ()
+    classes = (json.decode(entry.value) for entry in entries if b"is-default-class" in entry.value)
+    newest = max(filter(is_default, classes), key=string_field("metadata.creationTimestamp"), default=None)
+    return newest["metadata"]["name"] if newest else ""
+
+
+class DefaultStorageClass(AdmissionPlugin):
+    """Gives the default StorageClass to new claims that specify no class, not even an empty one."""
+
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is not None or storage_class_name(new) is not None:
+            return
+        if name := _default_class(self.cluster, "storage.k8s.io/v1", "StorageClass", is_default_storage_class):
+            new["spec"]["storageClassName"] = name
+
+
+class DefaultIngressClass(AdmissionPlugin):
+    """Gives the default IngressClass to new Ingresses that specify no class."""
+
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is not None or CLASS_ANNOTATION in (new["metadata"].get("annotations") or {}):
+            return
+        if name := _default_class(self.cluster, "networking.k8s.io/v1", "IngressClass", is_default_ingress_class):
+            new["spec"].setdefault("ingressClassName", name)

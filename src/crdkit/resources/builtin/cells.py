@@ -1,0 +1,22 @@
+"""Formats for the table cells of built-in kinds."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from crdkit.meta.selectors import structured_selectors
+
+_MAX_ITEMS: Final = 3
+
+
+def labels_cell(labels: Mapping[str, str] | None) -> str:
+    """Format labels as ``a=b,c=d``, or as ``<none>``."""
+    return structured_selectors.to_string({"matchLabels": labels or {}}) or "<none>"
+
+
+def abbreviate(items: Iterable[str], count: int) -> str:
+    """Join the first few of ``count`` items, and say how many are left out."""
+    shown = ",".join(itertools.islice(items, _MAX_ITEMS))
+    return f"{shown} + {count - _MAX_ITEMS} more..." if count > _MAX_ITEMS else shown

@@ -1,0 +1,70 @@
+"""Validation of the CIDR strings in built-in kinds. See KEP-4858 for their ambiguous forms."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.addresses import (
+    parse_ip,
+)
+
+_CIDR: Final = re.compile(r"([^/]+)/0*([0-9]{1,3})")
+_MAPPED_PREFIX_LENGTH: Final = 96
+
+
+def parse_cidr(string: str) -> IPv4Interface | IPv6Interface | None:
+    """Parse a CIDR that may have leading zeros and host bits, or return None. An IPv4-mapped CIDR becomes IPv4."""
+    if not (match := _CIDR.fullmatch(string)) or (address := parse_ip(match[1])) is None:
+        return None
+    length = int(match[2])
+    if ":" in string and ":" not in str(address):
+        if length < _MAPPED_PREFIX_LENGTH:
+            return IPv6Interface(f"::ffff:{address}/{length}")
+        length -= _MAPPED_PREFIX_LENGTH
+    return ip_interface(f"{address}/{length}") if length <= address.max_prefixlen else None
+
+
+def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str | None:
+    """Return why strict validation rejects the spelling of a CIDR, if it does."""
+    try:
+        strict = ip_interface(string)
+    except ValueError:
+        strict = None
+    if strict is None or not string.endswith(f"/{strict.network.prefixlen}"):
+        return "must not have leading 0s in IP or prefix length"
+    return None if strict.version == cidr.version else "must not have an IPv4-mapped IPv6 address"
+
+
+def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate the CIDR in a field that predates strict validation."""
+    if (cidr := parse_cidr(string)) is None:
+        yield errors.invalid(path, string, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
+    elif kube.has(Feature.STRICT_IP_VALIDATION):
+        if detail := _nonstandard_form(string, cidr):
+            yield errors.invalid(path, string, detail)
+        elif cidr.ip != cidr.network[0]:
+            yield errors.invalid(path, string, "must not have bits set beyond the prefix length")
+
+
+def cidr_warnings(string: str, path: FieldPath) -> Iterator[str]:
+    """Warn about a valid CIDR that is ambiguous or not in canonical form."""
+    if (cidr := parse_cidr(string)) is None:
+        return
+    if has_host_bits := cidr.ip != cidr.network[0]:
+        host = f"{cidr.ip}/{cidr.max_prefixlen}"
+        yield f'{path}: CIDR value "{string}" is ambiguous in this context (should be "{cidr.network}" or "{host}"?)'
+    if _nonstandard_form(string, cidr):
+        yield (
+            f'{path}: non-standard CIDR value "{string}" will be considered invalid in a future Kubernetes release: '
+            f'use "{cidr.network}"'
+        )
+    elif not has_host_bits and str(cidr) != string:
+        yield f'{path}: IPv6 CIDR value "{string}" should be in RFC 5952 canonical format ("{cidr}")'

@@ -1,0 +1,1 @@
+"""Service (v1), including the allocation of cluster IPs and node ports."""

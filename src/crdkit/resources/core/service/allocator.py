@@ -1,0 +1,124 @@
+"""Keeps cluster IPs and node ports unique.
+
+The stored Services are the only record of what is allocated, so a crash can neither leak a value nor free one early.
+Two mechanisms cover the writes that have not been committed yet:
+
+- Within a server, a write reserves its values in memory until it ends.
+- Between servers, each value belongs to a shard, which has a storage key. A server takes over a shard by writing
+  that key, and makes its Service writes conditional on the key's revision. A write of the previous holder has then
+  either been committed, and is in the cache, or can no longer commit.
+
+Each server allocates consecutive values from a random position, so servers rarely want the same shard.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import secrets
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from functools import partial
+from typing import Final, NamedTuple
+
+from crdkit.gocompat import json
+from crdkit.registry.context import WriteContext
+from crdkit.registry.resource import ResourceChanged
+from crdkit.resources.builtin.addresses import parse_ip
+from crdkit.resources.core.service.spec import node_ports
+from crdkit.storage.cache import Cache
+from crdkit.storage.types import ABSENT, Conflict, Event, Precondition
+
+NODE_PORT: Final = "NodePort"
+SHARD_PREFIX: Final = "/registry/crdkit/service-shards/"
+_SHARD_KEYS: Final = [f"{SHARD_PREFIX}{index}" for index in range(64)]
+"""Few enough for one etcd transaction, which may have 128 conditions."""
+_SHARD_VALUE: Final = b'{"apiVersion":"crdkit/v1","kind":"ServiceShard","metadata":{"name":"shard"}}'
+_BLOCK_SIZE: Final = 32
+"""How many consecutive values belong to the same shard."""
+
+
+class Slot(NamedTuple):
+    """A value that only one Service may have. ``pool`` is an IP family or `NODE_PORT`."""
+
+    pool: str
+    number: int
+
+
+def _shard_keys(slots: Iterable[Slot]) -> set[str]:
+    return {_SHARD_KEYS[slot.number // _BLOCK_SIZE % len(_SHARD_KEYS)] for slot in slots}
+
+
+def _slots_of(stored: bytes) -> Iterator[Slot]:
+    spec = json.decode(stored).get("spec", {})
+    for string in spec.get("clusterIPs") or [spec.get("clusterIP", "")]:
+        if (address := parse_ip(string)) is not None:
+            yield Slot(f"IPv{address.version}", int(address))
+    yield from (Slot(NODE_PORT, number) for number in node_ports(spec))
+    if "healthCheckNodePort" in spec:
+        yield Slot(NODE_PORT, spec["healthCheckNodePort"])
+
+
+class Allocator:
+    """The allocated values of the Services under a storage prefix, as one server sees them."""
+
+    def __init__(self, cache: Cache, prefix: str) -> None:
+        self._cache, self._prefix = cache, prefix
+        self._stored = Counter(slot for entry in cache.list(prefix).entries for slot in _slots_of(entry.value))
+        self._reserved: set[Slot] = set()
+        self._cursors: dict[str, int] = {}
+        self._held_shards = {} if cache.shared else dict.fromkeys(_SHARD_KEYS, ABSENT)
+        self._takeover = asyncio.Lock()
+        cache.subscribe(prefix, self._on_event)
+
+    def is_free(self, slot: Slot) -> bool:
+        """Return whether no stored Service and no write in progress has a value."""
+        return slot not in self._stored and slot not in self._reserved
+
+    def candidates(self, pool: str, numbers: range) -> Iterator[int]:
+        """Yield all of ``numbers``, continuing after the last one that was taken from the pool."""
+        if not numbers:
+            return
+        start = self._cursors.get(pool, -1)
+        if start not in numbers:
+            start = numbers.start + secrets.randbelow(numbers.stop - numbers.start)
+        for number in itertools.chain(range(start, numbers.stop), range(numbers.start, start)):
+            self._cursors[pool] = number + 1
+            yield number
+
+    async def reserve(self, ctx: WriteContext, slots: set[Slot]) -> None:
+        """Hold free values until a write ends. Raises `ResourceChanged` if another server was quicker."""
+        self._cache.require_readable(self._prefix)
+        self._reserved |= slots
+        ctx.on_finish.append(partial(self._release, ctx, slots))
+        async with self._takeover:
+            ctx.preconditions += [await self._hold_shard(key) for key in _shard_keys(slots)]
+        if any(slot in self._stored for slot in slots):
+            raise ResourceChanged
+
+    async def _hold_shard(self, key: str) -> Precondition:
+        entry = self._cache.get(key)
+        revision = entry.revision if entry else ABSENT
+        if self._held_shards.get(key) != revision:
+            try:
+                revision = self._held_shards[key] = await self._cache.put(key, _SHARD_VALUE, expected=revision)
+            except Conflict as error:
+                raise ResourceChanged from error
+        return Precondition(key, revision)
+
+    async def _release(self, ctx: WriteContext, slots: set[Slot]) -> None:
+        self._reserved -= slots
+        if not ctx.committed:
+            self._cursors.clear()
+            # A write that timed out may still reach the store. Taking its shards over again rules that out.
+            for precondition in ctx.preconditions:
+                if self._held_shards.get(precondition.key) == precondition.revision:
+                    del self._held_shards[precondition.key]
+
+    def _on_event(self, event: Event) -> None:
+        if event.value:
+            self._stored.update(_slots_of(event.value))
+        for slot in _slots_of(event.previous.value) if event.previous else ():
+            self._stored[slot] -= 1
+            if not self._stored[slot]:
+                del self._stored[slot]

@@ -1,0 +1,93 @@
+"""The rules that Services share with Endpoints, EndpointSlices and Ingresses."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from ipaddress import ip_network
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.addresses import (
+    IP_ADDRESS,
+    ip_warnings,
+    parse_ip,
+)
+from crdkit.resources.builtin.checks import STATUS
+from crdkit.resources.builtin.rules import (
+    DNS_SUBDOMAIN,
+    Check,
+    Scope,
+    all_of,
+    each,
+    invalid_if,
+    one_of,
+    struct,
+)
+
+PROTOCOL: Final = one_of("SCTP", "TCP", "UDP")
+NOT_AN_IP: Final = invalid_if(parse_ip, "must be a DNS name, not an IP address")
+INGRESS_POINTS_PATH: Final = STATUS / "loadBalancer" / "ingress"
+_LINK_LOCAL_MULTICAST: Final = (ip_network("224.0.0.0/24"), *(ip_network(f"ff{flags:x}2::/16") for flags in range(16)))
+
+
+def service_name_problems(name: str, kube: KubeVersion) -> list[str]:
+    """Return the reasons why a string cannot be the name of a Service."""
+    return names.dns1123_label(name) if kube.has(Feature.RELAXED_SERVICE_NAMES) else names.dns1035_label(name)
+
+
+def validate_routable_ip(string: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    """Reject the addresses through which traffic would reach the node itself or its local link."""
+    if (address := parse_ip(string)) is None:
+        yield errors.invalid(path, string, "must be a valid IP address")
+    elif address.is_unspecified:
+        yield errors.invalid(path, string, f"may not be unspecified ({string})")
+    elif address.is_loopback:
+        yield errors.invalid(path, string, "may not be in the loopback range (127.0.0.0/8, ::1/128)")
+    elif address.is_link_local:
+        yield errors.invalid(path, string, "may not be in the link-local range (169.254.0.0/16, fe80::/10)")
+    elif address.is_multicast and any(address in network for network in _LINK_LOCAL_MULTICAST):
+        yield errors.invalid(path, string, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)")
+
+
+def require_port_names(ports: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    """Require a name for each port if there are several."""
+    if len(ports) > 1:
+        yield from (
+            errors.required(path.index(index) / "name") for index, port in enumerate(ports) if "name" not in port
+        )
+
+
+def ingress_points(obj: JsonObject) -> Sequence[JsonObject]:
+    """Return the load balancer addresses in the status of a Service or an Ingress."""
+    return obj.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
+
+
+def validate_ingress_points(
+    new: JsonObject, old: JsonObject, kube: KubeVersion, *checks: Check
+) -> Iterable[FieldError]:
+    """Validate the load balancer addresses in a status update. ``checks`` also run on each of them."""
+    stored_ips = {point.get("ip") for point in ingress_points(old)}
+    point = struct(*checks, ip=unless_stored(stored_ips, IP_ADDRESS), hostname=all_of(DNS_SUBDOMAIN, NOT_AN_IP))
+    return each(point)(ingress_points(new), INGRESS_POINTS_PATH, Scope(kube))
+
+
+def unless_stored(stored: Collection[Json], check: Check) -> Check:
+    """Skip a check for the values that the old object has, which an earlier release may have accepted."""
+    return lambda value, path, scope: () if value in stored else check(value, path, scope)
+
+
+def ingress_point_warnings(obj: JsonObject) -> Iterator[str]:
+    """Warn about load balancer IPs that are not in canonical form."""
+    for index, point in enumerate(ingress_points(obj)):
+        yield from ip_warnings(point.get("ip", ""), INGRESS_POINTS_PATH.index(index))
+
+
+def load_balancer_addresses(obj: JsonObject) -> list[str]:
+    """Return the distinct IPs and host names of an object's load balancer, sorted."""
+    return sorted({point.get("ip") or point.get("hostname", "") for point in ingress_points(obj)} - {""})

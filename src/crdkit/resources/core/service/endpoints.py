@@ -1,0 +1,103 @@
+"""Endpoints (v1)."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.addresses import (
+    IP_ADDRESS,
+    PORT,
+    ip_warnings,
+)
+from crdkit.resources.builtin.cells import abbreviate
+from crdkit.resources.builtin.rules import (
+    DNS_LABEL,
+    DNS_SUBDOMAIN,
+    QUALIFIED_NAME,
+    Scope,
+    all_of,
+    each,
+    struct,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.core.service.common import PROTOCOL, require_port_names, validate_routable_ip
+
+_ADDRESS_LISTS: Final = ("addresses", "notReadyAddresses")
+_PATH: Final = ROOT / "subsets"
+
+
+def _require_addresses(subset: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if subset.keys().isdisjoint(_ADDRESS_LISTS):
+        yield errors.required(path, "must specify `addresses` or `notReadyAddresses`")
+
+
+_ADDRESSES: Final = each(
+    struct(ip=all_of(IP_ADDRESS, validate_routable_ip), hostname=DNS_LABEL, nodeName=DNS_SUBDOMAIN)
+)
+_PORTS: Final = all_of(
+    require_port_names, each(struct(name=DNS_LABEL, port=PORT, protocol=PROTOCOL, appProtocol=QUALIFIED_NAME))
+)
+_SUBSETS: Final = each(_require_addresses, struct(addresses=_ADDRESSES, notReadyAddresses=_ADDRESSES, ports=_PORTS))
+
+
+class EndpointsStrategy(BuiltinStrategy):
+    """The rules of Endpoints. Subsets are stored as they are sent, without sorting or merging."""
+
+    allow_create_on_update = True
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def deprecation_warning(self) -> str:
+        return "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        for subset in obj.get("subsets", ()):
+            for port in subset.get("ports", ()):
+                port.setdefault("protocol", "TCP")
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SUBSETS(obj.get("subsets", ()), _PATH, Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return () if new.get("subsets") == old.get("subsets") else self.validate_object(new)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        for (index, subset), name in itertools.product(enumerate(new.get("subsets", ())), _ADDRESS_LISTS):
+            for position, address in enumerate(subset.get(name, ())):
+                yield from ip_warnings(address["ip"], (_PATH.index(index) / name).index(position) / "ip")
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN, column("Endpoints", "The ready addresses and their ports.", _endpoints_cell), AGE_COLUMN
+        )
+
+
+def _endpoints_cell(obj: JsonObject) -> str:
+    subsets = [(subset.get("ports", [None]), subset.get("addresses", ())) for subset in obj.get("subsets", ())]
+    targets = (
+        _format_target(address["ip"], port) for ports, addresses in subsets for port in ports for address in addresses
+    )
+    return (
+        abbreviate(targets, sum(len(ports) * len(addresses) for ports, addresses in subsets)) if subsets else "<none>"
+    )
+
+
+def _format_target(ip: str, port: JsonObject | None) -> str:
+    if port is None:
+        return ip
+    return f"[{ip}]:{port['port']}" if ":" in ip else f"{ip}:{port['port']}"

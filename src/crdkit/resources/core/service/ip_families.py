@@ -1,0 +1,136 @@
+"""The interplay of clusterIPs, ipFamilies and ipFamilyPolicy.
+
+See https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.addresses import parse_ip, validate_ip
+from crdkit.resources.builtin.checks import SPEC, one_of
+from crdkit.resources.core.service.spec import HEADLESS, is_headless, uses_cluster_ip
+from crdkit.scheme.error_values import error_value
+
+_FAMILIES: Final = ("IPv4", "IPv6")
+_LISTS: Final = {"clusterIPs": ("cluster IP", "cluster IPs"), "ipFamilies": ("IP family", "IP families")}
+"""The fields with one item per family, and their singular and plural in messages."""
+_IPS: Final = SPEC / "clusterIPs"
+_POLICY: Final = SPEC / "ipFamilyPolicy"
+
+
+def resolve_ip_families(
+    spec: JsonObject, old: JsonObject, configured: Sequence[str], kube: KubeVersion
+) -> list[FieldError]:
+    """Fill in ipFamilyPolicy and ipFamilies, or return the errors that prevent it.
+
+    ``old`` is empty on create. ``configured`` lists the cluster's families, the primary one first.
+    """
+    unchanged = all(spec.get(name) == old.get(name) for name in ("type", "ipFamilyPolicy", *_LISTS))
+    # Reconfiguring the cluster must not change a Service that merely prefers dual-stack.
+    if not uses_cluster_ip(spec) or (unchanged and spec.get("ipFamilyPolicy") == "PreferDualStack"):
+        return []
+    unmanaged = spec.get("clusterIP") == HEADLESS and "selector" not in spec
+    if unmanaged:
+        configured = list(dict.fromkeys([*configured, *_FAMILIES]))
+    spec.setdefault("ipFamilyPolicy", old.get("ipFamilyPolicy", "RequireDualStack" if unmanaged else "SingleStack"))
+    field_errors = (
+        [*_validate_fields(spec), *_validate_addresses(spec, old, kube)]
+        or [*_apply_policy(spec, old), *_infer_families(spec, configured)]
+        or [*_validate_configured(spec, configured)]
+    )
+    families = spec.setdefault("ipFamilies", [configured[0]])
+    if spec["ipFamilyPolicy"] != "SingleStack":
+        families += [family for family in configured if family not in families]
+    return field_errors
+
+
+def validate_unchanged_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    """Validate that an update at most adds or removes the secondary cluster IP and family."""
+    if not uses_cluster_ip(spec):
+        return
+    for index, (address, previous) in enumerate(zip(spec["clusterIPs"], old.get("clusterIPs", ()), strict=False)):
+        if address != previous:
+            yield errors.invalid(_IPS.index(index), fmt.strings(spec["clusterIPs"]), "may not change once set")
+    families = spec["ipFamilies"]
+    if not is_headless(spec) and not is_headless(old) and families[0] != old.get("ipFamilies", families)[0]:
+        value = error_value("[]core.v1.IPFamily", families, kube)
+        yield errors.invalid((SPEC / "ipFamilies").index(0), value, "may not change once set")
+
+
+def _address_families(spec: JsonObject) -> list[str]:
+    return [f"IPv{address.version}" for address in map(parse_ip, spec.get("clusterIPs", ())) if address is not None]
+
+
+def _validate_fields(spec: JsonObject) -> Iterator[FieldError]:
+    if addresses := spec.get("clusterIPs"):
+        if "clusterIP" not in spec:
+            yield errors.invalid(_IPS, fmt.strings(addresses), "must be empty when `clusterIP` is not specified")
+        elif addresses[0] != spec["clusterIP"]:
+            yield errors.invalid(_IPS, fmt.strings(addresses), "first value must match `clusterIP`")
+    seen = set()
+    for index, family in enumerate(spec.get("ipFamilies", ())):
+        if family not in _FAMILIES:
+            yield errors.not_supported((SPEC / "ipFamilies").index(index), family, _FAMILIES)
+        if family in seen:
+            yield errors.duplicate((SPEC / "ipFamilies").index(index), family)
+        seen.add(family)
+    yield from one_of(spec, SPEC, "ipFamilyPolicy", ("PreferDualStack", "RequireDualStack", "SingleStack"))
+
+
+def _validate_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+    addresses = spec.get("clusterIPs", [])
+    value, malformed = fmt.strings(addresses), []
+    if addresses[:1] == [HEADLESS] != addresses:
+        malformed.append(errors.invalid(_IPS, value, "'None' must be the first and only value"))
+    for index, address in enumerate(addresses):
+        if (index, address) != (0, HEADLESS) and address not in old.get("clusterIPs", ()):
+            malformed += validate_ip(address, _IPS.index(index), kube)
+    yield from malformed
+    if len(addresses) > len(_FAMILIES):
+        yield errors.invalid(_IPS, value, "may only hold up to 2 values")
+    families = [] if malformed else _address_families(spec)
+    if len(families) > len(set(families)) == 1:
+        yield errors.invalid(_IPS, value, "may specify no more than one IP for each IP family")
+    for index, (actual, declared) in enumerate(zip(families, spec.get("ipFamilies", ()), strict=False)):
+        if declared in _FAMILIES and declared != actual:
+            detail = f"expected an {declared} value as indicated by `ipFamilies[{index}]`"
+            yield errors.invalid(_IPS.index(index), addresses[index], detail)
+
+
+def _apply_policy(spec: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+    """Drop the secondary family when changing to SingleStack, and report the lists that contradict the policy."""
+    policy = spec["ipFamilyPolicy"]
+    for name, (singular, plural) in _LISTS.items():
+        values = spec.get(name, ())
+        if policy != "SingleStack":
+            if 0 < len(values) < len(old.get(name, ())):
+                yield errors.invalid(_POLICY, policy, f"must be 'SingleStack' to release the secondary {singular}")
+        elif values == old.get(name):
+            spec[name] = values[:1]
+        elif len(values) > 1:
+            detail = f"must be 'RequireDualStack' or 'PreferDualStack' when multiple {plural} are specified"
+            yield errors.invalid(_POLICY, policy, detail)
+
+
+def _infer_families(spec: JsonObject, configured: Sequence[str]) -> Iterator[FieldError]:
+    declared = len(spec.get("ipFamilies", ()))
+    for index, family in enumerate(_address_families(spec)[declared:], declared):
+        spec["ipFamilies"] = [*spec.get("ipFamilies", ()), family]
+        if family not in configured:
+            detail = f"{family} is not configured on this cluster"
+            yield errors.invalid(_IPS.index(index), fmt.strings(spec["clusterIPs"]), detail)
+
+
+def _validate_configured(spec: JsonObject, configured: Sequence[str]) -> Iterator[FieldError]:
+    if spec["ipFamilyPolicy"] == "RequireDualStack" and len(configured) == 1:
+        yield errors.invalid(_POLICY, "RequireDualStack", "this cluster is not configured for dual-stack services")
+    for index, family in enumerate(spec.get("ipFamilies", ())):
+        if family not in configured:
+            yield errors.invalid((SPEC / "ipFamilies").index(index), family, "not configured on this cluster")

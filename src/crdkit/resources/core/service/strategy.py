@@ -1,0 +1,174 @@
+"""The strategy of Services, with their warnings and table."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable, Iterator, Mapping
+
+from typing_extensions import override
+
+from crdkit.auth.user import MASTERS, User
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.status import StatusError
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.context import Cluster, WriteContext
+from crdkit.registry.request import Request
+from crdkit.registry.strategy import FieldGetter
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.addresses import (
+    ip_warnings,
+)
+from crdkit.resources.builtin.cells import labels_cell
+from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.cidrs import cidr_warnings
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.service.allocator import Allocator
+from crdkit.resources.core.service.assignment import Assignment
+from crdkit.resources.core.service.common import (
+    ingress_point_warnings,
+    ingress_points,
+    load_balancer_addresses,
+    service_name_problems,
+)
+from crdkit.resources.core.service.spec import (
+    drop_inapplicable_fields,
+    is_headless,
+    is_load_balancer,
+    set_spec_defaults,
+    uses_cluster_ip,
+)
+from crdkit.resources.core.service.validation import TOPOLOGY_HINTS, TOPOLOGY_MODE, validate_service, validate_status
+
+logger = logging.getLogger(__name__)
+
+
+class ServiceStrategy(BuiltinStrategy):
+    """The rules of Services."""
+
+    allow_create_on_update = True
+    return_deleted_object = True
+    metadata_rules = MetadataRules(standard_finalizers=True)
+    _allocator: Allocator | None = None
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        set_spec_defaults(obj["spec"])
+        for point in ingress_points(obj):
+            if "ip" in point and is_load_balancer(obj["spec"]):
+                point.setdefault("ipMode", "VIP")
+
+    @override
+    async def begin_write(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if ctx.cluster is not None and self._allocator is None:
+            self._allocator = Allocator(ctx.cluster.cache, self.info.prefix)
+        await Assignment(ctx, new, old, self._allocator).run()
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        if not uses_cluster_ip(obj["spec"]) and obj["spec"].get("internalTrafficPolicy") in ("Cluster", "Local"):
+            del obj["spec"]["internalTrafficPolicy"]
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        self.prepare_for_create(new)
+        drop_inapplicable_fields(new["spec"], old["spec"])
+        if not is_load_balancer(new["spec"]):
+            new["status"]["loadBalancer"] = {}
+
+    @override
+    def validate_name(self, name: str) -> list[str]:
+        return service_name_problems(name, self.kube)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return validate_service(obj, None, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return validate_service(new, old, self.kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return validate_status(new, old, self.kube)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        spec = new["spec"]
+        if TOPOLOGY_HINTS in (new["metadata"].get("annotations") or {}):
+            yield f"annotation {TOPOLOGY_HINTS} is deprecated, please use {TOPOLOGY_MODE} instead"
+        if is_headless(spec) and self.kube.has(Feature.HEADLESS_SERVICE_WARNINGS):
+            ignored = [name for name in ("loadBalancerIP", "externalIPs") if name in spec]
+            ignored += ["SessionAffinity"] if spec["sessionAffinity"] != "None" else []
+            yield from (f"spec.{name} is ignored for headless services" for name in ignored)
+        yield from _address_warnings(spec, self.kube)
+        if uses_cluster_ip(spec) and "externalName" in spec:
+            yield 'spec.externalName is ignored when spec.type is not "ExternalName"'
+        if spec.get("trafficDistribution") == "PreferClose" and self.kube.has(Feature.PREFER_CLOSE_DEPRECATED):
+            yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"'
+
+    @override
+    def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
+        return ingress_point_warnings(new)
+
+    @override
+    async def after_delete(self, cluster: Cluster, obj: JsonObject) -> None:
+        namespace, name = obj["metadata"]["namespace"], obj["metadata"]["name"]
+        user = User("system:apiserver", (MASTERS,))
+        try:
+            await cluster.handle(Request("delete", "", "v1", "endpoints", namespace=namespace, name=name, user=user))
+        except StatusError as error:
+            if error.status.get("reason") != "NotFound":
+                logger.warning("cannot delete the Endpoints of the deleted Service %s/%s: %s", namespace, name, error)
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {name: string_field(name) for name in ("spec.clusterIP", "spec.type")}
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Type", "How the service is exposed.", string_field("spec.type")),
+            column("Cluster-IP", "The address inside the cluster.", lambda obj: obj["spec"].get("clusterIP", "<none>")),
+            column("External-IP", "The addresses outside the cluster.", _external_ip_cell),
+            column("Port(s)", "Each port, with its node port and protocol.", _ports_cell),
+            AGE_COLUMN,
+            column(
+                "Selector", "The labels of the pods.", lambda obj: labels_cell(obj["spec"].get("selector")), wide=True
+            ),
+        )
+
+
+def _address_warnings(spec: JsonObject, kube: KubeVersion) -> Iterator[str]:
+    for name in ("clusterIPs", "externalIPs"):
+        for index, address in enumerate(spec.get(name, ())):
+            yield from ip_warnings(address, (SPEC / name).index(index))
+    if "externalIPs" in spec and not uses_cluster_ip(spec):
+        yield 'spec.externalIPs is ignored when spec.type is "ExternalName"'
+    elif "externalIPs" in spec and not is_headless(spec) and kube.has(Feature.EXTERNAL_IPS_DEPRECATED):
+        yield "spec.externalIPs is deprecated and may no longer be implemented in some clusters"
+    if "loadBalancerIP" in spec:
+        yield from ip_warnings(spec["loadBalancerIP"], SPEC / "loadBalancerIP")
+    for index, cidr in enumerate(spec.get("loadBalancerSourceRanges", ())):
+        yield from cidr_warnings(cidr, (SPEC / "loadBalancerSourceRanges").index(index))
+
+
+def _external_ip_cell(obj: JsonObject) -> Json:
+    spec = obj["spec"]
+    if not uses_cluster_ip(spec):
+        return spec["externalName"]
+    addresses = [*load_balancer_addresses(obj), *spec.get("externalIPs", ())]
+    return ",".join(addresses) or ("<pending>" if is_load_balancer(spec) else "<none>")
+
+
+def _ports_cell(obj: JsonObject) -> str:
+    return ",".join(map(_format_port, obj["spec"].get("ports", ()))) or "<none>"
+
+
+def _format_port(port: JsonObject) -> str:
+    node_port = f":{port['nodePort']}" if port.get("nodePort", 0) > 0 else ""
+    return f"{port['port']}{node_port}/{port['protocol']}"

@@ -1,0 +1,80 @@
+"""The rules and table columns that PersistentVolumes and their claims share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.tables.builder import column
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.resource_lists import milli_value, quantity
+from crdkit.resources.builtin.rules import (
+    Scope,
+)
+
+CLASS_ANNOTATION: Final = "volume.beta.kubernetes.io/storage-class"
+"""The predecessor of storageClassName."""
+_ACCESS_MODES: Final = {
+    "ReadWriteOnce": "RWO",
+    "ReadOnlyMany": "ROX",
+    "ReadWriteMany": "RWX",
+    "ReadWriteOncePod": "RWOP",
+}
+
+
+def annotated_class(obj: JsonObject) -> str | None:
+    """Return the StorageClass in the deprecated annotation of a volume or claim."""
+    return (obj["metadata"].get("annotations") or {}).get(CLASS_ANNOTATION)
+
+
+def storage_class_name(obj: JsonObject) -> str | None:
+    """Return the StorageClass of a volume or claim, or None if it is unspecified. The annotation takes precedence."""
+    name = annotated_class(obj)
+    return obj["spec"].get("storageClassName") if name is None else name
+
+
+def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
+    """Warn if a volume or claim has the deprecated class annotation."""
+    if annotated_class(obj) is not None:
+        advice = 'use "storageClassName" attribute instead'
+        yield f"metadata.annotations[{CLASS_ANNOTATION}]: deprecated since v1.8; {advice}"
+
+
+def drop_attributes_class(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
+    """Remove volumeAttributesClassName in releases that disable it, unless the ``old`` spec has it."""
+    if not kube.has(Feature.VOLUME_ATTRIBUTES_CLASS) and "volumeAttributesClassName" not in old:
+        spec.pop("volumeAttributesClassName", None)
+
+
+def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    """Reject the negative quantities in a resource list."""
+    for name, size in sizes.items():
+        if quantity(size).number < 0:
+            yield errors.invalid(path.key(name), milli_value(size) // 1000, "must be a valid resource quantity")
+
+
+def format_access_modes(holder: JsonObject) -> str:
+    """Abbreviate the access modes in a spec or status."""
+    return ",".join(short for mode, short in _ACCESS_MODES.items() if mode in holder.get("accessModes", ()))
+
+
+STATUS_COLUMN: Final = column(
+    "Status",
+    "The phase.",
+    lambda obj: "Terminating" if obj["metadata"].get("deletionTimestamp") else obj["status"].get("phase", ""),
+)
+CLASS_COLUMNS: Final = (
+    column("StorageClass", "The name of the StorageClass.", lambda obj: storage_class_name(obj) or ""),
+    column(
+        "VolumeAttributesClass",
+        "The name of the VolumeAttributesClass.",
+        lambda obj: obj["spec"].get("volumeAttributesClassName", "<unset>"),
+    ),
+)
+MODE_COLUMN: Final = column("VolumeMode", "Filesystem or Block.", string_field("spec.volumeMode"), wide=True)

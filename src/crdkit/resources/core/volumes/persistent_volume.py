@@ -1,0 +1,216 @@
+"""PersistentVolume (v1)."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors, time
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.claim_spec import ACCESS_MODES
+from crdkit.resources.builtin.diff import describe_changes
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.node_selectors import term_warnings, validate_node_selector
+from crdkit.resources.builtin.resource_lists import quantity, round_up
+from crdkit.resources.builtin.rules import (
+    DNS_SUBDOMAIN,
+    Always,
+    Required,
+    Scope,
+    not_empty,
+    one_of,
+    struct,
+    with_version,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.core.pod.defaults import set_source_defaults
+from crdkit.resources.core.volumes.common import (
+    CLASS_COLUMNS,
+    MODE_COLUMN,
+    STATUS_COLUMN,
+    class_annotation_warnings,
+    drop_attributes_class,
+    format_access_modes,
+    validate_sizes,
+)
+from crdkit.resources.core.volumes.sources import WITHOUT_MOUNT_ANNOTATION, source_warnings, sources_of, validate_source
+from crdkit.scheme.error_values import error_value
+
+_MOUNT_OPTIONS: Final = "volume.beta.kubernetes.io/mount-options"
+_MAX_ISCSI_INTERFACE: Final = 64
+_GA_LABELS: Final = {
+    "beta.kubernetes.io/arch": "kubernetes.io/arch",
+    "beta.kubernetes.io/os": "kubernetes.io/os",
+    "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",
+    "failure-domain.beta.kubernetes.io/region": "topology.kubernetes.io/region",
+    "failure-domain.beta.kubernetes.io/zone": "topology.kubernetes.io/zone",
+}
+
+
+def _validate_capacity(capacity: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if list(capacity) != ["storage"]:
+        yield errors.not_supported(path, error_value("core.v1.ResourceList", capacity or None, scope.kube), ["storage"])
+    if capacity:
+        yield from validate_sizes(capacity, path, scope)
+        for name, size in capacity.items():
+            if quantity(size).number <= 0:
+                yield errors.invalid(path.key(name), size, "must be greater than zero")
+
+
+def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
+    """Validate the fields whose values depend on the volume source."""
+    spec, metadata = obj["spec"], obj["metadata"]
+    mounts_root = not posixpath.normpath(spec.get("hostPath", {}).get("path", "")).strip("/")
+    if mounts_root and spec["persistentVolumeReclaimPolicy"] == "Recycle":
+        yield errors.forbidden(
+            SPEC / "persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'"
+        )
+    if "volumeAttributesClassName" in spec and "csi" not in spec:
+        yield errors.required(SPEC / "csi", "has to be specified when using volumeAttributesClassName")
+    iscsi = spec.get("iscsi", {})
+    if "initiatorName" in iscsi and len(f"{metadata.get('name', '')}:{iscsi['targetPortal']}") > _MAX_ISCSI_INTERFACE:
+        detail = (
+            "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters "
+            "if iscsi.initiatorName is specified."
+        )
+        yield errors.invalid(SPEC / "iscsi" / "targetportal", iscsi["targetPortal"], detail)
+
+
+_SPEC: Final = struct(
+    validate_source,
+    accessModes=Required(ACCESS_MODES),
+    capacity=Always(not_empty(), _validate_capacity),
+    persistentVolumeReclaimPolicy=one_of("Delete", "Recycle", "Retain"),
+    nodeAffinity=struct(
+        required=Required(with_version(validate_node_selector), detail="must specify required node constraints")
+    ),
+    storageClassName=DNS_SUBDOMAIN,
+    volumeMode=one_of("Block", "Filesystem"),
+    volumeAttributesClassName=not_empty(DNS_SUBDOMAIN, detail="an empty string is disallowed"),
+)
+
+
+def _affinity_terms(spec: JsonObject) -> list[JsonObject]:
+    return spec.get("nodeAffinity", {}).get("required", {}).get("nodeSelectorTerms") or []
+
+
+def _keeps_affinity(spec: JsonObject, old: JsonObject) -> bool:
+    """Return whether an update keeps the node affinity, apart from replacing beta labels with their successors."""
+    terms, old_terms = _affinity_terms(spec), deep_copy(_affinity_terms(old))
+    for term, old_term in zip(terms, old_terms, strict=False):
+        for requirement, previous in zip(
+            term.get("matchExpressions", ()), old_term.get("matchExpressions", ()), strict=False
+        ):
+            if _GA_LABELS.get(previous["key"]) == requirement["key"]:
+                previous["key"] = requirement["key"]
+    return bool(terms == old_terms)
+
+
+class PersistentVolumeStrategy(BuiltinStrategy):
+    """The rules of PersistentVolumes."""
+
+    return_deleted_object = True
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        spec = obj["spec"]
+        spec.setdefault("persistentVolumeReclaimPolicy", "Retain")
+        spec.setdefault("volumeMode", "Filesystem")
+        round_up(spec.get("capacity"))
+        set_source_defaults(spec)
+        obj["status"].setdefault("phase", "Pending")
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        obj["status"] = {"phase": "Pending", "lastPhaseTransitionTime": time.now()}
+        drop_attributes_class(obj["spec"], {}, self.kube)
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        drop_attributes_class(new["spec"], old["spec"], self.kube)
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        status, previous = new["status"], old["status"].get("lastPhaseTransitionTime")
+        if status.get("lastPhaseTransitionTime") in (None, previous):
+            status["lastPhaseTransitionTime"] = (
+                previous if status["phase"] == old["status"].get("phase") else time.now()
+            )
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from _SPEC(obj["spec"], SPEC, Scope(self.kube))
+        yield from _validate_source_constraints(obj)
+        if (
+            _MOUNT_OPTIONS in (obj["metadata"].get("annotations") or {})
+            and obj["spec"].keys() & WITHOUT_MOUNT_ANNOTATION
+        ):
+            yield errors.forbidden(
+                f"metadata.annotations.{_MOUNT_OPTIONS}", "may not specify mount options for this volume type"
+            )
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        spec, old_spec = new["spec"], old["spec"]
+        yield from self.validate_object(new)
+        sources, old_sources = deep_copy(sources_of(spec)), sources_of(old_spec)
+        if "controllerExpandSecretRef" not in old_sources.get("csi", {}):
+            sources.get("csi", {}).pop("controllerExpandSecretRef", None)  # It may be set once.
+        if sources != old_sources:
+            changes = describe_changes("core.v1.PersistentVolumeSource", old_sources, sources, self.kube)
+            detail = f"spec.persistentvolumesource is immutable after creation\n{changes}"
+            yield errors.forbidden(SPEC / "persistentvolumesource", detail)
+        yield from immutable("string", spec["volumeMode"], old_spec["volumeMode"], ROOT / "volumeMode", self.kube)
+        if "nodeAffinity" in old_spec and not _keeps_affinity(spec, old_spec):
+            value = error_value("*core.v1.VolumeNodeAffinity", spec.get("nodeAffinity"), self.kube)
+            yield errors.invalid("nodeAffinity", value, "field is immutable, except for updating from beta label to GA")
+        if "volumeAttributesClassName" in old_spec.keys() - spec.keys():
+            yield errors.forbidden(SPEC / "volumeAttributesClassName", "update from non-nil value to nil is forbidden")
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        spec = new["spec"]
+        yield from class_annotation_warnings(new)
+        if _MOUNT_OPTIONS in (new["metadata"].get("annotations") or {}):
+            advice = 'use "mountOptions" attribute instead'
+            yield f"metadata.annotations[{_MOUNT_OPTIONS}]: deprecated since v1.31; {advice}"
+        if spec["persistentVolumeReclaimPolicy"] == "Recycle":
+            yield (
+                "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
+                "Instead, the recommended approach is to use dynamic provisioning."
+            )
+        for index, term in enumerate(_affinity_terms(spec)):
+            yield from term_warnings(term, (SPEC / "nodeAffinity.required.nodeSelectorTerms").index(index), self.kube)
+        yield from source_warnings(spec)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Capacity", "The size of the volume.", string_field("spec.capacity.storage")),
+            column("Access Modes", "How the volume can be mounted.", lambda obj: format_access_modes(obj["spec"])),
+            column(
+                "Reclaim Policy", "The fate of a released volume.", string_field("spec.persistentVolumeReclaimPolicy")
+            ),
+            STATUS_COLUMN,
+            column("Claim", "The claim that the volume is bound to.", _claim_cell),
+            *CLASS_COLUMNS,
+            column("Reason", "The reason for a failure.", string_field("status.reason")),
+            AGE_COLUMN,
+            MODE_COLUMN,
+        )
+
+
+def _claim_cell(obj: JsonObject) -> str:
+    claim = obj["spec"].get("claimRef")
+    return "" if claim is None else f"{claim.get('namespace', '')}/{claim.get('name', '')}"

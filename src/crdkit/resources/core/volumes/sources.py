@@ -1,0 +1,96 @@
+"""The volume sources of a PersistentVolumeSpec: those of pods, but with namespaces in their references."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.rules import (
+    DNS_LABEL,
+    DNS_SUBDOMAIN,
+    Check,
+    Required,
+    Scope,
+    all_of,
+    first_failure,
+    invalid_if,
+    not_empty,
+    struct,
+)
+from crdkit.resources.core.pod.validation.common import NO_BACKSTEPS
+from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME, SOURCES
+
+_NAMESPACED_SECRET: Final = struct(secretRef=struct(namespace=Required()))
+_CSI_SECRET: Final = struct(name=Required(DNS_SUBDOMAIN), namespace=Required(DNS_LABEL))
+_EMPTY_NAMESPACE: Final = invalid_if(
+    lambda name: not name, "if the endpointnamespace is set, it must be a valid namespace name"
+)
+_RULES: Final[Mapping[str, Check]] = {
+    **SOURCES,
+    "azureFile": all_of(SOURCES["azureFile"], struct(secretNamespace=not_empty())),
+    "cinder": all_of(SOURCES["cinder"], _NAMESPACED_SECRET),
+    "csi": struct(
+        driver=CSI_DRIVER_NAME,
+        volumeHandle=Required(),
+        controllerPublishSecretRef=_CSI_SECRET,
+        controllerExpandSecretRef=_CSI_SECRET,
+        nodePublishSecretRef=_CSI_SECRET,
+        nodeExpandSecretRef=_CSI_SECRET,
+    ),
+    "glusterfs": all_of(SOURCES["glusterfs"], struct(endpointsNamespace=first_failure(_EMPTY_NAMESPACE, DNS_LABEL))),
+    "iscsi": all_of(SOURCES["iscsi"], struct(secretRef=struct(name=Required()))),
+    "local": struct(path=Required(NO_BACKSTEPS)),
+    "storageos": all_of(SOURCES["storageos"], _NAMESPACED_SECRET),
+}
+_PRECEDENCE: Final = (
+    "hostPath", "gcePersistentDisk", "awsElasticBlockStore", "glusterfs", "flocker", "nfs", "rbd", "quobyte", "cephfs",
+    "iscsi", "cinder", "fc", "flexVolume", "azureFile", "vsphereVolume", "photonPersistentDisk", "portworxVolume",
+    "azureDisk", "scaleIO", "local", "storageos", "csi",
+)  # fmt: skip
+_REMOVED_PLUGINS: Final = {
+    "cephfs": "cephfs: deprecated in v1.28, non-functional in v1.31+",
+    "glusterfs": "glusterfs: deprecated in v1.25, non-functional in v1.26+",
+    "photonPersistentDisk": "photonPersistentDisk: deprecated in v1.11, non-functional in v1.16+",
+    "rbd": "rbd: deprecated in v1.28, non-functional in v1.31+",
+    "scaleIO": "scaleIO: deprecated in v1.16, non-functional in v1.22+",
+    "storageos": "storageOS: deprecated in v1.22, non-functional in v1.25+",
+}
+WITHOUT_MOUNT_ANNOTATION: Final = (
+    "csi",
+    "fc",
+    "flexVolume",
+    "flocker",
+    "hostPath",
+    "local",
+    "portworxVolume",
+    "scaleIO",
+    "storageos",
+)
+"""The sources that do not support the mount options annotation."""
+
+
+def sources_of(spec: JsonObject) -> JsonObject:
+    """Return the fields of a spec that are volume sources. All but the first are surplus."""
+    return {name: spec[name] for name in _PRECEDENCE if name in spec}
+
+
+def validate_source(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate that a spec has exactly one volume source, and validate that source."""
+    if not (sources := sources_of(spec)):
+        yield errors.required(path, "must specify a volume type")
+    for index, (name, source) in enumerate(sources.items()):
+        if index and name != "flexVolume":  # kube-apiserver lets flexVolume accompany another source.
+            yield errors.forbidden(path / name.replace("cephfs", "cephFS"), "may not specify more than 1 volume type")
+            continue
+        yield from _RULES[name](source, path / name, scope)
+        if name == "local" and "nodeAffinity" not in spec:
+            yield errors.required(path / "nodeAffinity", "Local volume requires node affinity")
+
+
+def source_warnings(spec: JsonObject) -> list[str]:
+    """Warn about a source whose volume plugin has been removed."""
+    return [f"spec.{message}" for name, message in _REMOVED_PLUGINS.items() if name in spec]

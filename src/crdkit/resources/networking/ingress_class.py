@@ -1,0 +1,95 @@
+"""IngressClass (networking.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import (
+    DNS_LABEL,
+    DNS_SUBDOMAIN,
+    Required,
+    Scope,
+    all_of,
+    max_bytes,
+    one_of,
+    string_format,
+    struct,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+CLASS_ANNOTATION: Final = "kubernetes.io/ingress.class"
+"""The predecessor of an Ingress's ingressClassName."""
+
+
+def is_default_ingress_class(obj: JsonObject) -> bool:
+    """Return whether an IngressClass is marked as the default."""
+    return (obj["metadata"].get("annotations") or {}).get("ingressclass.kubernetes.io/is-default-class") == "true"
+
+
+def _validate_namespace(parameters: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    namespace, detail = parameters.get("namespace"), f"`parameters.scope` is set to '{parameters['scope']}'"
+    if parameters["scope"] == "Namespace" and namespace is None:
+        yield errors.required(path / "namespace", detail)
+    elif parameters["scope"] == "Namespace":
+        yield from DNS_LABEL(namespace, path / "namespace", scope)
+    elif parameters["scope"] == "Cluster" and namespace is not None:
+        yield errors.forbidden(path / "namespace", detail)
+
+
+_SEGMENT: Final = Required(string_format(names.path_segment))
+OBJECT_REFERENCE: Final = struct(apiGroup=DNS_SUBDOMAIN, kind=_SEGMENT, name=_SEGMENT)
+_SPEC: Final = struct(
+    controller=Required(max_bytes(250), lambda name, path, _: validate_domain_prefixed_path(name, path)),
+    parameters=all_of(OBJECT_REFERENCE, struct(_validate_namespace, scope=one_of("Cluster", "Namespace"))),
+)
+
+
+class IngressClassStrategy(BuiltinStrategy):
+    """The rules of IngressClasses."""
+
+    tracks_generation = True
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        if "parameters" in obj["spec"]:
+            obj["spec"]["parameters"].setdefault("scope", "Cluster")
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        controller = string_field("spec.controller")
+        yield from immutable("string", controller(new), controller(old), SPEC / "controller", self.kube)
+        yield from self.validate_object(new)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Controller", "The controller that implements the class.", string_field("spec.controller")),
+            column("Parameters", "The object that configures the controller.", _parameters_cell),
+            AGE_COLUMN,
+        )
+
+
+def _parameters_cell(obj: JsonObject) -> str:
+    if (parameters := obj["spec"].get("parameters")) is None:
+        return "<none>"
+    group = f".{parameters['apiGroup']}" if "apiGroup" in parameters else ""
+    return f"{parameters['kind']}{group}/{parameters['name']}"

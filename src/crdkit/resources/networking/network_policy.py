@@ -1,0 +1,144 @@
+"""NetworkPolicy (networking.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.addresses import (
+    PORT,
+)
+from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.rules import (
+    LABEL_SELECTOR,
+    Required,
+    Scope,
+    each,
+    first_failure,
+    invalid_if,
+    one_of,
+    struct,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+_PEER_FIELDS: Final = {"ingress": "from", "egress": "to"}
+_POLICY_TYPES: Final = ("Ingress", "Egress")
+
+
+@dataclass
+class _PolicyScope(Scope):
+    stored_cidrs: Collection[str] = ()
+    """The CIDRs of the old object, which an earlier release may have accepted."""
+
+
+def _cidrs(spec: JsonObject) -> Iterator[tuple[str, FieldPath]]:
+    for direction, name in _PEER_FIELDS.items():
+        for rule_index, rule in enumerate(spec.get(direction, ())):
+            for peer_index, peer in enumerate(rule.get(name, ())):
+                if block := peer.get("ipBlock"):
+                    path = ((SPEC / direction).index(rule_index) / name).index(peer_index) / "ipBlock"
+                    yield block["cidr"], path / "cidr"
+                    yield from (
+                        (cidr, (path / "except").index(index)) for index, cidr in enumerate(block.get("except", ()))
+                    )
+
+
+def _validate_cidr(string: str, path: FieldPath, scope: _PolicyScope) -> Iterable[FieldError]:
+    return () if string in scope.stored_cidrs else validate_cidr(string, path, scope.kube)
+
+
+def _validate_exceptions(block: JsonObject, path: FieldPath, scope: _PolicyScope) -> Iterator[FieldError]:
+    if (outer := parse_cidr(block["cidr"])) is None:
+        return
+    for index, string in enumerate(block.get("except", ())):
+        item_path, inner = (path / "except").index(index), parse_cidr(string)
+        yield from _validate_cidr(string, item_path, scope)
+        if inner and (inner.ip not in outer.network or inner.network.prefixlen <= outer.network.prefixlen):
+            yield errors.invalid(item_path, string, "must be a strict subset of `cidr`")
+
+
+def _validate_peer_kind(peer: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if not peer:
+        yield errors.required(path, "must specify a peer")
+    elif "ipBlock" in peer and len(peer) > 1:
+        yield errors.forbidden(path, "may not specify both ipBlock and another peer")
+
+
+def _validate_end_port(port: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    first, last, path = port.get("port"), port.get("endPort"), path / "endPort"
+    if last is None:
+        return
+    if not isinstance(first, int):
+        reason = "not specified" if first is None else "non-numeric"
+        yield errors.invalid(path, last, f"may not be specified when `port` is {reason}")
+        return
+    if last < first:
+        yield errors.invalid(path, first, "must be greater than or equal to `port`")
+    yield from PORT(last, path, scope)
+
+
+_IP_BLOCK: Final = struct(_validate_exceptions, cidr=Required(_validate_cidr))
+_PEER: Final = struct(
+    _validate_peer_kind, podSelector=LABEL_SELECTOR, namespaceSelector=LABEL_SELECTOR, ipBlock=_IP_BLOCK
+)
+_PORT: Final = struct(_validate_end_port, protocol=one_of("TCP", "UDP", "SCTP"), port=PORT)
+_RULE: Final = struct(ports=each(_PORT), **dict.fromkeys(_PEER_FIELDS.values(), each(_PEER)))
+_AT_MOST_BOTH_TYPES: Final = invalid_if(
+    lambda types: len(types) > len(_POLICY_TYPES),
+    "may not specify more than two policyTypes",
+    "[]networking.v1.PolicyType",
+)
+_SPEC: Final = struct(
+    podSelector=LABEL_SELECTOR,
+    ingress=each(_RULE),
+    egress=each(_RULE),
+    policyTypes=first_failure(_AT_MOST_BOTH_TYPES, each(one_of(*_POLICY_TYPES))),
+)
+
+
+class NetworkPolicyStrategy(BuiltinStrategy):
+    """The rules of NetworkPolicies."""
+
+    tracks_generation = True
+    metadata_rules = CORE_METADATA_RULES
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        spec = obj["spec"]
+        spec.setdefault("policyTypes", ["Ingress", "Egress"] if "egress" in spec else ["Ingress"])
+        for rule in (*spec.get("ingress", ()), *spec.get("egress", ())):
+            for port in rule.get("ports", ()):
+                port.setdefault("protocol", "TCP")
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, _PolicyScope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(new["spec"], SPEC, _PolicyScope(self.kube, dict(_cidrs(old["spec"]))))
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        for cidr, path in _cidrs(new["spec"]):
+            yield from cidr_warnings(cidr, path)
+
+    @override
+    def table(self) -> Table:
+        selector = column(
+            "Pod-Selector",
+            "The pods that the policy applies to.",
+            lambda obj: structured_selectors.to_string(obj["spec"]["podSelector"]) or "<none>",
+        )
+        return build_table(NAME_COLUMN, selector, AGE_COLUMN)

@@ -1,0 +1,114 @@
+"""CSIDriver (storage.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.rules import (
+    Scope,
+    all_of,
+    each,
+    invalid_if,
+    one_of,
+    struct,
+    unique,
+)
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+
+_DEFAULTS: Final = {
+    "attachRequired": True,
+    "podInfoOnMount": False,
+    "storageCapacity": False,
+    "fsGroupPolicy": "ReadWriteOnceWithFSType",
+    "requiresRepublish": False,
+    "seLinuxMount": False,
+}
+_EXPIRATION: Final = all_of(
+    invalid_if(lambda seconds: seconds < 10 * 60, "may not specify a duration less than 10 minutes"),
+    invalid_if(lambda seconds: seconds > 2**32, "may not specify a duration larger than 2^32 seconds"),
+)
+_SPEC: Final = struct(
+    fsGroupPolicy=one_of("File", "None", "ReadWriteOnceWithFSType"),
+    tokenRequests=all_of(unique("audience"), each(struct(expirationSeconds=_EXPIRATION))),
+    volumeLifecycleModes=each(one_of("Persistent", "Ephemeral"), indexed=False),
+    nodeAllocatableUpdatePeriodSeconds=invalid_if(
+        lambda seconds: seconds < 10, "must be greater than or equal to 10 seconds"
+    ),
+)
+
+
+class CSIDriverStrategy(BuiltinStrategy):
+    """The rules of CSIDrivers, which have no generation until their spec first changes."""
+
+    allow_unconditional_update = False
+    return_deleted_object = True
+    tracks_generation = True
+    metadata_rules = MetadataRules(standard_finalizers=True)
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        obj["spec"] = {**_DEFAULTS, "volumeLifecycleModes": ["Persistent"], **obj["spec"]}
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        del obj["metadata"]["generation"]
+        self.prepare_for_update(obj, {"spec": {}})
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        disabled = {"preventPodSchedulingIfMissing"}
+        if not self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE):
+            disabled.add("nodeAllocatableUpdatePeriodSeconds")
+        for name in disabled - old["spec"].keys():
+            new["spec"].pop(name, None)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        spec = obj["spec"]
+        yield from _SPEC(spec, SPEC, Scope(self.kube))
+        if "serviceAccountTokenInSecrets" in spec and "tokenRequests" not in spec:
+            detail = "serviceAccountTokenInSecrets is set but no tokenRequests are specified"
+            yield errors.invalid(SPEC / "serviceAccountTokenInSecrets", spec["serviceAccountTokenInSecrets"], detail)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        for name, reported_name, go_type in (
+            ("attachRequired", "attachedRequired", "bool"),
+            ("volumeLifecycleModes", "volumeLifecycleModes", "[]storage.v1.VolumeLifecycleMode"),
+        ):
+            yield from immutable(go_type, new["spec"][name], old["spec"].get(name), SPEC / reported_name, self.kube)
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            _flag_column("attachRequired", "Whether volumes must be attached before they are mounted."),
+            _flag_column("podInfoOnMount", "Whether mount calls describe the pod."),
+            _flag_column("storageCapacity", "Whether the scheduler considers the driver's capacity."),
+            column("TokenRequests", "The audiences of the tokens that the driver receives.", _audiences_cell),
+            _flag_column("requiresRepublish", "Whether volumes are published again periodically."),
+            column("Modes", "The volume lifecycle modes.", lambda obj: ",".join(obj["spec"]["volumeLifecycleModes"])),
+            AGE_COLUMN,
+        )
+
+
+def _flag_column(name: str, description: str) -> TableColumn:
+    return column(
+        name[0].upper() + name[1:], description, lambda obj: obj["spec"].get(name, False), cell_type="boolean"
+    )
+
+
+def _audiences_cell(obj: JsonObject) -> str:
+    requests = obj["spec"].get("tokenRequests")
+    return ",".join(request["audience"] for request in requests) if requests else "<unset>"

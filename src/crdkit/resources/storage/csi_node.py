@@ -1,0 +1,79 @@
+"""CSINode (storage.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.rules import (
+    NON_NEGATIVE,
+    QUALIFIED_NAME,
+    Required,
+    Scope,
+    all_of,
+    each,
+    invalid_if,
+    not_empty,
+    repeated,
+    reported_as,
+    struct,
+    unique,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
+
+
+def _validate_topology_keys(keys: list[str], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    yield from (errors.duplicate(path, key) for _, key in repeated(keys))
+    yield from each(not_empty(), QUALIFIED_NAME, indexed=False)(keys, path, scope)
+
+
+_DRIVER: Final = struct(
+    name=CSI_DRIVER_NAME,
+    nodeID=Required(invalid_if(lambda node_id: len(node_id.encode()) > 256, "must be 256 characters or less")),
+    allocatable=struct(count=NON_NEGATIVE),
+    topologyKeys=reported_as("", _validate_topology_keys),
+)
+_SPEC: Final = struct(drivers=all_of(each(_DRIVER), unique("name")))
+
+
+def _drivers(obj: JsonObject) -> list[JsonObject]:
+    return obj["spec"].get("drivers") or []
+
+
+class CSINodeStrategy(BuiltinStrategy):
+    """The rules of CSINodes. Drivers can be added and removed, but not changed."""
+
+    allow_unconditional_update = False
+    return_deleted_object = True
+    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        stored = {driver["name"]: driver for driver in _drivers(old)}
+        ignored = {"allocatable": None} if self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE) else {}
+        for driver in _drivers(new):
+            previous = stored.get(driver["name"], driver)
+            yield from immutable(
+                "storage.v1.CSINodeDriver", driver | ignored, previous | ignored, SPEC / "drivers", self.kube
+            )
+
+    @override
+    def table(self) -> Table:
+        drivers = column("Drivers", "The number of CSI drivers.", lambda obj: len(_drivers(obj)), cell_type="integer")
+        return build_table(NAME_COLUMN, drivers, AGE_COLUMN)

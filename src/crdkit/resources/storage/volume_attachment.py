@@ -1,0 +1,113 @@
+"""VolumeAttachment (storage.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Column, Table
+from crdkit.resources.builtin.checks import SPEC, STATUS, immutable
+from crdkit.resources.builtin.claim_spec import ACCESS_MODES
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import (
+    DNS_SUBDOMAIN,
+    Check,
+    Required,
+    Scope,
+    all_of,
+    between,
+    first_failure,
+    forbid,
+    max_bytes,
+    not_empty,
+    struct,
+)
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.core.pod.defaults import set_source_defaults
+from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
+from crdkit.resources.core.volumes.sources import validate_source
+
+_INLINE: Final = "in the context of inline volumes"
+
+
+def _only(allowed: str, detail: str) -> Check:
+    return lambda value, path, _: () if value == allowed else (errors.forbidden(path, f"{detail} {allowed} {_INLINE}"),)
+
+
+def _validate_one_source(source: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if len(source) != 1:
+        error = errors.forbidden if source else errors.required
+        yield error(path, "must specify exactly one of inlineVolumeSpec and persistentVolumeName")
+
+
+_INLINE_SPEC: Final = struct(
+    forbid("claimRef", "capacity", "nodeAffinity", "storageClassName", detail=f"may not be specified {_INLINE}"),
+    validate_source,
+    csi=Required(detail=f"has to be specified {_INLINE}"),
+    accessModes=Required(ACCESS_MODES),
+    persistentVolumeReclaimPolicy=_only("Retain", "may only be"),
+    volumeMode=_only("Filesystem", "may not specify volumeMode other than"),
+)
+_SOURCE: Final = struct(
+    persistentVolumeName=not_empty(detail="must specify non empty persistentVolumeName"), inlineVolumeSpec=_INLINE_SPEC
+)
+_SPEC: Final = struct(attacher=Required(), source=first_failure(_validate_one_source, _SOURCE), nodeName=DNS_SUBDOMAIN)
+_NEW_SPEC: Final = all_of(_SPEC, struct(attacher=CSI_DRIVER_NAME, source=struct(persistentVolumeName=DNS_SUBDOMAIN)))
+_VOLUME_ERROR: Final = struct(message=max_bytes(1024), errorCode=between(0, 2**31 - 1))
+_STATUS: Final = struct(attachError=_VOLUME_ERROR, detachError=_VOLUME_ERROR)
+
+
+class VolumeAttachmentStrategy(BuiltinStrategy):
+    """The rules of VolumeAttachments."""
+
+    allow_unconditional_update = False
+    return_deleted_object = True
+    status_resets_metadata = True
+    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        set_source_defaults(obj["spec"]["source"].get("inlineVolumeSpec", {}))
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        if not self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE):
+            for name in ("attachError", "detachError"):
+                new["status"].get(name, {}).pop("errorCode", None)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _NEW_SPEC(obj["spec"], SPEC, Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from _SPEC(new["spec"], SPEC, Scope(self.kube))
+        yield from immutable("storage.v1.VolumeAttachmentSpec", new["spec"], old["spec"], SPEC, self.kube)
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _STATUS(new["status"], STATUS, Scope(self.kube))
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            (Column("Attacher", "string", "name", "The CSI driver."), string_field("spec.attacher")),
+            column("PV", "The PersistentVolume.", string_field("spec.source.persistentVolumeName")),
+            column("Node", "The node to attach the volume to.", string_field("spec.nodeName")),
+            column(
+                "Attached",
+                "Whether the volume is attached.",
+                lambda obj: obj["status"]["attached"],
+                cell_type="boolean",
+            ),
+            AGE_COLUMN,
+        )
