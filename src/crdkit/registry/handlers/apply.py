@@ -49,7 +49,8 @@ def _parse_configuration(ctx: WriteContext) -> tuple[JsonObject, list[str]]:
         raise bad_request(f"error decoding YAML: error converting YAML to JSON: {error}") from error
     if config is not None and type(config) is not dict:
         raise bad_request(
-            f"error decoding {_body_noun(ctx)}: error unmarshaling JSON: while decoding JSON: {bodies.not_a_map(config)}"
+            f"error decoding {_body_noun(ctx)}: error unmarshaling JSON: "
+            f"while decoding JSON: {bodies.not_a_map(config)}"
         )
     return config or {}, duplicates
 
