@@ -110,6 +110,10 @@ class Strategy:
         """Return the object to store instead of deleting it, for kinds with a termination phase of their own."""
         return None
 
+    def grace_period(self, obj: JsonObject, requested: int | None) -> int | None:
+        """Return the seconds that an object gets to terminate, or None if the kind has no graceful deletion."""
+        return None
+
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
         """Return the finalizers of an object being deleted, including the one for the propagation policy."""
         return with_propagation_finalizer(finalizers, options, self.default_propagation)

@@ -182,4 +182,6 @@ def _row(endpoint: Endpoint, version: str, obj: JsonObject, policy: str) -> Json
         included = None
     else:
         included = partial_metadata(obj, version)
+    if endpoint.table.conditions and (conditions := endpoint.table.conditions(obj)):
+        return {"cells": cells, "conditions": conditions, "object": included}
     return {"cells": cells, "object": included}

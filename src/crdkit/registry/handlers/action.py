@@ -41,7 +41,7 @@ async def perform_action(store: Store, endpoint: ActionEndpoint, request: Reques
     ctx = WriteContext(endpoint.resource.info, request, options, store.cluster, needs_thread(request))
     body = await decode_new_object(ctx, endpoint)
     # Reviews are exempt from admission, so that a broken webhook cannot disable authorization checks.
-    if endpoint.subresource:
+    if not ctx.info.kind.endswith("Review"):
         admission = RequestAdmission(store.admission, ctx, endpoint, None)
         body = await admission.mutate(body)
         await admission.validate(body)

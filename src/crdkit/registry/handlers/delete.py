@@ -1,8 +1,9 @@
-"""The delete and deletecollection verbs. An object with finalizers is only marked with a deletionTimestamp."""
+"""The delete and deletecollection verbs. An object with finalizers or a grace period is only marked as terminating."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from datetime import datetime, timedelta
+from typing import Final, NamedTuple
 
 from crdkit.gocompat import json
 from crdkit.meta import time
@@ -22,6 +23,9 @@ from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy
 from crdkit.storage.types import Conflict, Entry
+
+_MAX_GRACE_SECONDS: Final = 2**63 // 10**9
+"""The longest Go duration. Longer periods would not give a valid timestamp."""
 
 
 class Deletion(NamedTuple):
@@ -101,7 +105,8 @@ async def _attempt(
     # In kube-apiserver, deletecollection bypasses a kind's own Delete method.
     in_collection = request is not None and request.verb == "deletecollection"
     terminating = None if in_collection else strategy.begin_deletion(obj, options)
-    terminating = terminating or _mark_for_finalizers(strategy, obj, options)
+    graceful = _mark_for_grace_period(strategy, obj, options)
+    terminating = terminating or graceful or _mark_for_finalizers(strategy, obj, options)
     if terminating is None:
         if not options.dry_run:
             await store.remove(resource, entry, obj)
@@ -109,7 +114,40 @@ async def _attempt(
     if not options.dry_run and (encoded := await resource.encode(terminating)).data != entry.value:
         canonical = resource.serializations.is_canonical(entry) and not resource.uses_webhook
         entry = await store.put(resource, entry.key, encoded, entry.revision, preconditions, canonical=canonical)
-    return Deletion(terminating, entry, removed=False)
+    # Even with no time to wait, watchers see a graceful deletion as a modification first.
+    removed = graceful is not None and strategy.should_delete_during_update(graceful, graceful)
+    if removed and not options.dry_run:
+        await store.remove(resource, entry, terminating)
+    return Deletion(terminating, entry, removed)
+
+
+def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
+    """Start or shorten an object's grace period and return it, or return None if it has none or none left."""
+    meta, now = obj["metadata"], datetime.fromisoformat(time.now())
+    requested = options.fields.get("gracePeriodSeconds")
+    if requested is not None and requested < 0:
+        requested = 1
+    period, current = strategy.grace_period(obj, requested), meta.get("deletionGracePeriodSeconds")
+    if period is None or current == 0:
+        return None
+    if current is None:
+        deadline = now + _duration(period)
+        if meta.get("generation"):
+            meta["generation"] += 1
+    elif requested is None or requested >= current:
+        return obj
+    else:
+        deadline = datetime.fromisoformat(meta["deletionTimestamp"]) - _duration(current) + _duration(requested)
+        period = requested if deadline >= now else min(requested, 1)
+    meta["deletionTimestamp"] = f"{max(deadline, now):%Y-%m-%dT%H:%M:%SZ}"
+    meta["deletionGracePeriodSeconds"] = period
+    if finalizers := strategy.deletion_finalizers(meta.pop("finalizers", []), options):
+        meta["finalizers"] = finalizers
+    return obj
+
+
+def _duration(seconds: int) -> timedelta:
+    return timedelta(seconds=min(seconds, _MAX_GRACE_SECONDS))
 
 
 def _mark_for_finalizers(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:

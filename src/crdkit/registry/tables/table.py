@@ -56,6 +56,8 @@ class Table:
 
     columns: Sequence[Column]
     cells: Callable[[JsonObject], list[Json]]
+    conditions: Callable[[JsonObject], list[JsonObject]] | None = None
+    """Returns the conditions of an object's row, for kinds whose rows can have any."""
 
     def definitions(self) -> list[JsonObject]:
         """Return the Table's ``columnDefinitions`` field."""

@@ -11,11 +11,14 @@ from crdkit.scheme.kinds import BuiltinKind
 
 STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "v1": {
+        "Binding": "core.pod.subresources.binding",
         "ComponentStatus": "core.component_status",
         "ConfigMap": "core.config_map",
         "Endpoints": "core.service.endpoints",
         "Event": "core.event",
         "Namespace": "core.namespace",
+        "Pod": "core.pod.strategy",
+        "PodTemplate": "core.pod_template",
         "PersistentVolume": "core.volumes.persistent_volume",
         "PersistentVolumeClaim": "core.volumes.claim",
         "ReplicationController": "core.replication_controller",

@@ -7,9 +7,12 @@ from collections.abc import Mapping
 from typing import Final
 
 from crdkit.gocompat.lru import cache_short_strings
+from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.claim_spec import set_claim_spec_defaults
-from crdkit.resources.builtin.resource_lists import round_up
+from crdkit.resources.builtin.resource_lists import HUGE_PAGES, round_up
+from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, container_total, is_pod_level_resource
 from crdkit.resources.core.pod.traversal import HOOKS, PROBES, all_containers
 
 _SPEC: Final = {
@@ -58,6 +61,45 @@ def set_spec_defaults(spec: JsonObject) -> None:
         _set_container_defaults(container)
     round_up(spec.get("overhead"))
     _round_requirements(spec)
+
+
+def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
+    """Apply the defaults of a Pod in place."""
+    spec = pod["spec"]
+    set_spec_defaults(spec)
+    spec.setdefault("enableServiceLinks", True)
+    if spec["terminationGracePeriodSeconds"] < 0:
+        spec["terminationGracePeriodSeconds"] = 1
+    for container in (*(spec.get("containers") or ()), *spec.get("initContainers", ())):
+        if limits := container["resources"].get("limits"):
+            _fill(container["resources"].setdefault("requests", {}), limits)
+        for port in container.get("ports", ()):
+            if spec.get("hostNetwork") and port["containerPort"]:
+                port.setdefault("hostPort", port["containerPort"])
+    if spec.get("resources") and kube.has(Feature.POD_LEVEL_RESOURCES):
+        _set_pod_level_defaults(spec)
+    _align_pod_ips(pod["status"])
+
+
+def _set_pod_level_defaults(spec: JsonObject) -> None:
+    resources = spec["resources"]
+    for name, value in container_total(spec, "limits").items():
+        if name.startswith(HUGE_PAGES) and name not in resources.get("requests", ()):
+            resources.setdefault("limits", {}).setdefault(name, value)
+    if limits := resources.get("limits"):
+        requested = container_total(spec, "requests")
+        for name, value in (limits | {name: requested[name] for name in CPU_AND_MEMORY if name in requested}).items():
+            if is_pod_level_resource(name):
+                resources.setdefault("requests", {}).setdefault(name, value)
+
+
+def _align_pod_ips(status: JsonObject) -> None:
+    """Make podIP the first of podIPs. If they disagree, podIP wins, because old clients change only that."""
+    first = status["podIPs"][0]["ip"] if status.get("podIPs") else ""
+    if status.get("podIP", first) != first:
+        status["podIPs"] = [{"ip": status["podIP"]}]
+    elif first:
+        status["podIP"] = first
 
 
 def set_source_defaults(volume: JsonObject) -> None:

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.core.pod.defaults import set_spec_defaults
 from crdkit.resources.core.pod.gated_fields import drop_disabled_spec_fields
-from crdkit.resources.core.pod.validation.common import PodScope
+from crdkit.resources.core.pod.validation.common import PodScope, without_existing
 from crdkit.resources.core.pod.validation.spec import TEMPLATE
 from crdkit.resources.core.pod.warnings import pod_warnings
 
@@ -34,16 +32,8 @@ def validate_template(
     allow_privileged: bool = True,
 ) -> list[FieldError]:
     """Validate a defaulted template. Values that only another release accepts stay valid if ``old`` has them."""
-    field_errors = list(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)))
-    if field_errors and old:
-        return without_existing(field_errors, TEMPLATE(old, path, PodScope(kube, old["spec"])))
-    return field_errors
-
-
-def without_existing(field_errors: list[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
-    """Return the errors of an update that the stored object does not already have."""
-    messages = {error.text() for error in existing}
-    return [error for error in field_errors if error.text() not in messages]
+    existing = TEMPLATE(old, path, PodScope(kube, old["spec"])) if old else ()
+    return without_existing(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing)
 
 
 def template_warnings(template: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:

@@ -68,7 +68,8 @@ def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterat
         [port for container, item_path in containers for port in items(container, "ports", item_path)]
     )
     if spec["terminationGracePeriodSeconds"] < 0:
-        yield f"{path}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1"
+        detail = "must be >= 0; negative values are invalid and will be treated as 1"
+        yield f"{path}.terminationGracePeriodSeconds: {detail}"
     for term, term_path in pod_affinity_terms(spec, path):
         if "labelSelector" not in term:
             yield f"{term_path}.{_NULL_SELECTOR}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
@@ -62,3 +62,13 @@ def union(noun: str, members: Mapping[str, Check]) -> Check:
 
 _MISSPELLED: Final = {"cephfs": "cephFS", "downwardAPI": "downwarAPI"}
 """How kube-apiserver names these volume sources when they are surplus."""
+
+
+def without_existing(found: Iterable[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
+    """Return the errors that the stored object does not already have, as it may if another release wrote it.
+
+    ``existing`` is evaluated only if there are errors.
+    """
+    field_errors = list(found)
+    messages = {error.text() for error in existing} if field_errors else ()
+    return [error for error in field_errors if error.text() not in messages]

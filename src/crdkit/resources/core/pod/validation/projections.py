@@ -48,9 +48,11 @@ def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> 
             yield from _FILE_PATH.check(token["path"], path / "path", scope)
         if len(source) > 1:
             yield errors.forbidden(source_path, "may not specify more than 1 volume type per source")
-        for kind, projection in source.items():
-            for item in projection.get("items", ()):
-                files.append((item["path"], item["path"] if kind == "downwardAPI" else projection.get("name", "")))
+        files += [
+            (item["path"], item["path"] if kind == "downwardAPI" else projection.get("name", ""))
+            for kind, projection in source.items()
+            for item in projection.get("items", ())
+        ]
     for index, _ in repeated(file_path or None for file_path, _ in files):
         yield errors.invalid(path, files[index][1][: names.SUBDOMAIN_LIMIT], "conflicting duplicate paths")
 

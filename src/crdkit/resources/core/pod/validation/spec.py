@@ -7,8 +7,9 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.rules import (
     ANNOTATIONS,
     DNS_LABEL,
@@ -25,7 +26,7 @@ from crdkit.resources.builtin.rules import (
     struct,
 )
 from crdkit.resources.core.pod.validation.annotations import validate_pod_annotations, validate_profiles_match
-from crdkit.resources.core.pod.validation.common import MAX_INT32, TRIMMED_IMAGE, PodScope
+from crdkit.resources.core.pod.validation.common import MAX_INT32, TRIMMED_IMAGE, PodScope, without_existing
 from crdkit.resources.core.pod.validation.containers import (
     CONTAINERS,
     EPHEMERAL_CONTAINERS,
@@ -96,9 +97,18 @@ TEMPLATE: Final = struct(
     metadata=reported_as("", struct(labels=LABELS, annotations=all_of(ANNOTATIONS, validate_pod_annotations))),
     spec=all_of(_SPEC, forbid("ephemeralContainers", detail="ephemeral containers not allowed in pod template")),
 )
-POD: Final = struct(metadata=struct(annotations=validate_pod_annotations), spec=all_of(_SPEC, _RUNNABLE))
-NEW_POD: Final = all_of(
-    POD,
+_POD: Final = struct(metadata=struct(annotations=validate_pod_annotations), spec=all_of(_SPEC, _RUNNABLE))
+_NEW_POD: Final = all_of(
+    _POD,
     struct(spec=struct(forbid("ephemeralContainers", detail="cannot be set on create"), nodeName=_validate_not_gated)),
     validate_profiles_match,
 )
+
+
+def validate_pod(
+    pod: JsonObject, old: JsonObject | None, kube: KubeVersion, *, allow_privileged: bool
+) -> list[FieldError]:
+    """Validate a Pod's spec and annotations. An update may keep the errors that ``old`` has."""
+    name = pod["metadata"].get("name", "")
+    field_errors = (_POD if old else _NEW_POD)(pod, ROOT, PodScope(kube, pod["spec"], allow_privileged, name))
+    return without_existing(field_errors, _POD(old, ROOT, PodScope(kube, old["spec"], pod_name=name)) if old else ())

@@ -1,0 +1,159 @@
+"""Pods (core/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import fmt
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import ROOT
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.context import WriteContext
+from crdkit.registry.handlers.action import ActionHandler
+from crdkit.registry.strategy import FieldGetter
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy, SubresourceStrategy
+from crdkit.resources.core.pod.compute import qos_class
+from crdkit.resources.core.pod.conditions import is_finished, set_condition
+from crdkit.resources.core.pod.defaults import set_pod_defaults
+from crdkit.resources.core.pod.gated_fields import drop_disabled_spec_fields
+from crdkit.resources.core.pod.subresources.binding import bind
+from crdkit.resources.core.pod.subresources.ephemeral_containers import EphemeralContainersStrategy
+from crdkit.resources.core.pod.subresources.eviction import evict
+from crdkit.resources.core.pod.subresources.resize import ResizeStrategy
+from crdkit.resources.core.pod.subresources.status import PodStatusStrategy
+from crdkit.resources.core.pod.table import pod_table
+from crdkit.resources.core.pod.traversal import all_containers, pod_affinity_terms
+from crdkit.resources.core.pod.validation.annotations import APPARMOR_PREFIX, parse_profile, validate_annotation_update
+from crdkit.resources.core.pod.validation.common import PodScope
+from crdkit.resources.core.pod.validation.security import APPARMOR_PROFILE
+from crdkit.resources.core.pod.validation.spec import validate_pod
+from crdkit.resources.core.pod.validation.updates import validate_spec_update
+from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION, pod_warnings
+
+_SELECTABLE: Final = (
+    "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName",
+    "status.phase", "status.podIP", "status.nominatedNodeName",
+)  # fmt: skip
+
+
+class PodStrategy(BuiltinStrategy):
+    """The rules of Pods."""
+
+    metadata_rules = CORE_METADATA_RULES
+    tracks_generation = True
+    return_deleted_object = True
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        set_pod_defaults(obj, self.kube)
+
+    @override
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        super().prepare(ctx, new, old)
+        if old is None:
+            ctx.request.warnings += _convert_apparmor_annotations(new, self.kube)
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        spec = obj["spec"]
+        drop_disabled_spec_fields(spec, {}, self.kube)
+        obj["status"] = {"phase": "Pending", "qosClass": qos_class(spec)}
+        if "schedulingGates" in spec:
+            message = "Scheduling is blocked due to non-empty scheduling gates"
+            set_condition(obj, "PodScheduled", "False", reason="SchedulingGated", message=message)
+        terms = [term for term, _ in pod_affinity_terms(spec, SPEC)]
+        if self.kube.has(Feature.SPREAD_SELECTOR_MERGE):
+            terms += spec.get("topologySpreadConstraints", ())
+        for term in terms:
+            _merge_label_keys(term, obj["metadata"].get("labels", {}))
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        drop_disabled_spec_fields(new["spec"], old["spec"], self.kube)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return validate_pod(obj, None, self.kube, allow_privileged=self.options.allow_privileged)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        scope = PodScope(self.kube, new["spec"])
+        yield from validate_pod(new, old, self.kube, allow_privileged=self.options.allow_privileged)
+        yield from validate_annotation_update(new, old, scope)
+        yield from validate_spec_update(new["spec"], old["spec"], scope)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        if old is not None:
+            return
+        if messages := names.dns1123_label(new["metadata"]["name"]):
+            yield (
+                "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; "
+                f"a DNS label is recommended: {fmt.format_value(messages)}"
+            )
+        yield from pod_warnings(new, ROOT, self.kube)
+
+    @override
+    def grace_period(self, obj: JsonObject, requested: int | None) -> int | None:
+        if "nodeName" not in obj["spec"] or is_finished(obj):
+            return 0
+        return int(obj["spec"]["terminationGracePeriodSeconds"]) if requested is None else requested
+
+    @override
+    def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
+        return {
+            "status": PodStatusStrategy(self),
+            "ephemeralcontainers": EphemeralContainersStrategy(self),
+            "resize": ResizeStrategy(self),
+        }
+
+    @override
+    def actions(self) -> Mapping[str, ActionHandler]:
+        return {"binding": bind, "eviction": evict}
+
+    @override
+    def table(self) -> Table:
+        return pod_table()
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {
+            **{path: string_field(path) for path in _SELECTABLE},
+            "spec.host": string_field("spec.nodeName"),
+            "spec.hostNetwork": lambda pod: fmt.format_value("hostNetwork" in pod["spec"]),
+            "status.podIPs": lambda _: "",  # kube-apiserver accepts this field but never fills it in.
+        }
+
+
+def _merge_label_keys(term: JsonObject, labels: Mapping[str, str]) -> None:
+    """Add the pod's own values of matchLabelKeys and mismatchLabelKeys to a term's selector (KEP-3633)."""
+    for name, operator in (("matchLabelKeys", "In"), ("mismatchLabelKeys", "NotIn")):
+        for key in term.get(name, ()):
+            # An overlong label is invalid anyway, and copies of it could exhaust memory.
+            if key in labels and "labelSelector" in term and len(labels[key]) <= names.SUBDOMAIN_LIMIT:
+                requirement = {"key": key, "operator": operator, "values": [labels[key]]}
+                term["labelSelector"].setdefault("matchExpressions", []).append(requirement)
+
+
+def _convert_apparmor_annotations(pod: JsonObject, kube: KubeVersion) -> list[str]:
+    """Copy the deprecated AppArmor annotations to the containers' fields, and return a warning for each."""
+    annotations, spec, warnings = pod["metadata"].get("annotations", {}), pod["spec"], []
+    for container in all_containers(spec) if spec.get("os") != {"name": "windows"} else ():
+        key = APPARMOR_PREFIX + container["name"]
+        if key not in annotations or "appArmorProfile" in container.get("securityContext", ()):
+            continue
+        if (profile := parse_profile(annotations[key])) != spec["securityContext"].get("appArmorProfile"):
+            warnings.append(f"metadata.annotations[{key}]: {APPARMOR_DEPRECATION}")
+            if not any(APPARMOR_PROFILE(profile, ROOT, Scope(kube))):
+                container.setdefault("securityContext", {})["appArmorProfile"] = profile
+    return warnings

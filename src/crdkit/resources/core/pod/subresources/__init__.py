@@ -1,0 +1,1 @@
+"""The subresources of Pods that change them: status, ephemeralcontainers, resize, binding and eviction."""

@@ -1,0 +1,36 @@
+"""What the binding and eviction actions share."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+from typing import Final
+
+from crdkit.meta.status import not_found
+from crdkit.meta.types import JsonObject
+from crdkit.registry.context import WriteContext
+from crdkit.registry.resource import Resource
+from crdkit.registry.store import Store
+from crdkit.storage.types import Conflict, Entry
+
+CREATED: Final[JsonObject] = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
+
+
+async def read_pod(store: Store, pods: Resource, namespace: str, name: str) -> tuple[JsonObject, Entry]:
+    """Return a pod and its storage entry. Raises `StatusError` (404)."""
+    if (entry := store.cache.get(pods.info.key(namespace, name))) is None:
+        raise not_found(pods.info.group_resource, name)
+    return await pods.read(entry), entry
+
+
+async def change_pod(
+    store: Store, pods: Resource, ctx: WriteContext, name: str, change: Callable[[JsonObject], None]
+) -> None:
+    """Store a change to a pod without admission, validation or a field manager. Raises `StatusError`."""
+    while True:
+        pod, entry = await read_pod(store, pods, ctx.request.namespace, name)
+        change(pod)
+        with contextlib.suppress(Conflict):  # Another writer was first: try again.
+            if not ctx.options.dry_run and (encoded := await pods.encode(pod)).data != entry.value:
+                await store.put(pods, entry.key, encoded, entry.revision)
+            return

@@ -1,0 +1,40 @@
+"""The base of the subresources that change one part of a Pod's spec."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta.errors import FieldError
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.registry.metadata import reset_metadata
+from crdkit.resources.builtin.strategy import SubresourceStrategy
+from crdkit.resources.core.pod.validation.spec import validate_pod
+
+WHOLE_POD: Final = "[]"
+"""How kube-apiserver prints the empty field path of an error about the whole pod."""
+
+
+class SpecUpdateStrategy(SubresourceStrategy, ABC):
+    """Takes a part of the spec from the request, and the rest of the Pod from storage."""
+
+    @abstractmethod
+    def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
+        """Copy the subresource's fields from the requested spec to a copy of the old one."""
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        reset_metadata(new, old)
+        requested, new["spec"] = new["spec"], deep_copy(old["spec"])
+        self.copy_changes(new["spec"], requested)
+        self.parent.prepare_for_update(new, old)
+        if self.parent.changes_generation(new, old):
+            new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return validate_pod(new, old, self.kube, allow_privileged=self.parent.options.allow_privileged)

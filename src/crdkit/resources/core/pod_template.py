@@ -1,0 +1,77 @@
+"""PodTemplates (core/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import partial
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.pod.template import (
+    drop_disabled_template_fields,
+    set_template_defaults,
+    template_warnings,
+    validate_template,
+)
+
+_TEMPLATE: Final = ROOT / "template"
+
+
+class PodTemplateStrategy(BuiltinStrategy):
+    """The rules of PodTemplates."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
+    tracks_generation = True
+    return_deleted_object = True
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        set_template_defaults(obj["template"])
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        drop_disabled_template_fields(obj["template"], None, self.kube)
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        drop_disabled_template_fields(new["template"], old["template"], self.kube)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return self.validate_update(obj, {})
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return validate_template(
+            new["template"], _TEMPLATE, self.kube, old.get("template"), allow_privileged=self.options.allow_privileged
+        )
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        changed = old is None or self.changes_generation(new, old)
+        return template_warnings(new["template"], _TEMPLATE, self.kube) if changed else ()
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Containers", "The names of the template's containers.", partial(_containers, "name")),
+            column("Images", "The images of the template's containers.", partial(_containers, "image")),
+            column("Pod Labels", "The labels of the template.", _labels),
+        )
+
+
+def _containers(name: str, obj: JsonObject) -> str:
+    return ",".join(container.get(name, "") for container in obj["template"]["spec"]["containers"])
+
+
+def _labels(obj: JsonObject) -> str:
+    return structured_selectors.to_string({"matchLabels": obj["template"]["metadata"].get("labels")}) or "<none>"

@@ -1,0 +1,1 @@
+"""Tests of pods and pod templates."""
