@@ -117,3 +117,14 @@ async def test_migration_v1_is_served_without_controllers_and_validates_conditio
 )
 async def test_new_resources(api: Api, name: str, code: int) -> None:
     assert (await api.request("list", of=name.split("/"))).code == code
+
+
+@on_1_37
+async def test_pod_template_keeps_certificate_projections_and_drops_alpha_fields(api: Api) -> None:
+    bundle = {"name": "roots", "path": "ca.pem"}
+    projected = {"defaultUser": 5, "sources": [{"clusterTrustBundle": bundle | {"user": 5}}]}
+    spec = {"containers": [{"name": "a", "image": "a"}], "volumes": [{"name": "v", "projected": projected}]}
+    body = {"metadata": {"name": "a"}, "template": {"spec": spec}}
+    response = await api.request("create", body=body, of=("", "v1", "podtemplates"), namespace="default")
+    (volume,) = response.body["template"]["spec"]["volumes"]
+    assert volume["projected"] == {"defaultMode": 0o644, "sources": [{"clusterTrustBundle": bundle}]}

@@ -80,6 +80,7 @@ class Feature(enum.Enum):
     RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
+    CERTIFICATE_PROJECTIONS = "1.37", "A projected volume can hold cluster trust bundles and pod certificates."
     POD_DEVICE_STATUS = "1.36", "A pod's status keeps device health and extended resource claims."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
 

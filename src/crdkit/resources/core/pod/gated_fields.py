@@ -10,6 +10,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.core.pod.traversal import CONTAINER_LISTS, all_containers
 
+_FILE_SOURCES: Final = ("configMap", "secret", "downwardAPI")
+_CREDENTIAL_SOURCES: Final = ("serviceAccountToken", "clusterTrustBundle", "podCertificate")
+_PROBES: Final = ("livenessProbe", "readinessProbe", "startupProbe")
 _SPEC_FIELDS: Final[Mapping[str, Feature | None]] = {
     "resources": Feature.POD_LEVEL_RESOURCES,
     "resourceClaims": Feature.POD_RESOURCE_CLAIMS,
@@ -17,8 +20,14 @@ _SPEC_FIELDS: Final[Mapping[str, Feature | None]] = {
     "workloadRef": None,
     "schedulingGroup": None,
     "volumes.image": Feature.IMAGE_VOLUMES,
-    "volumes.projected.sources.clusterTrustBundle": None,
-    "volumes.projected.sources.podCertificate": None,
+    "volumes.projected.sources.clusterTrustBundle": Feature.CERTIFICATE_PROJECTIONS,
+    "volumes.projected.sources.podCertificate": Feature.CERTIFICATE_PROJECTIONS,
+    "evictionResponders": None,
+    "volumes.emptyDir.mode": None,
+    **{f"volumes.{source}.defaultUser": None for source in (*_FILE_SOURCES, "projected")},
+    **{f"volumes.{source}.items.user": None for source in _FILE_SOURCES},
+    **{f"volumes.projected.sources.{source}.items.user": None for source in _FILE_SOURCES},
+    **{f"volumes.projected.sources.{source}.user": None for source in _CREDENTIAL_SOURCES},
 }
 """The feature that enables each field, or None if it is off in every release. Paths pass through lists."""
 _CONTAINER_FIELDS: Final[Mapping[str, Feature | None]] = {
@@ -26,6 +35,9 @@ _CONTAINER_FIELDS: Final[Mapping[str, Feature | None]] = {
     "restartPolicyRules": Feature.CONTAINER_RESTART_RULES,
     "env.valueFrom.fileKeyRef": Feature.ENV_FILES,
     "lifecycle.stopSignal": None,
+    "volumeMounts.bindMountOptions": None,
+    **{f"{probe}.grpc.mode": None for probe in _PROBES},
+    **{f"{handler}.httpGet.protocol": None for handler in (*_PROBES, "lifecycle.postStart", "lifecycle.preStop")},
 }
 _STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
     "observedGeneration": Feature.POD_OBSERVED_GENERATION,
@@ -34,6 +46,7 @@ _STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
     "extendedResourceClaimStatus": Feature.POD_DEVICE_STATUS,
     "resources": Feature.POD_LEVEL_RESIZE,
     "allocatedResources": Feature.POD_LEVEL_RESIZE,
+    "volumeHealth": None,
     "nodeAllocatableResourceClaimStatuses": None,
     **{f"{name[:-1]}Statuses.allocatedResourcesStatus": Feature.POD_DEVICE_STATUS for name in CONTAINER_LISTS},
     **{f"{name[:-1]}Statuses.volumeMounts.volumeStatus": None for name in CONTAINER_LISTS},
