@@ -84,6 +84,9 @@ class Feature(enum.Enum):
     POD_DEVICE_STATUS = "1.36", "A pod's status keeps device health and extended resource claims."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
 
+    # Nodes and their policies
+    NODE_DECLARED_FEATURES = "1.36", "A node has status.declaredFeatures."
+
     # Workloads and autoscalers
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
     STATEFUL_SET_MAX_UNAVAILABLE = "1.37", "The rolling update of a StatefulSet has maxUnavailable."

@@ -13,6 +13,9 @@ from crdkit.registry.resource import Endpoint
 
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
+    "nodes:TaintNodesByCondition": ("nodes",),
+    "priority:Priority": ("pods", "priorityclasses.scheduling.k8s.io"),
+    "nodes:DefaultTolerationSeconds": ("pods",),
     "default_classes:DefaultStorageClass": ("persistentvolumeclaims",),
     "volumes:StorageObjectInUseProtection": (
         "persistentvolumes",
@@ -24,6 +27,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "certificates:CertificateSigning": ("certificatesigningrequests.certificates.k8s.io/status",),
     "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
     "default_classes:DefaultIngressClass": ("ingresses.networking.k8s.io",),
+    "nodes:PodTopologyLabels": ("pods", "pods/binding"),
 }
 """Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 
@@ -31,7 +35,7 @@ _UNIMPLEMENTED: Final = """
     AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
     NamespaceExists NodeRestriction OwnerReferencesPermissionEnforcement PodNodeSelector PodTolerationRestriction
-    PodTopologyLabels ServiceAccount
+    ServiceAccount
 """
 """The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
 _ALWAYS_ON: Final = frozenset(

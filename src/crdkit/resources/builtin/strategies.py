@@ -17,6 +17,7 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "Endpoints": "core.service.endpoints",
         "Event": "core.event",
         "Namespace": "core.namespace",
+        "Node": "core.node",
         "Pod": "core.pod.strategy",
         "PodTemplate": "core.pod_template",
         "PersistentVolume": "core.volumes.persistent_volume",

@@ -1,0 +1,28 @@
+"""The lookups and the error that admission plugins share."""
+
+from __future__ import annotations
+
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, forbidden
+from crdkit.meta.time_slice import time_sliced
+from crdkit.meta.types import JsonObject
+from crdkit.registry.context import Cluster, WriteContext
+from crdkit.scheme.kinds import BuiltinKind
+
+
+def get_object(cluster: Cluster, kind: BuiltinKind, *namespace_and_name: str) -> JsonObject | None:
+    """Return a private copy of a stored object, or None if it does not exist."""
+    entry = cluster.cache.get(kind.prefix + "/".join(namespace_and_name))
+    return json.decode(entry.value) if entry else None
+
+
+async def list_objects(cluster: Cluster, kind: BuiltinKind, namespace: str = "") -> list[JsonObject]:
+    """Return private copies of the stored objects of a kind, ordered by name."""
+    entries = cluster.cache.list(f"{kind.prefix}{namespace}/" if namespace else kind.prefix).entries
+    return [json.decode(entry.value) async for entry in time_sliced(entries)]
+
+
+def rejection(ctx: WriteContext, obj: JsonObject, detail: str) -> StatusError:
+    """Return the 403 error with which a plugin rejects an object, which may not have a name yet."""
+    name = obj["metadata"].get("name") or obj["metadata"].get("generateName") or "Unknown"
+    return forbidden(ctx.info.group_resource, name, detail)

@@ -1,0 +1,61 @@
+"""The Priority admission plugin."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta.types import JsonObject
+from crdkit.registry.admission import AdmissionPlugin
+from crdkit.registry.context import WriteContext
+from crdkit.resources.admission_plugins.common import get_object, list_objects, rejection
+from crdkit.resources.builtin.fields import set_missing
+from crdkit.scheme.kinds import find_kind
+
+_PRIORITY_CLASS: Final = find_kind("scheduling.k8s.io/v1", "PriorityClass")
+_NO_CLASS: Final = {"value": 0, "preemptionPolicy": "PreemptLowerPriority"}
+_COMPUTED_FIELDS: Final = (
+    ("priority", "value", "integer value of priority"),
+    ("preemptionPolicy", "preemptionPolicy", "string value of PreemptionPolicy"),
+)
+"""A field of a pod, the field of its class that determines it, and its name in errors."""
+
+
+class Priority(AdmissionPlugin):
+    """Resolves the PriorityClass of new pods, and allows only one default class."""
+
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if ctx.info.kind != "Pod":
+            return
+        spec = new["spec"]
+        if old is not None:
+            set_missing(spec, **{name: old["spec"][name] for name, _, _ in _COMPUTED_FIELDS if name in old["spec"]})
+            return
+        if name := spec.get("priorityClassName"):
+            if (priority_class := get_object(self.cluster, _PRIORITY_CLASS, name)) is None:
+                raise rejection(ctx, new, f"no PriorityClass with name {name} was found")
+        elif priority_class := await self._default_class():
+            spec["priorityClassName"] = priority_class["metadata"]["name"]
+        computed = _NO_CLASS | (priority_class or {})
+        for field, source, description in _COMPUTED_FIELDS:
+            if spec.setdefault(field, computed[source]) != computed[source]:
+                detail = (
+                    f"the {description} ({spec[field]}) must not be provided in pod spec; "
+                    f"priority admission controller computed {computed[source]} from the given PriorityClass name"
+                )
+                raise rejection(ctx, new, detail)
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if new.get("globalDefault") and (default := await self._default_class()):
+            name = default["metadata"]["name"]
+            if old is None or name != new["metadata"]["name"]:
+                detail = f"PriorityClass {name} is already marked as default. Only one default can exist"
+                raise rejection(ctx, new, detail)
+
+    async def _default_class(self) -> JsonObject | None:
+        """Return the default class. If concurrent writes have left several, the lowest priority wins."""
+        defaults = [obj for obj in await list_objects(self.cluster, _PRIORITY_CLASS) if obj.get("globalDefault")]
+        return min(defaults, key=lambda obj: obj["value"], default=None)
