@@ -141,3 +141,14 @@ def test_helm_4_client_side_merge(crdkit: Server, tmp_path: Path) -> None:
     helm("upgrade", "red", CHART, "--set", "lines=2,color=")
     assert spec(crdkit) == {"lines": 2, "owner": "ann"}
     assert {entry["operation"] for entry in crdkit.request("GET", KITE).body["metadata"]["managedFields"]} == {"Update"}
+
+
+def test_the_starter_chart_is_installed_upgraded_and_uninstalled(helm: Helm, crdkit: Server, tmp_path: Path) -> None:
+    chart, deployments = str(tmp_path / "web"), "/apis/apps/v1/namespaces/default/deployments"
+    helm("create", chart)
+    helm("install", "web", chart)
+    helm("upgrade", "web", chart, "--set", "image.tag=next,ingress.enabled=true,autoscaling.enabled=true")
+    [deployment] = crdkit.request("GET", deployments).body["items"]
+    assert deployment["spec"]["template"]["spec"]["containers"][0]["image"] == "nginx:next"
+    helm("uninstall", "web")
+    assert crdkit.request("GET", deployments).body["items"] == []

@@ -69,7 +69,7 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     if run.area != WITH_CONTROLLERS:
         options.append("--no-controllers")
-    if run.area == "protocol" and run.kube != "1.34":  # These were recorded from servers with another audience.
+    if run.area == "protocol":  # This area was recorded from servers with another audience.
         options.append("--api-audiences=https://localhost")
     env = {"CRDKIT_CODEGEN": run.codegen}
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:

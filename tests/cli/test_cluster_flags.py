@@ -1,0 +1,41 @@
+"""The kube-apiserver options of ``crdkit serve``."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.connection import connected
+from tests.support.server_process import server_process
+
+
+@pytest.mark.parametrize(
+    ("option", "message"),
+    [
+        ("--service-cluster-ip-range=nowhere", "--service-cluster-ip-range"),
+        ("--service-cluster-ip-range=10.0.0.0/24,10.1.0.0/24", "at most one range of each IP family"),
+        ("--service-node-port-range=9-1", "expected a port range"),
+        ("--disable-admission-plugins=Typo", "are unknown: Typo"),
+        ("--disable-admission-plugins=MutatingAdmissionWebhook", "cannot be disabled"),
+        ("--enable-admission-plugins=EventRateLimit", "are not implemented: EventRateLimit"),
+        (f"--service-account-key-file={__file__}", "no RSA or ECDSA key found"),
+    ],
+)
+def test_invalid_values_are_reported(option: str, message: str, tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "crdkit", "serve", "--http", "--port=0", f"--data-dir={tmp_path}", option]
+    result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    assert result.returncode != 0
+    assert message in result.stderr
+    assert "Traceback" not in result.stderr
+
+
+async def test_options_reach_the_server(tmp_path: Path) -> None:
+    options = ("--service-cluster-ip-range=10.96.0.0/12", "--disable-admission-plugins=NamespaceLifecycle")
+    with server_process(tmp_path, "--http", "--memory", *options) as server:
+        async with connected(server) as connection:
+            await connection.request_ok("POST", "/api/v1/namespaces/missing/secrets", {"metadata": {"name": "a"}})
+            service_cidr = await connection.request_ok("GET", "/apis/networking.k8s.io/v1/servicecidrs/kubernetes")
+    assert service_cidr["spec"]["cidrs"] == ["10.96.0.0/12"]

@@ -1,0 +1,42 @@
+"""ServiceAccount tokens across restarts and servers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import jwt
+
+from tests.e2e.server_pair import ServerPair
+from tests.support.connection import connected
+from tests.support.server_process import ServerProcess, server_process
+
+ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
+
+
+async def new_token(server: ServerProcess) -> str:
+    async with connected(server) as connection:
+        await connection.request_ok("POST", ACCOUNTS, {"metadata": {"name": "a"}})
+        return (await connection.request_ok("POST", f"{ACCOUNTS}/a/token", {}))["status"]["token"]
+
+
+async def status_codes(server: ServerProcess, token: str) -> list[int]:
+    async with connected(replace(server, token=token)) as connection:
+        return [(await connection.request("GET", path))[0] for path in ("/apis", ACCOUNTS)]
+
+
+async def test_a_token_survives_a_restart_and_matches_the_published_key(tmp_path: Path) -> None:
+    options = ("--http", "--service-account-issuer=https://issuer.example", "--api-audiences=one,two")
+    with server_process(tmp_path, *options) as server:
+        token = await new_token(server)
+    with server_process(tmp_path, *options) as server:
+        assert await status_codes(server, token) == [200, 403]
+        async with connected(replace(server, token=token)) as connection:
+            [key] = (await connection.request_ok("GET", "/openid/v1/jwks"))["keys"]
+    assert "d" not in key
+    assert jwt.decode(token, jwt.PyJWK(key), audience="two")["iss"] == "https://issuer.example"
+
+
+async def test_servers_on_one_etcd_accept_each_others_tokens(servers: ServerPair) -> None:
+    token = await new_token(servers.replicas["first"])
+    assert await status_codes(servers.replicas["second"], token) == [200, 403]
