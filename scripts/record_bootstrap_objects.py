@@ -1,10 +1,13 @@
-"""Record the RBAC, flow control and priority objects that a kube-apiserver creates for itself.
+r"""Record the RBAC, flow control and priority objects that a kube-apiserver creates for itself.
 
-Run it with kubectl pointing at an API server that has no controller manager.
+Pipe this into it, from an API server that has no controller manager:
+
+    kubectl get --all-namespaces --show-managed-fields --output=json \
+        clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,flowschemas,prioritylevelconfigurations
 """
 
 import json
-import subprocess
+import sys
 from pathlib import Path
 
 from crdkit.meta.version import DEFAULT
@@ -12,9 +15,6 @@ from crdkit.scheme.decoding import normalize
 from crdkit.scheme.types import type_name_for_kind
 
 OUTPUT = Path(__file__).parents[1] / "src/crdkit/resources/bootstrap/recorded.jsonl"
-RESOURCES = (
-    "clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,flowschemas,prioritylevelconfigurations"
-)
 SERVER_MANAGERS = ("kube-apiserver", "api-priority-and-fairness")
 # The compatibility recordings of 1.33 and 1.36 show these in system:discovery.
 DISCOVERY_URLS = {"/.well-known", "/.well-known/*"}
@@ -22,9 +22,8 @@ DISCOVERY_URLS = {"/.well-known", "/.well-known/*"}
 
 def main() -> None:
     """Write one line for each object that only the server has written to."""
-    command = ["kubectl", "get", RESOURCES, "--all-namespaces", "--show-managed-fields", "--output=json"]
     lines = []
-    for obj in json.loads(subprocess.check_output(command))["items"]:
+    for obj in json.load(sys.stdin)["items"]:
         metadata = obj["metadata"]
         entries = metadata.get("managedFields", [])
         if not entries or not all(entry["manager"].startswith(SERVER_MANAGERS) for entry in entries):

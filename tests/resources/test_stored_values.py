@@ -175,9 +175,10 @@ def test_unreadable_value_is_an_error(key: str, value: bytes, message: str) -> N
         (KEY, True),
         ("/registry/namespaces/default", True),
         ("/registry/leases/kube-system/x", True),
-        ("/registry/pods/default/a", False),
-        ("/registry/services/specs/default/a", False),
-        ("/registry/apiregistration.k8s.io/apiservices/v1.", False),
+        ("/registry/pods/default/a", True),
+        ("/registry/services/specs/default/a", True),
+        ("/registry/apiregistration.k8s.io/apiservices/v1.", True),
+        ("/registry/ranges/serviceips", False),
         ("/registry/crdkit/controllers", False),
     ],
 )
@@ -189,3 +190,16 @@ def test_crd_without_a_spec_is_unreadable() -> None:
     value = b'{"apiVersion":"apiextensions.k8s.io/v1","kind":"CustomResourceDefinition","metadata":{"name":"a.b"}}'
     with pytest.raises(ValueError, match="missing or malformed field: 'spec'"):
         StoredValueDecoder(DEFAULT).decode("/registry/apiextensions.k8s.io/customresourcedefinitions/a.b", value)
+
+
+def test_a_kind_stored_in_its_last_beta_version_is_read_as_v1() -> None:
+    type_meta = b"\n\x17resource.k8s.io/v1beta2\x12\x0bDeviceClass"
+    value = envelope.MAGIC + b"\n%c%s" % (len(type_meta), type_meta) + b"\x12\x05\n\x03\n\x01a"
+    obj = decoded("/registry/deviceclasses/a", value)
+    assert (obj["apiVersion"], obj["metadata"]) == ("resource.k8s.io/v1", {"name": "a"})
+
+
+def test_defaults_are_applied_to_protobuf_values() -> None:
+    spec = {"template": {"metadata": {"labels": {"a": "b"}}}}
+    value = envelope.encode({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "a"}, "spec": spec})
+    assert decoded("/registry/jobs/default/a", value)["metadata"]["labels"] == {"a": "b"}

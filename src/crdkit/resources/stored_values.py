@@ -12,13 +12,20 @@ from crdkit.crd import decoding, defaulting, v1beta1
 from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.resource import BuiltinResource
 from crdkit.resources.core.service.allocator import SHARD_PREFIX
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, all_kinds
 from crdkit.scheme.protobuf import envelope
-from crdkit.scheme.types import type_name_for_kind
 
 _ENCRYPTED: Final = b"k8s:enc:"
+_SAME_AS_V1: Final = {
+    "admissionregistration.k8s.io/v1beta1": ("MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"),
+    "networking.k8s.io/v1beta1": ("IPAddress", "ServiceCIDR"),
+    "resource.k8s.io/v1beta2": ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice"),
+    "storage.k8s.io/v1beta1": ("VolumeAttributesClass",),
+}
+"""kube-apiserver stores a kind that has just reached v1 in its last beta version, which has the same fields."""
 
 
 class StoredValueDecoder:
@@ -26,6 +33,7 @@ class StoredValueDecoder:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
+        self._resources = {(kind.api_version, kind.kind): BuiltinResource(kind, kube) for kind in all_kinds(kube)}
         self._prefixes = (
             key_source.STORAGE_PREFIX,
             SHARD_PREFIX,
@@ -61,6 +69,8 @@ class StoredValueDecoder:
         if not value.startswith(envelope.MAGIC):
             raise ValueError("it is neither JSON nor protobuf")
         message = envelope.unwrap(value)
+        if message.kind in _SAME_AS_V1.get(message.api_version, ()):
+            message = message._replace(api_version=message.api_version.partition("beta")[0])
         obj = envelope.decode(message, self._kube)
         if obj is None:
             raise ValueError(f"{message.api_version} {message.kind} is not known")
@@ -68,7 +78,10 @@ class StoredValueDecoder:
 
     def _normalize(self, obj: JsonObject) -> JsonObject:
         if obj["kind"] != CUSTOM_RESOURCE_DEFINITION.kind:
-            return normalize(type_name_for_kind(obj["apiVersion"], obj["kind"]), obj, kube=self._kube)
+            strategy = self._resources[obj["apiVersion"], obj["kind"]].strategy
+            obj = normalize(strategy.kind.type_name, obj, kube=self._kube)
+            strategy.set_defaults(obj)  # Some defaults, such as a Job's labels, are applied only on reading.
+            return normalize(strategy.kind.type_name, obj, kube=self._kube)
         crd = decoding.decode(obj, kube=self._kube).value
         defaulting.set_defaults(crd)
         return decoding.normalize(crd, kube=self._kube)

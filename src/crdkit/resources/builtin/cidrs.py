@@ -45,9 +45,21 @@ def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str |
 
 def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate the CIDR in a field that predates strict validation."""
+    return _validate_cidr(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
+
+
+def validate_canonical_cidr(string: str, path: FieldPath) -> list[FieldError]:
+    """Validate the CIDR in a field that has always required the canonical form."""
+    field_errors, canonical = list(_validate_cidr(string, path, legacy=False)), str(parse_cidr(string))
+    if field_errors or canonical == string:
+        return field_errors
+    return [errors.invalid(path, string, f'must be in canonical form ("{canonical}")')]
+
+
+def _validate_cidr(string: str, path: FieldPath, *, legacy: bool) -> Iterator[FieldError]:
     if (cidr := parse_cidr(string)) is None:
         yield errors.invalid(path, string, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
-    elif kube.has(Feature.STRICT_IP_VALIDATION):
+    elif not legacy:
         if detail := _nonstandard_form(string, cidr):
             yield errors.invalid(path, string, detail)
         elif cidr.ip != cidr.network[0]:

@@ -18,10 +18,10 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "Event": "core.event",
         "Namespace": "core.namespace",
         "Node": "core.node",
-        "Pod": "core.pod.strategy",
-        "PodTemplate": "core.pod_template",
         "PersistentVolume": "core.volumes.persistent_volume",
         "PersistentVolumeClaim": "core.volumes.claim",
+        "Pod": "core.pod.strategy",
+        "PodTemplate": "core.pod_template",
         "ReplicationController": "core.replication_controller",
         "Secret": "core.secret",
         "Service": "core.service.strategy",
@@ -58,9 +58,6 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "SelfSubjectRulesReview": "authorization.rules_review",
         "SubjectAccessReview": "authorization.access_review",
     },
-    "certificates.k8s.io/v1": {
-        "CertificateSigningRequest": "certificates.certificate_signing_request",
-    },
     "autoscaling/v1": {
         "HorizontalPodAutoscaler": "autoscaling.autoscaler_v1",
     },
@@ -70,6 +67,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "batch/v1": {
         "CronJob": "batch.cron_job",
         "Job": "batch.job",
+    },
+    "certificates.k8s.io/v1": {
+        "CertificateSigningRequest": "certificates.certificate_signing_request",
     },
     "coordination.k8s.io/v1": {
         "Lease": "coordination.lease",
@@ -85,9 +85,11 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "PriorityLevelConfiguration": "flowcontrol.strategies",
     },
     "networking.k8s.io/v1": {
+        "IPAddress": "networking.service_ips",
         "Ingress": "networking.ingress",
         "IngressClass": "networking.ingress_class",
         "NetworkPolicy": "networking.network_policy",
+        "ServiceCIDR": "networking.service_ips",
     },
     "policy/v1": {
         "PodDisruptionBudget": "policy.pod_disruption_budget",

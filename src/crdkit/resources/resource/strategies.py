@@ -77,6 +77,10 @@ class ResourceSliceStrategy(_ResourceStrategy):
         return {path: string_field(path) for path in ("spec.nodeName", "spec.driver")}
 
     @override
+    def unselectable_field_message(self, field: str) -> str:
+        return f"field label not supported for {self.info.api_version}, Kind=ResourceSlice: {field}"
+
+    @override
     def table(self) -> Table:
         return build_table(
             NAME_COLUMN,

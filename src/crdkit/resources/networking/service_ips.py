@@ -1,0 +1,103 @@
+"""ServiceCIDR and IPAddress (networking.k8s.io/v1). They do not affect which cluster IPs Services get."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import fmt
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.status import GroupResource
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.addresses import validate_canonical_ip
+from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.cidrs import parse_cidr, validate_canonical_cidr
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.scheme.error_values import error_value
+
+_CIDRS: Final = SPEC / "cidrs"
+_PARENT: Final = SPEC / "parentRef"
+
+
+class ServiceCIDRStrategy(BuiltinStrategy):
+    """The rules of ServiceCIDRs. The only allowed change is to add a range of the other IP family."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
+    status_resets_metadata = True
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        cidrs = obj["spec"].get("cidrs", [])
+        if not cidrs:
+            yield errors.required(_CIDRS, "at least one CIDR required")
+        elif len(cidrs) > 2:
+            spec = error_value("networking.v1.ServiceCIDRSpec", obj["spec"], self.kube)
+            yield errors.invalid(_CIDRS, spec, "may only hold up to 2 values")
+        else:
+            for index, cidr in enumerate(cidrs):
+                yield from validate_canonical_cidr(cidr, _CIDRS.index(index))
+            if len(cidrs) == 2 and len({cidr.version for cidr in map(parse_cidr, cidrs) if cidr}) < 2:
+                detail = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64"
+                yield errors.invalid(_CIDRS, fmt.strings(cidrs), detail)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        cidrs, old_cidrs = new["spec"].get("cidrs", []), old["spec"]["cidrs"]
+        if len(cidrs) not in (len(old_cidrs), 2):
+            yield errors.invalid(_CIDRS, fmt.strings(cidrs), "field is immutable")
+            return
+        for index, old_cidr in enumerate(old_cidrs):
+            yield from immutable("string", cidrs[index], old_cidr, _CIDRS.index(index), self.kube)
+        if len(cidrs) > len(old_cidrs):
+            yield from self.validate_object(new)
+
+    @override
+    def table(self) -> Table:
+        ranges = column("CIDRs", "The IP ranges.", lambda obj: ",".join(obj["spec"]["cidrs"]))
+        return build_table(NAME_COLUMN, ranges, AGE_COLUMN)
+
+
+class IPAddressStrategy(BuiltinStrategy):
+    """The rules of IPAddresses, which are named after their address."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
+
+    @override
+    def validate_name(self, name: str) -> list[str]:
+        return [error.detail for error in validate_canonical_ip(name, FieldPath())]
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        parent = obj["spec"].get("parentRef")
+        if parent is None:
+            yield errors.required(_PARENT)
+            return
+        for field in ("group", "resource", "name", "namespace"):
+            if field in parent:
+                check = names.dns1123_subdomain if field == "group" else names.path_segment
+                yield from (errors.invalid(_PARENT / field, parent[field], reason) for reason in check(parent[field]))
+            elif field in ("resource", "name"):
+                yield errors.required(_PARENT / field)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        parent, old_parent = (obj["spec"].get("parentRef") for obj in (new, old))
+        yield from self.validate_object(new)
+        yield from immutable("*networking.v1.ParentReference", parent, old_parent, _PARENT, self.kube)
+
+    @override
+    def table(self) -> Table:
+        return build_table(NAME_COLUMN, column("ParentRef", "The object that has the address.", _parent_cell))
+
+
+def _parent_cell(obj: JsonObject) -> str:
+    parent = obj["spec"]["parentRef"]
+    resource = str(GroupResource(parent.get("group", ""), parent["resource"])).lower()
+    return "/".join(filter(None, (resource, parent.get("namespace"), parent["name"])))
