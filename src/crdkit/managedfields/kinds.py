@@ -16,7 +16,7 @@ from crdkit.managedfields.versions import ConversionFailed, Versions
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.kinds import BuiltinKind, all_kinds
 
 Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
 """Converts an object to an apiVersion. Raises `ConversionFailed`."""
@@ -87,9 +87,9 @@ def custom(version: CRDVersion, convert: Convert = set_api_version, *, subresour
 
 def _custom_reset_fields(version: CRDVersion, subresource: str) -> dict[str, FieldSet]:
     if not subresource:
-        return {version.api_version: _top_level(["status"])} if version.has_status else {}
+        return {version.api_version: _field_set(["status"])} if version.has_status else {}
     crd = version.crd
-    fields = _top_level(["spec", "metadata"] if crd.kube.has(Feature.STATUS_RESETS_METADATA) else ["spec"])
+    fields = _field_set(["spec", "metadata"] if crd.kube.has(Feature.STATUS_RESETS_METADATA) else ["spec"])
     if not crd.kube.has(Feature.STATUS_RESETS_ALL_VERSIONS):
         return {version.api_version: fields}
     return {other.api_version: fields for other in crd.versions if other.has_status and (other.served or other.storage)}
@@ -106,7 +106,7 @@ def builtin(
 ) -> FieldManager:
     """Return the field manager for a built-in kind or one of its subresources.
 
-    ``reset`` names the top-level fields that the endpoint ignores; ``empty`` is the JSON of the kind's Go zero value.
+    ``reset`` has the dotted paths that the endpoint ignores; ``empty`` is the JSON of the kind's Go zero value.
     ``versions`` is needed only for a kind that is served in several versions.
     """
     return FieldManager(
@@ -115,10 +115,10 @@ def builtin(
         versions=versions or SingleVersion(type_converter.from_builtin(kind.openapi_name, kube)),
         kube=kube,
         subresource=subresource,
-        reset={kind.api_version: _top_level(reset)},
+        reset=dict.fromkeys((row.api_version for row in all_kinds(kube) if row.kind == kind.kind), _field_set(reset)),
         empty=empty,
     )
 
 
-def _top_level(names: Iterable[str]) -> FieldSet:
-    return sets.from_paths(*((f"f:{name}",) for name in names))
+def _field_set(paths: Iterable[str]) -> FieldSet:
+    return sets.from_paths(*([f"f:{name}" for name in path.split(".")] for path in paths))

@@ -95,10 +95,7 @@ class Feature(enum.Enum):
     JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
     HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
     HPA_TOLERANCE = "1.35", "The scaling rules of an autoscaler have a tolerance."
-    HPA_MAX_REPLICAS_REQUIRED = (
-        "1.36",
-        "An autoscaler's maxReplicas of 0 is a required value instead of an invalid one.",
-    )
+    HPA_MAX_REPLICAS_REQUIRED = "1.36", "An autoscaler's maxReplicas of 0 is reported as a required value."
     HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
     HPA_GENERATION = "1.37", "Autoscalers have a generation."
 

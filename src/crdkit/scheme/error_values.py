@@ -41,6 +41,8 @@ def error_value(expression: str, value: Json, kube: KubeVersion) -> Json:
     expression = expression.removeprefix("*")
     if kube.has(Feature.JSON_ERROR_VALUES):
         return _json_value(expression, value, kube)
+    if expression == "meta.v1.Time" and value:  # Outside a struct, a time is printed by its String method.
+        return fmt.Typed(value, f"{value[:10]} {value[11:19]} +0000 UTC")
     return fmt.Typed(value, _go_syntax(expression, value, kube))
 
 

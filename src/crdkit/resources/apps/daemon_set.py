@@ -20,7 +20,6 @@ from crdkit.resources.builtin import percentages
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
 from crdkit.resources.builtin.fields import set_missing
-from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.scheme.equality import semantic_equal
@@ -44,7 +43,6 @@ _STATUS_COUNTS: Final = (
 class DaemonSetStrategy(WorkloadStrategy):
     """The rules of DaemonSets."""
 
-    metadata_rules = CORE_METADATA_RULES
     warns_about_name = False
 
     @override
@@ -86,11 +84,8 @@ class DaemonSetStrategy(WorkloadStrategy):
         yield from non_negative(spec, SPEC, "minReadySeconds")
         yield from _validate_strategy(spec["updateStrategy"], kube)
         yield from non_negative(spec, SPEC, "revisionHistoryLimit")
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from list(self.validate_spec(new, old)) * 2  # kube-apiserver lists each cause twice.
-        yield from validation.validate_selector_unchanged(new, old, self.kube)
+        if old:
+            yield from validation.validate_selector_unchanged(obj, old, self.kube)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

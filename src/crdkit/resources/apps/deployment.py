@@ -11,13 +11,13 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.strategy import copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
 from crdkit.resources.apps.replica_set import validate_selector_and_template
 from crdkit.resources.builtin import percentages
 from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
 from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.strategy import StatusStrategy
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.scheme.error_values import error_value
@@ -55,9 +55,10 @@ class DeploymentStrategy(WorkloadStrategy):
             yield from validation.validate_selector_unchanged(obj, old, self.kube)
 
     @override
-    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        super().prepare_for_status_update(new, old)
-        copy_field(new["metadata"], old["metadata"], "labels")
+    def subresource_strategies(self) -> dict[str, StatusStrategy]:
+        status = StatusStrategy(self)
+        status.reset_fields += ("metadata.labels",)
+        return {"status": status}
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

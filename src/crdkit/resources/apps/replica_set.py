@@ -11,15 +11,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, non_negative
-from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 
 
 class ReplicaSetStrategy(WorkloadStrategy):
     """The rules of ReplicaSets."""
-
-    metadata_rules = CORE_METADATA_RULES
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -30,11 +27,8 @@ class ReplicaSetStrategy(WorkloadStrategy):
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
         yield from non_negative(obj["spec"], SPEC, "replicas", "minReadySeconds")
         yield from validate_selector_and_template(self, obj, old)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from list(self.validate_spec(new, old)) * 2  # kube-apiserver lists each cause twice.
-        yield from validation.validate_selector_unchanged(new, old, self.kube)
+        if old:
+            yield from validation.validate_selector_unchanged(obj, old, self.kube)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

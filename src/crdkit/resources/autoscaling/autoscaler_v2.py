@@ -94,6 +94,7 @@ def _validate_bounds(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) 
     if maximum == 0 and kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
         yield errors.required(SPEC / "maxReplicas", "must be set and greater than 0")
     elif maximum <= 0:
-        yield errors.invalid(SPEC / "maxReplicas", maximum, "must be greater than 0")
+        bound = "or equal to 1" if kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED) else "0"
+        yield errors.invalid(SPEC / "maxReplicas", maximum, f"must be greater than {bound}")
     if maximum < minimum:
         yield errors.invalid(SPEC / "maxReplicas", maximum, "must be greater than or equal to `minReplicas`")

@@ -13,7 +13,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.printer_columns import elapsed
 from crdkit.registry.tables.table import Table
-from crdkit.resources.batch.job_spec import job_spec_warnings, set_failure_policy_defaults, validate_job_spec
+from crdkit.resources.batch.job_spec import (
+    drop_disabled_job_fields,
+    job_spec_warnings,
+    set_failure_policy_defaults,
+    validate_job_spec,
+)
 from crdkit.resources.batch.schedule import validate_schedule, validate_time_zone
 from crdkit.resources.builtin.checks import SPEC, non_negative, one_of
 from crdkit.resources.builtin.fields import set_missing, string_field
@@ -42,6 +47,11 @@ class CronJobStrategy(WorkloadStrategy):
             spec, concurrencyPolicy="Allow", suspend=False, successfulJobsHistoryLimit=3, failedJobsHistoryLimit=1
         )
         set_failure_policy_defaults(spec["jobTemplate"]["spec"])
+
+    @override
+    def drop_disabled_fields(self, new: JsonObject, old: JsonObject | None) -> None:
+        super().drop_disabled_fields(new, old)
+        drop_disabled_job_fields(new["spec"]["jobTemplate"]["spec"], old["spec"]["jobTemplate"]["spec"] if old else {})
 
     @override
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:

@@ -21,7 +21,12 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table,
 from crdkit.registry.tables.durations import human_duration
 from crdkit.registry.tables.printer_columns import elapsed
 from crdkit.registry.tables.table import Table
-from crdkit.resources.batch.job_spec import job_spec_warnings, set_failure_policy_defaults, validate_job_spec
+from crdkit.resources.batch.job_spec import (
+    drop_disabled_job_fields,
+    job_spec_warnings,
+    set_failure_policy_defaults,
+    validate_job_spec,
+)
 from crdkit.resources.batch.job_status import JobStatusUpdate, conditions_with
 from crdkit.resources.batch.job_update import validate_job_changes
 from crdkit.resources.builtin.checks import SPEC
@@ -61,6 +66,11 @@ class JobStrategy(WorkloadStrategy):
         _inherit_labels(obj)
 
     @override
+    def drop_disabled_fields(self, new: JsonObject, old: JsonObject | None) -> None:
+        super().drop_disabled_fields(new, old)
+        drop_disabled_job_fields(new["spec"], old["spec"] if old else {})
+
+    @override
     def prepare_for_create(self, obj: JsonObject) -> None:
         super().prepare_for_create(obj)
         spec = obj["spec"]
@@ -86,7 +96,7 @@ class JobStrategy(WorkloadStrategy):
         if not validation.has_malformed_selector(spec, kube):
             spec_errors += validation.validate_selector_matches(spec, kube)
         if "selector" in spec and not spec["manualSelector"]:
-            yield from _validate_generated_selector(obj, kube)
+            yield from _validate_generated_selector(obj, old, kube)
         yield from spec_errors
         yield from _validate_hostnames(obj)
         if old:
@@ -141,9 +151,12 @@ def _generated_labels(job: JsonObject) -> dict[str, str]:
     return {"controller-uid": uid, "job-name": name, _UID_LABEL: uid, "batch.kubernetes.io/job-name": name}
 
 
-def _validate_generated_selector(job: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_generated_selector(job: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
     spec, generated = job["spec"], _generated_labels(job)
     labels = spec["template"]["metadata"].get("labels", {})
+    if old and _UID_LABEL not in old["spec"]["template"]["metadata"].get("labels", {}):
+        # Jobs from before Kubernetes 1.27 have only the unprefixed labels.
+        generated = {key: value for key, value in generated.items() if "/" not in key}
     for key, value in generated.items():
         path, detail = (TEMPLATE / "metadata" / "labels").key(key), f"must be '{value}'"
         if key not in labels:

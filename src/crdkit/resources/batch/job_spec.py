@@ -30,6 +30,12 @@ def set_failure_policy_defaults(spec: JsonObject) -> None:
             pattern["status"] = pattern.get("status") or "True"
 
 
+def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
+    """Remove the alpha fields of a JobSpec, unless the old spec uses them."""
+    if "scheduling" not in old:
+        spec.pop("scheduling", None)
+
+
 def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate a JobSpec, apart from its selector and pod template. It need not have a Job's defaults."""
     yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)

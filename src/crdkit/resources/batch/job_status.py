@@ -50,7 +50,9 @@ class JobStatusUpdate:
             )
         yield from self._validate_progress()
 
-    def _invalid(self, name: str, detail: str) -> FieldError:
+    def _invalid(self, name: str, detail: str, former_detail: str = "") -> FieldError:
+        if former_detail and not self._kube.has(Feature.SHORT_ERROR_DETAILS):
+            detail = f"{name} {former_detail}"
         field = json_fields("batch.v1.JobStatus", self._kube)[name]
         return errors.invalid(STATUS / name, error_value(field.type, self._status.get(name), self._kube), detail)
 
@@ -80,11 +82,14 @@ class JobStatusUpdate:
         if complete and not end:
             yield errors.required(STATUS / "completionTime", "completionTime is required for Complete jobs")
         if end and end < (self._status.get("startTime") or end):
-            yield self._invalid("completionTime", "must be equal to or after `startTime`")
+            yield self._invalid(
+                "completionTime", "must be equal to or after `startTime`", "cannot be set before startTime"
+            )
 
     def _validate_finished(self) -> Iterator[FieldError]:
         for final, interim in (("Failed", "FailureTarget"), ("Complete", "SuccessCriteriaMet")):
-            if self._conditions & {final, interim} == {final} and final not in self._old_conditions - {"Complete"}:
+            already_failed = final == "Failed" and final in self._old_conditions
+            if final in self._conditions and interim not in self._conditions and not already_failed:
                 yield _invalid_conditions(f"cannot set {final}=True condition without the {interim}=true condition")
         if self._status.get("active", 0) > 0:
             yield self._invalid("active", "active>0 is invalid for finished job")
@@ -92,7 +97,9 @@ class JobStatusUpdate:
         if not self._status.get("startTime") and not never_starts:
             yield errors.required(STATUS / "startTime", "startTime is required for finished job")
         if self._status.get("uncountedTerminatedPods"):
-            yield self._invalid("uncountedTerminatedPods", "must be empty for finished job")
+            yield self._invalid(
+                "uncountedTerminatedPods", "must be empty for finished job", "needs to be empty for finished job"
+            )
 
     def _validate_indexes(self) -> Iterator[FieldError]:
         spec, status = self._spec, self._status
@@ -133,7 +140,7 @@ class JobStatusUpdate:
     def _validate_times_unchanged(self) -> Iterator[FieldError]:
         status, old = self._status, self._old_status
         if status.get("completionTime") and old.get("completionTime") and self._changed("completionTime"):
-            yield self._invalid("completionTime", "field is immutable")
+            yield self._invalid("completionTime", "field is immutable", "cannot be mutated")
         resuming = "Suspended" in self._old_conditions & conditions_with(status, "False")
         if old.get("startTime") and self._changed("startTime") and not (self._spec["suspend"] or resuming):
             if self._kube.has(Feature.JOB_START_TIME_WORDING):

@@ -29,7 +29,7 @@ def internal_package(group: str) -> str:
 
 
 class BuiltinCodec(Codec):
-    """The codec of one endpoint of a built-in kind. Writers do not own the top-level ``reset_fields``."""
+    """The codec of one endpoint of a built-in kind. Writers do not own the ``reset_fields``."""
 
     def __init__(
         self,

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing_extensions import override
 
-from crdkit.meta import errors
 from crdkit.meta.status import GroupResource, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.resource import Resource
 from crdkit.registry.scale import ScaleEndpoint
+from crdkit.resources.builtin.checks import SPEC, non_negative
 from crdkit.resources.builtin.strategy import BuiltinStrategy
 
 
@@ -27,10 +27,13 @@ class BuiltinScaleEndpoint(ScaleEndpoint):
         return obj["spec"].get("replicas", 0), obj["status"].get("replicas", 0), self.strategy.scale_selector(obj)
 
     @override
+    def merge_view(self, view: JsonObject, old: JsonObject) -> JsonObject:
+        if errors := [*self.strategy.validate_metadata(view), *non_negative(view["spec"], SPEC, "replicas")]:
+            raise invalid(GroupResource("autoscaling", "Scale"), old["metadata"]["name"], errors, self.strategy.kube)
+        return super().merge_view(view, old)
+
+    @override
     def with_replicas(self, old: JsonObject, replicas: int) -> JsonObject:
-        if replicas < 0:
-            error = errors.invalid("spec.replicas", replicas, "must be greater than or equal to 0")
-            raise invalid(GroupResource("autoscaling", "Scale"), old["metadata"]["name"], [error], self.strategy.kube)
         new: JsonObject = deep_copy(old)
         new["spec"]["replicas"] = replicas
         return new

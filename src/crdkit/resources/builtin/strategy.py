@@ -181,7 +181,7 @@ class SubresourceStrategy(Strategy):
     """The base for subresources that receive the whole object and update a part of it."""
 
     reset_fields: tuple[str, ...] = ("status",)
-    """The top-level fields whose changes the subresource ignores, and which its writers therefore do not own."""
+    """The fields, such as ``spec`` or ``metadata.labels``, that the subresource ignores and its writers do not own."""
 
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent.info)
@@ -201,6 +201,8 @@ class SubresourceStrategy(Strategy):
         for name in self.reset_fields:
             if name == "metadata":
                 reset_metadata(new, old)
+            elif name.startswith("metadata."):
+                copy_field(new["metadata"], old["metadata"], name.removeprefix("metadata."))
             else:
                 copy_field(new, old, name)
         self.prepare_for_update(new, old)
