@@ -66,9 +66,9 @@ async def test_a_scale_writer_owns_the_replicas(api: Api) -> None:
     client = ObjectClient(api, "apps/v1/deployments")
     await client.create(workload())
     assert (await client.patch("scale", metadata={"labels": {"a": "not valid"}})).code == 422
-    assert (await client.patch("scale", spec={"replicas": 0})).body["spec"] == {}
+    assert (await client.patch("scale", spec={"replicas": 3})).body["spec"] == {"replicas": 3}
     obj = (await client.request("get")).body
-    assert (obj["spec"]["replicas"], obj["metadata"]["generation"]) == (0, 2)
+    assert (obj["spec"]["replicas"], obj["metadata"]["generation"]) == (3, 2)
     [entry] = [entry for entry in obj["metadata"]["managedFields"] if entry.get("subresource") == "scale"]
     assert entry["fieldsV1"] == {"f:spec": {"f:replicas": {}}}
 

@@ -94,7 +94,7 @@ def _validate_indexed(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]
         wording = f"{{}} when completions are above {_INDEXED_LIMIT} and used with backoff limit per index"
         limits += [(name, _LARGE_JOB_LIMIT, wording) for name in ("parallelism", "maxFailedIndexes")]
     for name, limit, wording in limits:
-        if limit is not None and spec.get(name, limit) > limit:
+        if limit is not None and name in spec and spec[name] > limit:
             yield errors.invalid(path / name, spec[name], f"must be less than or equal to {wording.format(limit)}")
 
 
