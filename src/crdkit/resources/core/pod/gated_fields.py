@@ -8,6 +8,7 @@ from typing import Final
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.core.pod.compute import is_sidecar
 from crdkit.resources.core.pod.traversal import CONTAINER_LISTS, all_containers
 
 _FILE_SOURCES: Final = ("configMap", "secret", "downwardAPI")
@@ -60,6 +61,8 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
     signals_only = [container for container in containers if container.get("lifecycle", {}).keys() == {"stopSignal"}]
     _drop(_SPEC_FIELDS, [spec], [old], kube)
     _drop(_CONTAINER_FIELDS, containers, all_containers(old), kube)
+    if kube.has(Feature.DROP_CONTAINER_RESTART_POLICY):
+        _drop({"restartPolicy": None}, _non_sidecars(spec), _non_sidecars(old), kube)
     for container in signals_only:
         if not container["lifecycle"]:
             del container["lifecycle"]
@@ -80,6 +83,11 @@ def _drop(
         if not (feature and kube.has(feature)) and (holders := _holders(new, path)) and not _holders(old, path):
             for holder in holders:
                 del holder[path.rpartition(".")[2]]
+
+
+def _non_sidecars(spec: JsonObject) -> list[JsonObject]:
+    init = [container for container in spec.get("initContainers", ()) if not is_sidecar(container)]
+    return all_containers(spec | {"initContainers": init})
 
 
 def _drop_named(objects: list[JsonObject], name: str, dropped: set[str]) -> None:

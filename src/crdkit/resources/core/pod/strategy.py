@@ -123,7 +123,7 @@ class PodStrategy(BuiltinStrategy):
 
     @override
     def table(self) -> Table:
-        return pod_table()
+        return pod_table(self.kube)
 
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Final, NamedTuple
 
+from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.printer_columns import elapsed
@@ -18,12 +21,12 @@ _NONE: Final = "<none>"
 _COMPLETED: Final = {"Succeeded": "The pod has completed successfully.", "Failed": "The pod failed."}
 
 
-def pod_table() -> Table:
+def pod_table(kube: KubeVersion) -> Table:
     """Return the columns of ``kubectl get pods``."""
     table = build_table(
         NAME_COLUMN,
         column("Ready", "The number of ready containers and sidecars, and their total.", _ready),
-        column("Status", "A summary of the pod's phase and the states of its containers.", _status),
+        column("Status", "A summary of the pod's phase and the states of its containers.", partial(_status, kube)),
         column("Restarts", "The number of container restarts, and the time since the last one.", _restarts),
         AGE_COLUMN,
         _wide("IP", "The pod's primary IP address.", string_field("status.podIP")),
@@ -95,14 +98,14 @@ def _ready(pod: JsonObject) -> str:
     return f"{sidecars + sum(map(_is_serving, progress.regular))}/{total}"
 
 
-def _status(pod: JsonObject) -> str:
+def _status(kube: KubeVersion, pod: JsonObject) -> str:
     status, progress = pod["status"], _progress(pod)
     if "deletionTimestamp" in pod["metadata"]:
         if status.get("reason") == "NodeLost":
             return "Unknown"
         if not is_finished(pod):
             return "Terminating"
-    if reason := _container_summary(pod, progress.regular):
+    if reason := _container_summary(pod, progress.regular, kube):
         return reason
     if progress.blocked:
         if (reason := _reason(progress.init[-1])) in ("", "PodInitializing"):
@@ -113,7 +116,7 @@ def _status(pod: JsonObject) -> str:
     return str(status.get("reason") or status.get("phase", ""))
 
 
-def _container_summary(pod: JsonObject, statuses: list[JsonObject]) -> str:
+def _container_summary(pod: JsonObject, statuses: list[JsonObject], kube: KubeVersion) -> str:
     """Return the first container's reason. One completed container does not make the pod Completed."""
     reason = next(filter(None, map(_reason, statuses)), "")
     if reason != "Completed":
@@ -121,7 +124,9 @@ def _container_summary(pod: JsonObject, statuses: list[JsonObject]) -> str:
     serving = any(map(_is_serving, statuses))
     if serving and has_condition(pod, "Ready"):
         return "Running"
-    return next((_reason(item) for item in statuses if _exit_code(item)), "NotReady" if serving else reason)
+    if (failed := list(filter(_exit_code, statuses))) and kube.has(Feature.FAILED_CONTAINER_STATUS):
+        return _reason(failed[0])
+    return "NotReady" if serving else reason
 
 
 def _restarts(pod: JsonObject) -> str:

@@ -86,7 +86,9 @@ class ResizeStrategy(SpecUpdateStrategy):
             yield errors.forbidden(path / "resources" / section, f"resource {section} cannot be removed")
         if not self.kube.has(Feature.MEMORY_LIMIT_DECREASE):
             yield from _validate_memory_limit(new, old, path)
-        if _fixed_resources(new) == _fixed_resources(old) and new.get("resizePolicy") == old.get("resizePolicy"):
+        # kube-apiserver sees the claims of the old container as removed, so it cannot resize one that has any.
+        unchanged = "claims" not in old["resources"] and new.get("resizePolicy") == old.get("resizePolicy")
+        if unchanged and _fixed_resources(new) == _fixed_resources(old):
             return
         if not is_init:
             yield errors.forbidden(SPEC, "only cpu and memory resources are mutable")

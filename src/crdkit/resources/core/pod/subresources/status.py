@@ -102,9 +102,17 @@ def _repeats_family(addresses: list[JsonObject]) -> bool:
     return len(addresses) > max(len(families), 1)
 
 
+def _validate_parsable(addresses: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    for index, item in enumerate(addresses):
+        if len(addresses) > 1 and parse_ip(item["ip"]) is None:
+            yield errors.internal(path, f"failed to check for dual stack with error:invalid IP[{index}]: {item['ip']}")
+            return
+
+
 def _addresses(go_type: str) -> Check:
     return all_of(
         each(struct(ip=reported_as("", IP_ADDRESS))),
+        _validate_parsable,
         invalid_if(_repeats_family, "may specify no more than one IP for each IP family", go_type),
     )
 

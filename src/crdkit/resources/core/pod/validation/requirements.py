@@ -97,7 +97,7 @@ def _validate_claims(claims: list[JsonObject], path: FieldPath, scope: PodScope)
             yield errors.duplicate(path.index(index), f"{name}/{request}")
         earlier.add(request)
         if name not in scope.claim_names:
-            known = sorted(other[: names.LABEL_LIMIT] for other in islice(scope.claim_names, _MAX_LISTED_CLAIMS))
+            known = sorted(other[: names.SUBDOMAIN_LIMIT] for other in islice(scope.claim_names, _MAX_LISTED_CLAIMS))
             hint = f": {', '.join(known)}" if known else " which is empty"
             detail = f"must be one of the names in pod.spec.resourceClaims{hint}"
             yield replace(errors.not_found(path.index(index), name), detail=detail)

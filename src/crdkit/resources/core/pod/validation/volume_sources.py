@@ -9,6 +9,7 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
@@ -30,6 +31,7 @@ from crdkit.resources.builtin.rules import (
     not_empty,
     one_of,
     reported_as,
+    since,
     string_format,
     struct,
 )
@@ -115,7 +117,10 @@ def _validate_image_reference(reference: str, path: FieldPath, scope: PodScope) 
         yield errors.required(path)
 
 
-CSI_DRIVER_NAME: Final = Required(max_bytes(63), string_format(lambda name: names.dns1123_subdomain(name.lower())))
+_DRIVER_FORMAT: Final = all_of(max_bytes(63), string_format(lambda name: names.dns1123_subdomain(name.lower())))
+CSI_DRIVER_NAME: Final = Always(
+    since(Feature.POD_ERROR_WORDING, not_empty(_DRIVER_FORMAT), before=all_of(not_empty(), _DRIVER_FORMAT))
+)
 _CLAIM_TEMPLATE: Final = struct(
     metadata=struct(_validate_claim_metadata, annotations=ANNOTATIONS, labels=LABELS), spec=CLAIM_SPEC
 )
