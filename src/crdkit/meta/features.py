@@ -63,6 +63,7 @@ class Feature(enum.Enum):
     OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
 
     # Pods
+    NO_APPARMOR_ANNOTATIONS = "1.34", "A new pod's AppArmor fields are not copied to annotations."
     POD_LEVEL_RESOURCES = "1.34", "A pod can have requests and limits of its own."
     POD_RESOURCE_CLAIMS = "1.34", "A pod can use dynamic resource allocation."
     POD_OBSERVED_GENERATION = "1.34", "A pod's status and conditions keep observedGeneration."

@@ -6,11 +6,12 @@ from dataclasses import replace
 
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import run_in_thread_if
-from crdkit.meta.status import conflict, not_found
+from crdkit.meta.status import StatusError, conflict, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.registry import field_management, limits, metadata
 from crdkit.registry.context import WriteContext
 from crdkit.registry.handlers.create import check_create_on_update
+from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions, write_options
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
@@ -52,10 +53,16 @@ def _check_uid(ctx: WriteContext, view: JsonObject, old: JsonObject | None) -> N
     """Treat a UID in the body as a precondition. Raises `StatusError` (409)."""
     expected, actual = view["metadata"].get("uid"), old["metadata"].get("uid", "") if old else ""
     if expected and expected != actual:
-        key = ctx.info.key(ctx.request.namespace, ctx.request.name)
-        raise conflict(
-            ctx.info.group_resource,
-            ctx.request.name,
-            f"StorageError: invalid object, Code: 4, Key: {key}, ResourceVersion: 0, AdditionalErrorMsg: "
-            f"Precondition failed: UID in precondition: {expected}, UID in object meta: {actual}",
-        )
+        raise storage_conflict(ctx.info, ctx.request.namespace, ctx.request.name, ("UID", expected, actual))
+
+
+def storage_conflict(info: ResourceInfo, namespace: str, name: str, mismatch: tuple[str, str, str]) -> StatusError:
+    """Return the 409 error for an update's precondition, given as its name, expected value and actual value."""
+    field, expected, actual = mismatch
+    return conflict(
+        info.group_resource,
+        name,
+        f"StorageError: invalid object, Code: 4, Key: {info.key(namespace, name)}, ResourceVersion: 0, "
+        f"AdditionalErrorMsg: Precondition failed: {field} in precondition: {expected}, "
+        f"{field} in object meta: {actual}",
+    )

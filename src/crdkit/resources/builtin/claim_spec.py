@@ -58,7 +58,8 @@ def _validate_core_kind(source: JsonObject, path: FieldPath, _scope: Scope) -> I
 
 def _validate_sources_agree(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     if (source := spec.get("dataSource")) and (reference := spec.get("dataSourceRef")):
-        value = fmt.Typed({}, str(path / "dataSource"))  # kube-apiserver passes a field path as the value.
+        # kube-apiserver passes a field path as the value.
+        value = fmt.Typed({}, 'field.Path{name:"dataSource", index:"", parent:(*field.Path)(0xc000000000)}')
         if reference.get("namespace"):
             yield errors.invalid(path, value, "may not be specified when dataSourceRef.namespace is specified")
         elif any(source.get(name) != reference.get(name) for name in ("apiGroup", "kind", "name")):

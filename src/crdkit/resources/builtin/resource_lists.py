@@ -85,12 +85,17 @@ def is_integer(name: str) -> bool:
     return name in _OBJECT_COUNTS or is_extended(name)
 
 
+def name_value(name: str) -> fmt.Typed:
+    """Return a resource name as an error value, which has no quotes before Kubernetes 1.34."""
+    return fmt.Typed(name, name)
+
+
 def validate_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate that a resource name is standard or domain-qualified."""
     if messages := names.label_key(name, kube):
-        yield from (errors.invalid(path, name, message) for message in messages)
+        yield from (errors.invalid(path, name_value(name), message) for message in messages)
     elif "/" not in name and name not in _STANDARD and not name.removeprefix("requests.").startswith(HUGE_PAGES):
-        yield errors.invalid(path, name, "must be a standard resource type or fully qualified")
+        yield errors.invalid(path, name_value(name), "must be a standard resource type or fully qualified")
 
 
 def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -99,9 +104,9 @@ def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersi
         return
     yield from validate_resource_name(name, path, kube)
     if "/" not in name and not name.startswith(HUGE_PAGES):
-        yield errors.invalid(path, name, "must be a standard resource for containers")
+        yield errors.invalid(path, name_value(name), "must be a standard resource for containers")
     elif not is_native(name) and not is_extended(name):
-        yield errors.invalid(path, name, "doesn't follow extended resource name standard")
+        yield errors.invalid(path, name_value(name), "doesn't follow extended resource name standard")
 
 
 def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterator[FieldError]:

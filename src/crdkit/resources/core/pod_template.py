@@ -10,10 +10,10 @@ from typing_extensions import override
 
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.template import (
     drop_disabled_template_fields,
@@ -65,13 +65,13 @@ class PodTemplateStrategy(BuiltinStrategy):
             NAME_COLUMN,
             column("Containers", "The names of the template's containers.", partial(_containers, "name")),
             column("Images", "The images of the template's containers.", partial(_containers, "image")),
-            column("Pod Labels", "The labels of the template.", _labels),
+            column(
+                "Pod Labels",
+                "The labels of the template.",
+                lambda obj: labels_cell(obj["template"]["metadata"].get("labels")),
+            ),
         )
 
 
 def _containers(name: str, obj: JsonObject) -> str:
     return ",".join(container.get(name, "") for container in obj["template"]["spec"]["containers"])
-
-
-def _labels(obj: JsonObject) -> str:
-    return structured_selectors.to_string({"matchLabels": obj["template"]["metadata"].get("labels")}) or "<none>"

@@ -79,6 +79,9 @@ def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
     if spec.get("resources") and kube.has(Feature.POD_LEVEL_RESOURCES):
         _set_pod_level_defaults(spec)
     _align_pod_ips(pod["status"])
+    for item in (*pod["status"].get("initContainerStatuses", ()), *pod["status"].get("containerStatuses", ())):
+        round_up(item.get("allocatedResources"))
+        _round_requirements(item)
 
 
 def _set_pod_level_defaults(spec: JsonObject) -> None:

@@ -13,15 +13,14 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.context import WriteContext
 from crdkit.registry.handlers.action import ActionHandler
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import Scope
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy, SubresourceStrategy
+from crdkit.resources.core.pod.apparmor import sync_apparmor_profiles
 from crdkit.resources.core.pod.compute import qos_class
 from crdkit.resources.core.pod.conditions import is_finished, set_condition
 from crdkit.resources.core.pod.defaults import set_pod_defaults
@@ -32,13 +31,12 @@ from crdkit.resources.core.pod.subresources.eviction import evict
 from crdkit.resources.core.pod.subresources.resize import ResizeStrategy
 from crdkit.resources.core.pod.subresources.status import PodStatusStrategy
 from crdkit.resources.core.pod.table import pod_table
-from crdkit.resources.core.pod.traversal import all_containers, pod_affinity_terms
-from crdkit.resources.core.pod.validation.annotations import APPARMOR_PREFIX, parse_profile, validate_annotation_update
+from crdkit.resources.core.pod.traversal import pod_affinity_terms
+from crdkit.resources.core.pod.validation.annotations import validate_annotation_update
 from crdkit.resources.core.pod.validation.common import PodScope
-from crdkit.resources.core.pod.validation.security import APPARMOR_PROFILE
 from crdkit.resources.core.pod.validation.spec import validate_pod
 from crdkit.resources.core.pod.validation.updates import validate_spec_update
-from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION, pod_warnings
+from crdkit.resources.core.pod.warnings import pod_warnings
 
 _SELECTABLE: Final = (
     "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName",
@@ -61,7 +59,7 @@ class PodStrategy(BuiltinStrategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         super().prepare(ctx, new, old)
         if old is None:
-            ctx.request.warnings += _convert_apparmor_annotations(new, self.kube)
+            ctx.request.warnings += sync_apparmor_profiles(new, self.kube)
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
@@ -143,17 +141,3 @@ def _merge_label_keys(term: JsonObject, labels: Mapping[str, str]) -> None:
             if key in labels and "labelSelector" in term and len(labels[key]) <= names.SUBDOMAIN_LIMIT:
                 requirement = {"key": key, "operator": operator, "values": [labels[key]]}
                 term["labelSelector"].setdefault("matchExpressions", []).append(requirement)
-
-
-def _convert_apparmor_annotations(pod: JsonObject, kube: KubeVersion) -> list[str]:
-    """Copy the deprecated AppArmor annotations to the containers' fields, and return a warning for each."""
-    annotations, spec, warnings = pod["metadata"].get("annotations", {}), pod["spec"], []
-    for container in all_containers(spec) if spec.get("os") != {"name": "windows"} else ():
-        key = APPARMOR_PREFIX + container["name"]
-        if key not in annotations or "appArmorProfile" in container.get("securityContext", ()):
-            continue
-        if (profile := parse_profile(annotations[key])) != spec["securityContext"].get("appArmorProfile"):
-            warnings.append(f"metadata.annotations[{key}]: {APPARMOR_DEPRECATION}")
-            if not any(APPARMOR_PROFILE(profile, ROOT, Scope(kube))):
-                container.setdefault("securityContext", {})["appArmorProfile"] = profile
-    return warnings

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice
 from typing import Final
 
 from crdkit.gocompat import fmt
@@ -26,8 +25,8 @@ from crdkit.resources.core.pod.traversal import (
 )
 from crdkit.resources.core.pod.validation.annotations import APPARMOR_PREFIX, POD_SECCOMP, SECCOMP_PREFIX
 
-_MAX_WARNINGS: Final = 1000
-"""Far more than fit in a response. Conflicts are reported in pairs, so their number could be quadratic."""
+_MAX_CHARACTERS: Final = 256 * 1024
+"""Far more than fit in a response. Conflicts are reported in pairs, so their total size could be quadratic."""
 _MAX_COMPARED_PORTS: Final = 20
 APPARMOR_DEPRECATION: Final = 'deprecated since v1.30; use the "appArmorProfile" field instead'
 _DEPRECATED_ANNOTATIONS: Final = {
@@ -49,7 +48,12 @@ _NULL_SELECTOR: Final = "labelSelector: a null labelSelector results in matching
 
 def pod_warnings(pod: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
     """Return the warnings for a Pod or template."""
-    return list(islice(_all_warnings(pod, path, kube), _MAX_WARNINGS))
+    warnings, size = [], 0
+    for warning in _all_warnings(pod, path, kube):
+        warnings.append(warning)
+        if (size := size + len(warning)) > _MAX_CHARACTERS:
+            break
+    return warnings
 
 
 def _all_warnings(pod: JsonObject, root: FieldPath, kube: KubeVersion) -> Iterator[str]:

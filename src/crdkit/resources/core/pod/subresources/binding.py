@@ -17,11 +17,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.handlers.action import ActionHandler
+from crdkit.registry.handlers.update import storage_conflict
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.resources.builtin.resource import BuiltinResource
-from crdkit.resources.builtin.strategy import BuiltinStrategy, check_storage_preconditions
+from crdkit.resources.builtin.strategy import BuiltinStrategy
 from crdkit.resources.core.pod.conditions import set_condition
 from crdkit.resources.core.pod.subresources.actions import CREATED, change_pod
 from crdkit.scheme.kinds import all_kinds
@@ -60,7 +61,8 @@ def _validate_target(target: JsonObject) -> Iterator[FieldError]:
 
 def _assign(binding: JsonObject, info: ResourceInfo, pod: JsonObject) -> None:
     metadata, requested = pod["metadata"], binding["metadata"]
-    check_storage_preconditions(info, metadata, DeleteOptions(requested.get("uid"), requested.get("resourceVersion")))
+    if mismatch := DeleteOptions(requested.get("uid"), requested.get("resourceVersion")).failed_precondition(metadata):
+        raise storage_conflict(info, metadata["namespace"], metadata["name"], mismatch)
     if obstacle := _obstacle(pod):
         raise conflict(_SUBRESOURCE, metadata["name"], f"pod {metadata['name']} {obstacle}")
     pod["spec"]["nodeName"] = binding["target"]["name"]

@@ -11,6 +11,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.addresses import PORT
+from crdkit.resources.builtin.resource_lists import name_value
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     Always,
@@ -72,6 +73,16 @@ def _validate_host_network(container: JsonObject, path: FieldPath, scope: PodSco
             )
 
 
+def _validate_resizable(name: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if name not in CPU_AND_MEMORY:
+        yield errors.not_supported(path, name_value(name), CPU_AND_MEMORY)
+
+
+def _validate_one_policy_each(policies: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    for index, name in repeated(policy["resourceName"] for policy in policies):
+        yield errors.duplicate(path.index(index), name_value(name))
+
+
 def _validate_resize_restart(policy: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
     if scope.spec["restartPolicy"] == "Never" and policy != "NotRequired":
         subject = "pod `restartPolicy`" if scope.kube.has(Feature.POD_ERROR_WORDING) else "`restartPolicy`"
@@ -102,7 +113,7 @@ def _validate_no_resources(resources: JsonObject, path: FieldPath, _scope: Scope
 
 _PORT: Final = struct(name=PORT, containerPort=Required(PORT), hostPort=PORT, protocol=one_of("SCTP", "TCP", "UDP"))
 _RESIZE_POLICY: Final = struct(
-    resourceName=reported_as("", not_empty(one_of(*CPU_AND_MEMORY))),
+    resourceName=reported_as("", not_empty(_validate_resizable)),
     restartPolicy=reported_as("", not_empty(one_of("NotRequired", "RestartContainer")), _validate_resize_restart),
 )
 _COMMON: Final = struct(
@@ -117,7 +128,7 @@ _COMMON: Final = struct(
     volumeDevices=VOLUME_DEVICES,
     imagePullPolicy=PULL_POLICY,
     resources=CONTAINER_RESOURCES,
-    resizePolicy=all_of(unique("resourceName", at_item=True), each(_RESIZE_POLICY, indexed=False)),
+    resizePolicy=all_of(_validate_one_policy_each, each(_RESIZE_POLICY, indexed=False)),
     securityContext=CONTAINER_SECURITY_CONTEXT,
 )
 

@@ -9,16 +9,18 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
-    Required,
     all_of,
     forbid,
     invalid_if,
+    not_empty,
     one_of,
     reported_as,
+    since,
     string_format,
     struct,
 )
@@ -93,7 +95,10 @@ def _user_name(name: str) -> list[str]:
     return [f"runAsUserName's {problem}" for problem, applies in problems.items() if applies]
 
 
-OS: Final = struct(name=Required(reported_as("", one_of(*_BY_OS))))
+_OS_NAME: Final = reported_as("", one_of(*_BY_OS))
+OS: Final = struct(
+    name=since(Feature.SHORT_ERROR_DETAILS, not_empty(_OS_NAME), before=not_empty(_OS_NAME, detail="cannot be empty"))
+)
 WINDOWS_OPTIONS: Final = struct(
     gmsaCredentialSpecName=DNS_SUBDOMAIN,
     gmsaCredentialSpec=all_of(

@@ -1,0 +1,35 @@
+"""Keeps the AppArmor fields of a new Pod and the deprecated annotations that preceded them in agreement (KEP-24)."""
+
+from __future__ import annotations
+
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import ROOT
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.core.pod.traversal import all_containers
+from crdkit.resources.core.pod.validation.annotations import APPARMOR_PREFIX, format_profile, parse_profile
+from crdkit.resources.core.pod.validation.security import APPARMOR_PROFILE
+from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION
+
+
+def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
+    """Fill in the missing form of each container's profile. Return a warning for each that has only an annotation."""
+    metadata, spec, warnings = pod["metadata"], pod["spec"], []
+    if spec.get("os") == {"name": "windows"}:
+        return []
+    default = spec["securityContext"].get("appArmorProfile")
+    for container in all_containers(spec):
+        key, own = APPARMOR_PREFIX + container["name"], container.get("securityContext", {}).get("appArmorProfile")
+        if (annotation := metadata.get("annotations", {}).get(key)) is None:
+            if not kube.has(Feature.NO_APPARMOR_ANNOTATIONS) and _is_valid(own or default, kube):
+                metadata.setdefault("annotations", {})[key] = format_profile(own or default)
+        elif own is None and (profile := parse_profile(annotation)) != default:
+            warnings.append(f"metadata.annotations[{key}]: {APPARMOR_DEPRECATION}")
+            if _is_valid(profile, kube):
+                container.setdefault("securityContext", {})["appArmorProfile"] = profile
+    return warnings
+
+
+def _is_valid(profile: JsonObject | None, kube: KubeVersion) -> bool:
+    return profile is not None and not any(APPARMOR_PROFILE(profile, ROOT, Scope(kube)))
