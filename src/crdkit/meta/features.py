@@ -64,6 +64,7 @@ class Feature(enum.Enum):
 
     # Pods
     NO_APPARMOR_ANNOTATIONS = "1.34", "A new pod's AppArmor fields are not copied to annotations."
+    SEARCH_DOMAIN_PATTERN = "1.34", "The error for a DNS search domain quotes the pattern that allows underscores."
     POD_LEVEL_RESOURCES = "1.34", "A pod can have requests and limits of its own."
     POD_RESOURCE_CLAIMS = "1.34", "A pod can use dynamic resource allocation."
     POD_OBSERVED_GENERATION = "1.34", "A pod's status and conditions keep observedGeneration."

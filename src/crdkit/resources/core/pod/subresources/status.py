@@ -31,10 +31,9 @@ from crdkit.resources.builtin.rules import (
 )
 from crdkit.resources.builtin.strategy import StatusStrategy
 from crdkit.resources.core.pod.gated_fields import drop_disabled_status_fields
-from crdkit.resources.core.pod.template import without_existing
 from crdkit.resources.core.pod.traversal import all_containers, items
 from crdkit.resources.core.pod.validation.annotations import validate_annotation_update
-from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope
+from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope, without_existing
 
 
 class PodStatusStrategy(StatusStrategy):
@@ -93,7 +92,7 @@ def _restarts(container: JsonObject, spec: JsonObject, exit_code: int) -> bool:
     for rule in container.get("restartPolicyRules", ()):
         if (exit_code in rule["exitCodes"].get("values", ())) == (rule["exitCodes"]["operator"] == "In"):
             return True
-    policy: str = container.get("restartPolicy", spec["restartPolicy"])
+    policy: str = container.get("restartPolicy") or spec["restartPolicy"]
     return policy == "Always" or (policy == "OnFailure" and exit_code != 0)
 
 

@@ -36,11 +36,11 @@ def parse_profile(annotation: str) -> JsonObject:
     return {"type": _PROFILE_TYPES.get(annotation, "")}
 
 
-def format_profile(profile: JsonObject) -> str | None:
-    """Convert a seccomp or AppArmor field to its annotation, or return None if it is invalid."""
-    if profile["type"] == "Localhost" and "localhostProfile" in profile:
+def format_profile(profile: JsonObject) -> str:
+    """Convert a valid seccomp or AppArmor field to its annotation."""
+    if profile["type"] == "Localhost":
         return f"localhost/{profile['localhostProfile']}"
-    return next((annotation for annotation, name in _PROFILE_TYPES.items() if name == profile["type"]), None)
+    return next(annotation for annotation, name in _PROFILE_TYPES.items() if name == profile["type"])
 
 
 def _parse_seccomp(annotation: str) -> JsonObject:

@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
@@ -31,8 +32,7 @@ _LABEL: Final = "_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?"
 _SEARCH_DOMAIN: Final = re.compile(rf"{_LABEL}(\.{_LABEL})*")
 _INVALID_SEARCH_DOMAIN: Final = (
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must "
-    "start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is "
-    f"'{_SEARCH_DOMAIN.pattern}')"
+    "start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '{}')"
 )
 
 
@@ -48,12 +48,15 @@ def validate_dns_config(spec: JsonObject, path: FieldPath, scope: Scope) -> Iter
         yield from _DNS_CONFIG(config, path, scope)
 
 
-def _validate_search_domain(search: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+def _validate_search_domain(search: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     domain = search.removesuffix(".")
     if len(domain) > names.SUBDOMAIN_LIMIT:
         yield errors.invalid(path, domain, f"must be no more than {names.SUBDOMAIN_LIMIT} characters")
     if search != "." and not _SEARCH_DOMAIN.fullmatch(domain):
-        yield errors.invalid(path, domain, _INVALID_SEARCH_DOMAIN)
+        pattern = _SEARCH_DOMAIN.pattern
+        if not scope.kube.has(Feature.SEARCH_DOMAIN_PATTERN):
+            pattern = pattern.replace("_?", "").replace("_", "")
+        yield errors.invalid(path, domain, _INVALID_SEARCH_DOMAIN.format(pattern))
 
 
 def _validate_override_allowed(_name: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
