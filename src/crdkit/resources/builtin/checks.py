@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from crdkit.meta import errors
@@ -28,6 +28,11 @@ def one_of(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[s
     """Yield an error if a struct has the named field and its value is not supported."""
     if name in struct and struct[name] not in supported:
         yield errors.not_supported(path / name, struct[name], supported)
+
+
+def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
+    """Repeat errors, for the kinds whose updates kube-apiserver validates twice. Only a Status's causes show it."""
+    return list(field_errors) * 2
 
 
 def immutable(expression: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

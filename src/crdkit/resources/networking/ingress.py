@@ -77,7 +77,7 @@ def _literal_path_problems(url_path: str) -> Iterator[str]:
 
 
 def _validate_http_path(http_path: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    if "pathType" in http_path:
+    if http_path["pathType"] is not None:
         yield from _PATH_TYPES.get(http_path["pathType"], _KNOWN_PATH_TYPE)(http_path, path, scope)
         yield from _validate_backend(http_path["backend"], path / "backend", scope)
     else:

@@ -65,8 +65,8 @@ class IngressClassStrategy(BuiltinStrategy):
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        if "parameters" in obj["spec"]:
-            obj["spec"]["parameters"].setdefault("scope", "Cluster")
+        if (parameters := obj["spec"].get("parameters")) and parameters["scope"] is None:
+            parameters["scope"] = "Cluster"
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:

@@ -18,7 +18,7 @@ from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.addresses import (
     PORT,
 )
-from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.checks import SPEC, twice
 from crdkit.resources.builtin.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.resources.builtin.rules import (
     LABEL_SELECTOR,
@@ -127,7 +127,7 @@ class NetworkPolicyStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(new["spec"], SPEC, _PolicyScope(self.kube, dict(_cidrs(old["spec"]))))
+        return twice(_SPEC(new["spec"], SPEC, _PolicyScope(self.kube, dict(_cidrs(old["spec"])))))
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

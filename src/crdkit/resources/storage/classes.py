@@ -14,7 +14,7 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import NAME, Table
-from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.checks import immutable, twice
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.rules import (
@@ -64,9 +64,9 @@ def _validate_distinct_terms(terms: list[JsonObject], path: FieldPath, _scope: S
         frozenset((item["key"], frozenset(item["values"] or ())) for item in term.get("matchLabelExpressions", ()))
         for term in terms
     )
-    return [
-        errors.duplicate(path.index(index) / "matchLabelExpressions", "") for index, _ in repeated(requirement_sets)
-    ]
+    # kube-apiserver also reports an empty term as a duplicate.
+    duplicates = repeated([frozenset(), *requirement_sets])
+    return [errors.duplicate(path.index(index - 1) / "matchLabelExpressions", "") for index, _ in duplicates]
 
 
 def _forbid_updates(new: JsonObject, old: JsonObject, fields: Iterable[str]) -> list[FieldError]:
@@ -154,7 +154,7 @@ class VolumeAttributesClassStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        return [*self.validate_object(new), *_forbid_updates(new, old, ("driverName", "parameters"))]
+        return [*twice(self.validate_object(new)), *_forbid_updates(new, old, ("driverName", "parameters"))]
 
     @override
     def table(self) -> Table:

@@ -14,7 +14,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.checks import SPEC, immutable, twice
 from crdkit.resources.builtin.rules import (
     NON_NEGATIVE,
     QUALIFIED_NAME,
@@ -56,7 +56,7 @@ class CSINodeStrategy(BuiltinStrategy):
 
     allow_unconditional_update = False
     return_deleted_object = True
-    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
+    metadata_rules = CORE_METADATA_RULES
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -64,7 +64,7 @@ class CSINodeStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
+        yield from twice(self.validate_object(new))
         stored = {driver["name"]: driver for driver in _drivers(old)}
         ignored = {"allocatable": None} if self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE) else {}
         for driver in _drivers(new):

@@ -14,7 +14,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Column, Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable
+from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
 from crdkit.resources.builtin.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import (
@@ -71,7 +71,7 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     return_deleted_object = True
     status_resets_metadata = True
-    metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
+    metadata_rules = CORE_METADATA_RULES
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -89,7 +89,7 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from _SPEC(new["spec"], SPEC, Scope(self.kube))
+        yield from twice(_SPEC(new["spec"], SPEC, Scope(self.kube)))
         yield from immutable("storage.v1.VolumeAttachmentSpec", new["spec"], old["spec"], SPEC, self.kube)
 
     @override

@@ -25,7 +25,7 @@ from crdkit.gocompat import json
 from crdkit.registry.context import WriteContext
 from crdkit.registry.resource import ResourceChanged
 from crdkit.resources.builtin.addresses import parse_ip
-from crdkit.resources.core.service.spec import node_ports
+from crdkit.resources.core.service.spec import allocated_node_ports
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict, Event, Precondition
 
@@ -54,7 +54,7 @@ def _slots_of(stored: bytes) -> Iterator[Slot]:
     for string in spec.get("clusterIPs") or [spec.get("clusterIP", "")]:
         if (address := parse_ip(string)) is not None:
             yield Slot(f"IPv{address.version}", int(address))
-    yield from (Slot(NODE_PORT, number) for number in node_ports(spec))
+    yield from (Slot(NODE_PORT, number) for number in allocated_node_ports(spec))
     if "healthCheckNodePort" in spec:
         yield Slot(NODE_PORT, spec["healthCheckNodePort"])
 

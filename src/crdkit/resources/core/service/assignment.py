@@ -21,10 +21,10 @@ from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.core.service.allocator import NODE_PORT, Allocator, Slot
 from crdkit.resources.core.service.ip_families import resolve_ip_families
 from crdkit.resources.core.service.spec import (
+    allocated_node_ports,
     allocates_node_ports,
     is_headless,
     keep_allocated_values,
-    node_ports,
     sync_cluster_ips,
     uses_cluster_ip,
     uses_health_check,
@@ -34,6 +34,7 @@ from crdkit.resources.core.service.spec import (
 _ANY_NETWORK: Final = (IPv4Network("0.0.0.0/0"), IPv6Network("::/0"))
 """Offline validation does not know the cluster's ranges."""
 _MIN_STATIC_BAND: Final = 16
+_PLACEHOLDER_PORTS: Final = range(32769, 65536)
 
 
 def _static_band(size: int, divisor: int, limit: int) -> int:
@@ -98,7 +99,7 @@ class Assignment:
     def _take_next(self, pool: str, numbers: range, band: int, subject: str) -> int:
         """Take any free value, but one of the first ``band`` only if there is no other."""
         if self._allocator is None or self._dry_run:
-            scan = iter(numbers)
+            scan = iter(_PLACEHOLDER_PORTS)
         else:
             scan = itertools.chain(self._allocator.candidates(pool, numbers[band:]), numbers[:band])
         for number in self._scans.setdefault(pool, scan):
@@ -130,9 +131,11 @@ class Assignment:
 
     def _request_ip(self, family: str, string: str) -> str | None:
         """Take a specific address, or return why that is not possible."""
-        address = parse_ip(string)
-        if address is None or int(address) not in _usable_addresses(self._networks[family]):
+        address, network = parse_ip(string), self._networks[family]
+        if address is None or address not in network:
             return "the provided network does not match the current range"
+        if int(address) not in _usable_addresses(network):
+            return f"the provided IP ({address}) is not in the valid range. The range of valid IPs is {network}"
         # The Service default/kubernetes gets its address back at the next start if it has been deleted.
         is_kubernetes = (self._ctx.request.namespace, self._name) == ("default", "kubernetes")
         permitted = is_kubernetes or address != self._ctx.info.cluster_options.service_cluster_ip_range[0][1]
@@ -161,7 +164,7 @@ class Assignment:
             port.setdefault("nodePort", shared[port["port"]])
 
     def _update_node_ports(self) -> None:
-        owned, seen = node_ports(self._old), set()
+        owned, seen = allocated_node_ports(self._old), set()
         for index, port in sorted(self._ports(), key=lambda item: "nodePort" not in item[1]):
             if "nodePort" not in port:
                 port["nodePort"] = self._next_port("a nodePort")

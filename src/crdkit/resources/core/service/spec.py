@@ -51,6 +51,11 @@ def node_ports(spec: JsonObject) -> set[int]:
     return {port["nodePort"] for port in spec.get("ports", ()) if "nodePort" in port}
 
 
+def allocated_node_ports(spec: JsonObject) -> set[int]:
+    """Return the node ports that a stored Service holds. An ExternalName Service may list some, but holds none."""
+    return node_ports(spec) if uses_node_ports(spec) else set()
+
+
 _CONDITIONAL_FIELDS: Final = {
     ("clusterIP", "clusterIPs"): uses_cluster_ip,
     ("ipFamilies",): uses_cluster_ip,
@@ -111,6 +116,6 @@ def drop_inapplicable_fields(spec: JsonObject, old: JsonObject) -> None:
         if applies(old) and not applies(spec) and all(spec.get(name) == old.get(name) for name in group):
             for name in group:
                 spec.pop(name, None)
-    if not uses_node_ports(spec) and node_ports(spec) <= node_ports(old):
+    if not uses_node_ports(spec) and node_ports(spec) <= allocated_node_ports(old):
         for port in spec.get("ports", ()):
             port.pop("nodePort", None)

@@ -62,6 +62,13 @@ class ServiceStrategy(BuiltinStrategy):
                 point.setdefault("ipMode", "VIP")
 
     @override
+    def from_storage(self, obj: JsonObject) -> JsonObject:
+        spec = obj["spec"]
+        if "clusterIP" in spec and "clusterIPs" not in spec:  # Last written before Kubernetes 1.20.
+            return obj | {"spec": spec | {"clusterIPs": [spec["clusterIP"]]}}
+        return obj
+
+    @override
     async def begin_write(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if ctx.cluster is not None and self._allocator is None:
             self._allocator = Allocator(ctx.cluster.cache, self.info.prefix)
@@ -69,6 +76,7 @@ class ServiceStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
+        # An ExternalName Service may specify a valid policy, but never shows it.
         if not uses_cluster_ip(obj["spec"]) and obj["spec"].get("internalTrafficPolicy") in ("Cluster", "Local"):
             del obj["spec"]["internalTrafficPolicy"]
 

@@ -17,7 +17,7 @@ from crdkit.meta.values import deep_copy
 from crdkit.registry.strategy import FieldGetter, copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable
+from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
 from crdkit.resources.builtin.claim_spec import claim_spec_warnings, set_claim_spec_defaults, validate_claim_spec
 from crdkit.resources.builtin.diff import describe_changes
 from crdkit.resources.builtin.fields import string_field
@@ -147,7 +147,7 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         spec, permitted = new["spec"], _permitted_spec(new, old)
-        yield from self.validate_object(new)
+        yield from twice(self.validate_object(new))
         yield from _validate_class_annotation(new, old)
         if not semantic_equal(_SPEC_TYPE, spec, permitted, self.kube):
             yield errors.forbidden(

@@ -15,7 +15,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.checks import SPEC, immutable, twice
 from crdkit.resources.builtin.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.diff import describe_changes
 from crdkit.resources.builtin.fields import string_field
@@ -162,7 +162,7 @@ class PersistentVolumeStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         spec, old_spec = new["spec"], old["spec"]
-        yield from self.validate_object(new)
+        yield from twice(self.validate_object(new))
         sources, old_sources = deep_copy(sources_of(spec)), sources_of(old_spec)
         if "controllerExpandSecretRef" not in old_sources.get("csi", {}):
             sources.get("csi", {}).pop("controllerExpandSecretRef", None)  # It may be set once.

@@ -1,0 +1,25 @@
+"""The immutable fields of the storage.k8s.io kinds."""
+
+from __future__ import annotations
+
+from crdkit.meta.version import V1_34, V1_36
+from tests.resources.helpers import update_errors
+
+
+def test_csi_node_allocatable_count_is_mutable_in_later_releases() -> None:
+    old, new = (
+        {"spec": {"drivers": [{"name": "a", "nodeID": "n", "allocatable": {"count": count}}]}} for count in (1, 2)
+    )
+    assert update_errors("CSINode", old, new, V1_34)[0].endswith("field is immutable")
+    assert not update_errors("CSINode", old, new, V1_36)
+
+
+def test_csi_driver_attachment_is_immutable() -> None:
+    new = {"spec": {"attachRequired": False, "podInfoOnMount": True}}
+    assert update_errors("CSIDriver", {}, new) == ["spec.attachedRequired: Invalid value: false: field is immutable"]
+
+
+def test_volume_attachment_spec_is_immutable() -> None:
+    spec = {"attacher": "a", "nodeName": "n", "source": {"persistentVolumeName": "v"}}
+    [error] = update_errors("VolumeAttachment", {"spec": spec}, {"spec": spec | {"nodeName": "m"}})
+    assert error.endswith("field is immutable")
