@@ -132,10 +132,10 @@ class Assignment:
     def _request_ip(self, family: str, string: str) -> str | None:
         """Take a specific address, or return why that is not possible."""
         address, network = parse_ip(string), self._networks[family]
-        if address is None or address not in network:
+        if address is None or int(address) not in _usable_addresses(network):
+            if self._dry_run:
+                return f"the provided IP ({address}) is not in the valid range. The range of valid IPs is {network}"
             return "the provided network does not match the current range"
-        if int(address) not in _usable_addresses(network):
-            return f"the provided IP ({address}) is not in the valid range. The range of valid IPs is {network}"
         # The Service default/kubernetes gets its address back at the next start if it has been deleted.
         is_kubernetes = (self._ctx.request.namespace, self._name) == ("default", "kubernetes")
         permitted = is_kubernetes or address != self._ctx.info.cluster_options.service_cluster_ip_range[0][1]

@@ -19,7 +19,7 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table,
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
 from crdkit.resources.builtin.claim_spec import claim_spec_warnings, set_claim_spec_defaults, validate_claim_spec
-from crdkit.resources.builtin.diff import describe_changes
+from crdkit.resources.builtin.diffs import describe_changes
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.resource_lists import is_native, quantity, round_up
 from crdkit.resources.builtin.rules import (
@@ -153,7 +153,7 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
             yield errors.forbidden(
                 SPEC,
                 "spec is immutable after creation except resources.requests and volumeAttributesClassName "
-                f"for bound claims\n{describe_changes(_SPEC_TYPE, permitted, spec, self.kube)}",
+                f"for bound claims\n{describe_changes(spec, permitted)}",
             )
         size, capacity = requested_size(new), quantity(_capacity(old["status"]))
         if size.compare(requested_size(old)) < 0 and size.compare(capacity) <= 0:

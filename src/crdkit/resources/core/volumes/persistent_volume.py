@@ -17,7 +17,7 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table,
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, immutable, twice
 from crdkit.resources.builtin.claim_spec import ACCESS_MODES
-from crdkit.resources.builtin.diff import describe_changes
+from crdkit.resources.builtin.diffs import describe_changes
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.node_selectors import term_warnings, validate_node_selector
 from crdkit.resources.builtin.resource_lists import quantity, round_up
@@ -167,7 +167,7 @@ class PersistentVolumeStrategy(BuiltinStrategy):
         if "controllerExpandSecretRef" not in old_sources.get("csi", {}):
             sources.get("csi", {}).pop("controllerExpandSecretRef", None)  # It may be set once.
         if sources != old_sources:
-            changes = describe_changes("core.v1.PersistentVolumeSource", old_sources, sources, self.kube)
+            changes = describe_changes(sources, old_sources)
             detail = f"spec.persistentvolumesource is immutable after creation\n{changes}"
             yield errors.forbidden(SPEC / "persistentvolumesource", detail)
         yield from immutable("string", spec["volumeMode"], old_spec["volumeMode"], ROOT / "volumeMode", self.kube)
