@@ -17,6 +17,15 @@ STATUS_VERBS: Final = ("get", "patch", "update")
 STREAMING_SUBRESOURCES: Final = ("attach", "exec", "log", "portforward", "proxy")
 """These stream to or from containers, so their requests and responses are not API objects."""
 
+_REMOVED_KINDS: Final = {
+    "apps/v1beta1": ("ControllerRevision", "Deployment", "StatefulSet"),
+    "apps/v1beta2": ("ControllerRevision", "DaemonSet", "Deployment", "ReplicaSet", "StatefulSet"),
+    "batch/v1beta1": ("CronJob",),
+    "extensions/v1beta1": ("DaemonSet", "Deployment", "Ingress", "NetworkPolicy", "ReplicaSet"),
+    "networking.k8s.io/v1beta1": ("Ingress", "IngressClass"),
+    "policy/v1beta1": ("PodDisruptionBudget",),
+}
+"""The versions found in old manifests that kube-apiserver still decodes, although it no longer serves them."""
 _SEPARATE_SCHEMES: Final = ("apidiscovery.", "apiextensions.", "apiregistration.", "meta.")
 _UNPUBLISHED_CORE_KINDS: Final = ("PodStatusResult", "RangeAllocation", "SerializedReference")
 
@@ -105,7 +114,7 @@ def is_registered(api_version: str, kind: str, kube: KubeVersion) -> bool:
     """Report whether kube-apiserver's main scheme knows a kind. This selects the error for a body of the wrong kind."""
     name = find_type_name(api_version, kind, kube)
     if name is None:
-        return api_version == "v1" and kind in _UNPUBLISHED_CORE_KINDS
+        return kind in (_UNPUBLISHED_CORE_KINDS if api_version == "v1" else _REMOVED_KINDS.get(api_version, ()))
     return not name.startswith(_SEPARATE_SCHEMES)
 
 
