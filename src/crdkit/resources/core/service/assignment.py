@@ -187,7 +187,8 @@ class Assignment:
 
     def _request_port(self, number: int) -> str | None:
         """Take a specific node port, or return why that is not possible."""
-        if number not in self._port_range and not self._dry_run:
+        # Checking the range once it must have overflowed bounds the work of a dry run.
+        if number not in self._port_range and (not self._dry_run or len(self._slots) > len(self._port_range)):
             valid = f"{self._port_range.start}-{self._port_range.stop - 1}"
             return f"provided port is not in the valid range. The range of valid ports is {valid}"
         return None if self._take(Slot(NODE_PORT, number)) else "provided port is already allocated"

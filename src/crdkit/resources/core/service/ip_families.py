@@ -59,7 +59,8 @@ def validate_unchanged_addresses(spec: JsonObject, old: JsonObject, kube: KubeVe
         if address != previous:
             yield errors.invalid(_IPS.index(index), fmt.strings(spec["clusterIPs"]), "may not change once set")
     families = spec["ipFamilies"]
-    if not is_headless(spec) and not is_headless(old) and families[0] != old.get("ipFamilies", families)[0]:
+    old_families = old.get("ipFamilies") or families
+    if not is_headless(spec) and not is_headless(old) and families[0] != old_families[0]:
         value = error_value("[]core.v1.IPFamily", families, kube)
         yield errors.invalid((SPEC / "ipFamilies").index(0), value, "may not change once set")
 
