@@ -35,7 +35,6 @@ from crdkit.resources.builtin.rules import (
     with_version,
 )
 from crdkit.resources.core.pod.traversal import items
-from crdkit.scheme.error_values import error_value
 
 _IN_SELECTOR: Final = "exists in both matchLabelKeys and labelSelector"
 
@@ -50,8 +49,7 @@ def _validate_operator(toleration: JsonObject, path: FieldPath, scope: Scope) ->
     reworded = scope.kube.has(Feature.POD_ERROR_WORDING)
     if operator == "Exists":
         if value:
-            shown = value if reworded else error_value("core.v1.Toleration", toleration, scope.kube)
-            yield errors.invalid(path, shown, "value must be empty when `operator` is 'Exists'")
+            yield errors.invalid(path, value, "value must be empty when `operator` is 'Exists'")
         return
     if "key" not in toleration:
         yield errors.invalid(
