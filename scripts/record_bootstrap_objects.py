@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 r"""Record the RBAC, flow control and priority objects that a kube-apiserver creates for itself.
 
 Pipe this into it, from an API server that has no controller manager:
