@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -40,3 +42,14 @@ async def test_a_token_survives_a_restart_and_matches_the_published_key(tmp_path
 async def test_servers_on_one_etcd_accept_each_others_tokens(servers: ServerPair) -> None:
     token = await new_token(servers.replicas["first"])
     assert await status_codes(servers.replicas["second"], token) == [200, 403]
+
+
+async def test_a_token_survives_backup_and_restore(tmp_path: Path) -> None:
+    with server_process(tmp_path / "old", "--http") as server:
+        token = await new_token(server)
+    for command, directory in (("backup", "old"), ("restore", "new")):
+        arguments = (command, f"--data-dir={tmp_path / directory}", tmp_path / "backup")
+        process = await asyncio.create_subprocess_exec(sys.executable, "-m", "crdkit", *arguments)
+        assert await process.wait() == 0
+    with server_process(tmp_path / "new", "--http") as server:
+        assert await status_codes(server, token) == [200, 403]
