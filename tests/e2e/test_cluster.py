@@ -40,6 +40,13 @@ def test_exec_and_logs_explain_that_nothing_runs(kubectl: Kubectl) -> None:
     assert "crdkit runs no nodes or containers" in kubectl.fails("logs", "a")
 
 
+def test_the_log_of_an_unscheduled_pod_is_empty(kubectl: Kubectl) -> None:
+    for name in "abc":  # Stray bytes after one response would show when the connection is reused.
+        kubectl("run", name, "--image=busybox")
+    result = kubectl.run("logs", "--selector=run")
+    assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
+
+
 def test_a_token_has_the_permissions_of_its_service_account(kubectl: Kubectl) -> None:
     kubectl("create", "serviceaccount", "operator")
     kubectl("create", "rolebinding", "operator", "--clusterrole=view", "--serviceaccount=default:operator")

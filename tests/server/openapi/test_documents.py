@@ -11,7 +11,7 @@ import pytest
 from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import LENGTH, iter_fields
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import V1_36
+from crdkit.meta.version import V1_36, V1_37
 from crdkit.scheme.kinds import all_kinds
 from crdkit.scheme.types import json_fields
 from crdkit.server.openapi import gnostic, v2, v3
@@ -143,4 +143,5 @@ def test_v2_publishes_a_quantity_as_a_string() -> None:
 def test_descriptions_refer_to_existing_fields() -> None:
     for name, described in descriptions().items():
         if "." in name:
-            assert described.keys() <= {"_", *json_fields(name, V1_36)}, name
+            kube = V1_37 if name.startswith("storagemigration.v1.") else V1_36
+            assert described.keys() <= {"_", *json_fields(name, kube)}, name

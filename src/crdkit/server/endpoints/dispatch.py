@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
+from http import HTTPStatus
 
 from crdkit.meta.status import StatusError
 from crdkit.registry.request import Request, WatchResponse
@@ -49,6 +50,8 @@ class Dispatcher:
         result = await self._registry.handle(api_request)
         if isinstance(result, WatchResponse):
             return self._start_watch(result, media)
+        if result.code == HTTPStatus.NO_CONTENT:
+            return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
 
     async def _serve_path(self, request: HttpRequest) -> HttpResponse:
