@@ -35,6 +35,14 @@ def kube_version(command: _Command) -> _Command:
     )
 
 
+def kube_versions(command: _Command) -> _Command:
+    """Add a repeatable ``--kube-version`` to a command."""
+    description = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}. Repeatable.  [default: {DEFAULT}]"
+    return click.option(
+        "--kube-version", "kube_versions", type=_Version(), multiple=True, default=[str(DEFAULT)], help=description
+    )(command)
+
+
 class _DataDirOption(click.Option):
     """Looks up the platform's default directory only when help is shown, to keep start-up fast."""
 
@@ -80,6 +88,12 @@ def inputs(command: _Command) -> _Command:
     command = click.argument("paths", nargs=-1, metavar="PATH...")(command)
     description = "File or directory to read; - for standard input. Repeatable."
     return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=description)(command)
+
+
+def exclude(command: _Command) -> _Command:
+    """Add ``--exclude`` to a command."""
+    description = "Do not read the files and directories that match a glob pattern. Repeatable."
+    return click.option("--exclude", multiple=True, metavar="PATTERN", help=description)(command)
 
 
 def examples(*commands: str) -> str:

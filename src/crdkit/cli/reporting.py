@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 import click
 
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import documents, sources
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
@@ -75,30 +75,28 @@ def progress() -> Iterator[Progress]:
         bar.close()
 
 
-def read(paths: Sequence[str], bar: Progress) -> list[Input]:
-    """Read all documents in files, directories and glob patterns. Exits if there is no path or one is unreadable."""
+def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> list[Input]:
+    """Read all documents in files, directories, glob patterns and URLs. Exits if there are none or one is unreadable."""
     if not paths:
         fail("no files given")
     gc.disable()  # the documents live until exit, so scanning them for cycles is wasted time
     bar.begin("Reading")
     inputs = []
     try:
-        for file in documents.expand_paths(paths):
-            name = "<stdin>" if file == documents.STDIN else file
-            for document in documents.scan(file):
-                inputs.append(Input(name, document))
-                bar.advance()
+        for source in sources.expand(paths, exclude):
+            inputs += sources.read_source(source)
+            bar.advance()
     except documents.NoInput as error:
         fail(str(error))
-    except OSError as error:
-        fail(f"cannot read {error.filename}: {error.strerror}")
     return inputs
 
 
-def finish(report: Report, output: str, *, failed: bool) -> NoReturn:
-    """Print the report and exit with 1 if ``failed``, otherwise 0."""
+def finish(report: Report, output: str, *, failed: bool, hint: str = "the input contains no CRDs") -> NoReturn:
+    """Print the report and exit with 1 if ``failed``, with 2 if nothing was checked, and otherwise with 0."""
     if rendered := formats.render(report, formats.Output(output)):
         click.echo(rendered)
-    if output == "text":
+    if output in ("text", "github", "sarif"):
         click.echo(formats.summary(report), err=True)
+    if not (failed or report.checked):
+        fail(f"nothing was checked: {hint}")
     sys.exit(1 if failed else 0)

@@ -76,15 +76,18 @@ def _normalize_json(container: Any, depth: int) -> bool:
     return True
 
 
-def read(data: bytes) -> Document:
-    """Decode the first document with the YAML parser. Raises `YamlError`."""
+def read(data: bytes, *, strict_merges: bool = True) -> Document:
+    """Decode the first document with the YAML parser. Raises `YamlError`.
+
+    With ``strict_merges``, overriding a key that ``<<`` has merged counts as a duplicate, as in kube-apiserver.
+    """
     try:
         source = data.decode("utf-8")
     except UnicodeDecodeError as error:
         problem = "invalid leading UTF-8 octet" if error.start == 0 else "control characters are not allowed"
         raise YamlError(f"yaml: {problem}") from error
     try:
-        return _Decoder(source).document()
+        return _Decoder(source, strict_merges=strict_merges).document()
     except pyyaml.YAMLError as error:
         raise YamlError(_syntax_message(error)) from error
 
@@ -113,7 +116,8 @@ class _Anchor(NamedTuple):
 class _Decoder:
     """Builds a value from parser events, limiting its depth and the expansion of aliases."""
 
-    def __init__(self, source: str) -> None:
+    def __init__(self, source: str, *, strict_merges: bool) -> None:
+        self._strict_merges = strict_merges
         self._source = source
         self._next = _Parser(source).get_event
         self._duplicates: list[str] = []
@@ -195,13 +199,18 @@ class _Decoder:
 
     def _mapping(self, depth: int) -> dict[str, Any]:
         fields: dict[str, Any] = {}
+        overridable: set[str] = set()
         while not isinstance(key_event := self._next(), pyyaml.MappingEndEvent):
             key = self._node(key_event, depth)
             value = self._value(value_event := self._next(), depth)
             is_merge = key == "<<" and isinstance(key_event, pyyaml.ScalarEvent) and not key_event.style
             for raw_key, child in self._merged_fields(value) if is_merge else ((key, value),):
                 name = raw_key if type(raw_key) is str else self._key_string(raw_key, child)
-                if name in fields and not self._error:
+                if is_merge and not self._strict_merges:
+                    overridable.add(name)
+                elif name in overridable:
+                    overridable.remove(name)
+                elif name in fields and not self._error:
                     line = value_event.start_mark.line + 1
                     self._duplicates.append(f"line {line}: key {fmt.go_syntax(raw_key)} already set in map")
                 fields[name] = child

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import xml.etree.ElementTree as ET
-from collections import Counter
 
 import pytest
 
@@ -26,7 +25,7 @@ def report() -> Report:
         Finding(BAD, 9, Severity.WARNING, "spec.b", "50% odd\nreally", "some-rule", "because", "do that"),
         Finding(BAD, 7, Severity.ERROR, "<nil>", "Invalid value: <b> & c"),
     ]
-    return Report(findings, [GOOD, BAD], Counter({"no CRD for Pod": 2}))
+    return Report(findings, [GOOD, BAD], {Subject("a.yaml", number): "no CRD for Pod" for number in (4, 5)})
 
 
 def test_text_is_sorted_by_file_and_line(report: Report) -> None:
@@ -60,14 +59,24 @@ def test_json_includes_every_attribute(report: Report) -> None:
 
 def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Report) -> None:
     suites = ET.fromstring(formats.render(report, Output.JUNIT).split("\n", 1)[1])
-    assert suites.attrib == {"tests": "3", "failures": "2"}
+    assert suites.attrib == {"tests": "5", "failures": "2"}
     first, second = suites
-    assert first.attrib == {"name": "a.yaml", "tests": "2", "failures": "1"}
-    good, bad = first
+    assert first.attrib == {"name": "a.yaml", "tests": "4", "failures": "1", "skipped": "2"}
+    good, bad, skipped, _ = first
+    assert (skipped[0].tag, skipped[0].attrib) == ("skipped", {"message": "no CRD for Pod"})
     assert (good.attrib["name"], len(good)) == ("CronTab default/good", 0)
     assert [child.tag for child in bad] == ["failure", "system-out"]
     assert bad[0].attrib["message"] == "<nil>: Invalid value: <b> & c"
     assert second[0][0].attrib["message"] == "yaml: line 4: broken\ufffd"
+
+
+def test_sarif_has_rules_levels_and_locations(report: Report) -> None:
+    (run,) = json.loads(formats.render(report, Output.SARIF))["runs"]
+    assert [rule["id"] for rule in run["tool"]["driver"]["rules"]] == ["validation", "some-rule"]
+    assert [result["level"] for result in run["results"]] == ["error", "warning", "error"]
+    assert run["results"][2]["locations"] == [
+        {"physicalLocation": {"artifactLocation": {"uri": "b%2Cc.yaml"}, "region": {"startLine": 4}}}
+    ]
 
 
 def test_github_annotations_are_escaped(report: Report) -> None:

@@ -12,6 +12,7 @@ from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+from crdkit.offline.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import WriteContext
@@ -22,7 +23,6 @@ from crdkit.registry.pipeline import prepare_write
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Endpoint
 
-DEFAULT_NAMESPACE: Final = "default"
 _GENERATED_SUFFIX: Final = "xxxxx"
 """Replaces the random suffix of a generated name, so that results are reproducible."""
 _UNKNOWN_FIELD_PREFIX: Final = "unknown field "

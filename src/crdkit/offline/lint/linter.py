@@ -11,7 +11,8 @@ from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate.validator import Settings, Validator, ValidCRD
+from crdkit.offline.validate.crds import ValidCRD, check_crds
+from crdkit.offline.validate.validator import Settings
 
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *node_rules.RULES)
 _UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
@@ -30,12 +31,7 @@ def lint(
 
     ``advance`` is called after each document.
     """
-    validator = Validator(settings)
-    for item in inputs:
-        if validator.add(item) is not None:
-            validator.report.skipped["not a CRD"] += 1
-        advance()
-    report = validator.report
+    report, valid_crds = check_crds(inputs, settings.kube, advance)
     if errors_only:
         report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
         return report
@@ -44,7 +40,7 @@ def lint(
     ]
     disabled = frozenset(without)
     previous: list[CRD] = []
-    for valid in validator.valid_crds:
+    for valid in valid_crds:
         crd = valid.stored
         report.findings += _findings(valid, _violations(crd, previous, disabled))
         previous.append(crd)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import codecs
 import glob
 import json as standard_json
+import os
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -20,13 +23,15 @@ from crdkit.offline.manifests import lines
 
 SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 STDIN: Final = "-"
-SEPARATOR = re.compile(rb"^---(?:[ \t].*)?(?:\r?\n|\Z)", re.MULTILINE)
+SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
+_BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
+_NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
 _GLOB_CHARACTER: Final = re.compile(r"[*?\[]")
 
 
 class NoInput(Exception):
-    """A path does not exist, or is a directory without manifests."""
+    """A source of manifests is missing, unreadable or empty."""
 
 
 class DocumentError(ValueError):
@@ -53,14 +58,14 @@ class Source:
     """The source of one document, used to look up the lines of its fields."""
 
     def __init__(self, data: bytes, first_line: int) -> None:
-        self._data = data
+        self.data = data
         self.first_line = first_line
 
     @cached_property
     def node(self) -> Any:
         """The root YAML node, or None if the source is not valid YAML. Built on first use."""
         try:
-            return yaml.read(self._data).node
+            return yaml.read(self.data).node
         except YamlError:
             return None
 
@@ -74,6 +79,8 @@ class Document:
     source: Source
     list_path: str = ""
     duplicates: tuple[DuplicateKey, ...] = ()
+    rendered_from: str = ""
+    """The directory of the kustomization or Helm chart that produced the object, if any."""
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
@@ -91,12 +98,23 @@ class Input(NamedTuple):
     document: ScanResult
 
 
-def expand_paths(paths: Iterable[str]) -> list[str]:
+def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]:
     """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
-    found: dict[str, None] = {}
+    found: dict[str, str] = {}
     for path in paths:
-        found.update(dict.fromkeys(_expand_path(path)))
-    return list(found)
+        for file in _expand_path(path):
+            found.setdefault(os.path.normpath(file), file)
+    return [file for file in found.values() if not is_excluded(file, exclude)]
+
+
+def is_excluded(file: str, patterns: Sequence[str]) -> bool:
+    """Return whether a glob pattern matches consecutive components of a path, such as a file or directory name."""
+    path = f"/{Path(file).as_posix()}/"
+    return any(
+        fnmatchcase(path, f"*/{Path(variant).as_posix().strip('/')}/*")
+        for pattern in patterns
+        for variant in (pattern, pattern.replace("**/", ""))
+    )
 
 
 def _expand_path(path: str) -> list[str]:
@@ -143,8 +161,21 @@ def read_bytes(path: str) -> bytes:
     return sys.stdin.buffer.read() if path == STDIN else Path(path).read_bytes()
 
 
+def parse(data: bytes, file: str) -> list[Input]:
+    """Return the documents and parse errors in the content of a file."""
+    return [Input(file, document) for document in scan_bytes(data, file)]
+
+
+def to_utf8(data: bytes) -> bytes:
+    """Remove a byte order mark, and convert the data if the mark is that of UTF-16."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return data.decode("utf-16", "replace").encode()
+    return data.removeprefix(codecs.BOM_UTF8)
+
+
 def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
     """Yield each object in ``data``, or the error in its place. Data that starts like JSON is tried as JSON first."""
+    data = to_utf8(data)
     if data.lstrip()[:1] in (b"{", b"["):
         try:
             yield from list(_json_documents(data, file))
@@ -173,23 +204,26 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
     """Split a stream of JSON values into (value, first line) pairs."""
     text = data.decode("utf-8", "replace")
-    decoder, position = standard_json.JSONDecoder(), 0
-    if text.count("}\n{") + text.count("}{") + text.count("}\r\n{") == 0:
-        yield data, 1
-        return
-    while position < len(text):
+    decoder = standard_json.JSONDecoder()
+    start, end, line = 0, 0, 1
+    while match := _NON_SPACE.search(text, end):
+        line += text.count("\n", start, match.start())
+        start = match.start()
         try:
-            end = decoder.raw_decode(text, position)[1]
-        except ValueError:
-            end = len(text)
-        yield text[position:end].encode(), text.count("\n", 0, position) + 1
-        position = end + len(text[end:]) - len(text[end:].lstrip())
+            end = decoder.raw_decode(text, start)[1]
+        except (ValueError, RecursionError):
+            end = len(text)  # the caller's decoder reports the error
+        yield text[start:end].encode(), line
 
 
 def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
     for part, first_line in split(data):
+        if separator := _BAD_SEPARATOR.search(part):
+            message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
+            yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
+            continue
         try:
-            document = yaml.read(part)
+            document = yaml.read(part, strict_merges=False)
         except YamlError as error:
             match = _LINE_NUMBER.search(str(error))
             # The line in the message is relative to the document, and would contradict the line in the file.
@@ -229,6 +263,8 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
         msg = f"not an object: {json.encode(value)[:60].decode(errors='replace')}"
         raise DocumentError(msg, source.first_line + lines.find(source.node, ""))
     items = value.get("items")
+    if value.get("kind") == "List" and value.get("items", ()) is None:
+        return
     if type(items) is not list:
         yield Document(file, value, source, "", _with_lines(duplicates, source))
         return

@@ -7,7 +7,9 @@ from typing import Any, Final
 
 _INDEX: Final = re.compile(r"\[(\d+)\]")
 _VALIDATED: Final = re.compile(r'"([^"]+)" must validate')
-_METADATA_FIELD: Final = re.compile(r"Go struct field ObjectMeta\.([\w.]+)")
+_STRUCT_FIELD: Final = re.compile(r"Go struct field (\w*)\.([\w.]+)")
+_APPLIED_FIELD: Final = re.compile(r"\s\.([^\s:]+):")
+_LIST_KEYS: Final = re.compile(r"\[(\w+=[^\]]*)\]")
 
 
 def find(root: Any, path: str) -> int:
@@ -27,11 +29,19 @@ def find(root: Any, path: str) -> int:
 
 
 def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    match = _INDEX.match(rest)
-    if match is None or int(match[1]) >= len(node.value):
+    """Return (line, node, remaining path) for the item that ``[1]`` or ``[name="a"]`` selects.
+
+    Decoding errors have no indexes, so their paths continue only through lists of one item.
+    """
+    items = node.value
+    if match := _INDEX.match(rest):
+        items = items[int(match[1]) : int(match[1]) + 1]
+    elif match := _LIST_KEYS.match(rest):
+        name, _, value = match[1].partition(",")[0].partition("=")
+        items = [item for item in items if (key := _field(item, name)) and key[1].value == value.strip('"')]
+    if len(items) != 1:
         return None
-    item = node.value[int(match[1])]
-    return int(item.start_mark.line), item, rest[match.end() :]
+    return int(items[0].start_mark.line), items[0], rest[match.end() :] if match else rest
 
 
 def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
@@ -60,8 +70,10 @@ def error_path(path: str, message: str) -> str:
     """Return the path that an error refers to. Some errors on the root name the field only in their message."""
     if path not in ("", "<nil>"):
         return path
-    if named := _VALIDATED.search(message):
+    if named := _VALIDATED.search(message) or _APPLIED_FIELD.search(message):
         return named[1]
-    if field := _METADATA_FIELD.search(message):
-        return f"metadata.{field[1]}"
+    if field := _STRUCT_FIELD.search(message):
+        # The metadata of a custom resource is decoded on its own, so the path starts there.
+        is_relative = field[1] == "ObjectMeta" and "metadata." not in field[2]
+        return f"metadata.{field[2]}" if is_relative else field[2]
     return ""

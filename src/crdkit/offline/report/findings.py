@@ -7,13 +7,15 @@ from collections import Counter
 from dataclasses import field
 
 from crdkit.meta.records import record
+from crdkit.meta.types import JsonObject
 
 
 class Severity(enum.StrEnum):
-    """Whether the API server would reject the object (error) or accept it (warning)."""
+    """The importance of a finding, from highest to lowest. The API server would reject an object with an error."""
 
     ERROR = "error"
     WARNING = "warning"
+    NOTE = "note"
 
 
 @record
@@ -29,7 +31,7 @@ class Subject:
 
 @record
 class Finding:
-    """An error or warning. ``field`` is the path as the server prints it, or empty for the whole object.
+    """An error, warning or note. ``field`` is the path as the server prints it, or empty for the whole object.
 
     ``rule``, ``why`` and ``fix`` are set only by lint rules.
     """
@@ -61,13 +63,28 @@ class Report:
 
     findings: list[Finding] = field(default_factory=list)
     checked: list[Subject] = field(default_factory=list)
-    skipped: Counter[str] = field(default_factory=Counter)
-    """The number of skipped objects by reason, such as ``no CRD for Deployment.apps``."""
+    skip_reasons: dict[Subject, str] = field(default_factory=dict)
+    objects: dict[Subject, JsonObject] = field(default_factory=dict)
+    """The defaulted and pruned form of each object that passed validation, apart from unknown fields."""
+
+    def skip(self, subject: Subject, reason: str) -> None:
+        """Record that an object or file was not checked."""
+        self.skip_reasons[subject] = reason
+
+    @property
+    def skipped(self) -> Counter[str]:
+        """The number of skipped objects by reason, such as ``no CRD for Issuer.cert-manager.io``."""
+        return Counter(self.skip_reasons.values())
+
+    def fails_at(self, severity: Severity) -> bool:
+        """Return whether any finding has the given severity or a higher one."""
+        rank = list(Severity).index
+        return any(rank(finding.severity) <= rank(severity) for finding in self.findings)
 
     @property
     def has_errors(self) -> bool:
         """Whether any finding is an error."""
-        return any(finding.severity is Severity.ERROR for finding in self.findings)
+        return self.fails_at(Severity.ERROR)
 
     def ordered(self) -> list[Finding]:
         """Return the findings sorted by file, in reading order, and then by line."""

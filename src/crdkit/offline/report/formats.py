@@ -1,13 +1,16 @@
-"""Formats reports as text, JSON, JUnit XML or GitHub Actions annotations."""
+"""Formats reports as text, JSON, JUnit XML, SARIF or GitHub Actions annotations."""
 
 from __future__ import annotations
 
 import enum
+from collections import Counter
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Final
 from xml.sax.saxutils import escape, quoteattr
 
 from crdkit.gocompat import json
+from crdkit.offline.report import sarif
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 
@@ -18,6 +21,7 @@ class Output(enum.StrEnum):
     JSON = "json"
     JUNIT = "junit"
     GITHUB = "github"
+    SARIF = "sarif"
 
 
 def render(report: Report, output: Output) -> str:
@@ -28,12 +32,14 @@ def render(report: Report, output: Output) -> str:
 def summary(report: Report) -> str:
     """Return one line with the numbers of checked objects, errors, warnings and skipped objects."""
     errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
-    warnings = len(report.findings) - errors
+    warnings = sum(finding.severity is Severity.WARNING for finding in report.findings)
     parts = [
         f"{counted(len(report.checked), 'object')} checked",
         counted(errors, "error"),
         counted(warnings, "warning"),
     ]
+    if notes := len(report.findings) - errors - warnings:
+        parts.append(counted(notes, "note"))
     if report.skipped:
         reasons = "; ".join(f"{reason}: {count}" for reason, count in sorted(report.skipped.items()))
         parts.append(f"{report.skipped.total()} skipped ({reasons})")
@@ -61,7 +67,12 @@ def _format_finding(finding: Finding) -> str:
 
 
 def _text(report: Report) -> str:
-    return "\n".join(_format_finding(finding) for finding in report.ordered())
+    """Format one finding per line. Only the first finding of a lint rule has its advice."""
+    lines, explained = [], set[str]()
+    for finding in report.ordered():
+        lines.append(_format_finding(replace(finding, why="", fix="") if finding.rule in explained else finding))
+        explained.add(finding.rule)
+    return "\n".join(lines)
 
 
 def _json(report: Report) -> str:
@@ -88,7 +99,8 @@ def _annotation(finding: Finding) -> str:
     advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
     title = _escape_property(finding.subject.name or "crdkit")
     location = f"file={_escape_property(finding.file)},line={finding.line},title={title}"
-    return f"::{finding.severity} {location}::{_escape_data(finding.text + advice)}"
+    command = "notice" if finding.severity is Severity.NOTE else finding.severity
+    return f"::{command} {location}::{_escape_data(finding.text + advice)}"
 
 
 def _escape_data(text: str) -> str:
@@ -101,28 +113,32 @@ def _escape_property(text: str) -> str:
 
 def _junit(report: Report) -> str:
     """Format one test suite per file and one test case per object. Warnings do not fail a case."""
-    by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in report.checked}
+    by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in (*report.checked, *report.skip_reasons)}
     for finding in report.ordered():
         by_subject.setdefault(finding.subject, []).append(finding)
     suites: dict[str, list[str]] = {}
     failures: dict[str, int] = {}
     for subject, findings in by_subject.items():
         errors = [finding for finding in findings if finding.severity is Severity.ERROR]
-        suites.setdefault(subject.file, []).append(_case(subject, findings))
+        suites.setdefault(subject.file, []).append(_case(subject, findings, report.skip_reasons.get(subject)))
         failures[subject.file] = failures.get(subject.file, 0) + bool(errors)
     lines = [
         '<?xml version="1.0" encoding="UTF-8"?>',
         f'<testsuites tests="{len(by_subject)}" failures="{sum(failures.values())}">',
     ]
+    skipped = Counter(subject.file for subject in report.skip_reasons)
     for file, cases in suites.items():
-        lines.append(f'  <testsuite name={_attribute(file)} tests="{len(cases)}" failures="{failures[file]}">')
+        counts = f'tests="{len(cases)}" failures="{failures[file]}" skipped="{skipped[file]}"'
+        lines.append(f"  <testsuite name={_attribute(file)} {counts}>")
         lines += [*cases, "  </testsuite>"]
     return "\n".join([*lines, "</testsuites>"])
 
 
-def _case(subject: Subject, findings: Iterable[Finding]) -> str:
+def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None) -> str:
     head = f"    <testcase classname={_attribute(subject.file)} name={_attribute(subject.name or 'file')}"
     children = [_failure(finding) if finding.severity is Severity.ERROR else _note(finding) for finding in findings]
+    if skip_reason:
+        children.insert(0, f"      <skipped message={_attribute(skip_reason)}/>")
     return "\n".join([f"{head}>", *children, "    </testcase>"]) if children else f"{head}/>"
 
 
@@ -148,4 +164,5 @@ _RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {
     Output.JSON: _json,
     Output.JUNIT: _junit,
     Output.GITHUB: _github,
+    Output.SARIF: sarif.render,
 }

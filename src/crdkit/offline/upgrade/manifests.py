@@ -53,20 +53,21 @@ class Upgraded:
 
 def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) -> Upgraded:
     """Upgrade the v1beta1 CRDs in a YAML stream or JSON document. Raises `NotUpgradable`."""
-    result = Upgraded(b"")
-    start = 0
+    data, result = documents.to_utf8(data), Upgraded(b"")
+    parts, start, line = [], 0, 1
     for match in [*documents.SEPARATOR.finditer(data), None]:
         end = len(data) if match is None else match.start()
-        line = data.count(b"\n", 0, start) + 1
         document = data[start:end]
         malformed = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
         result.malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in malformed]
-        result.data += (
+        parts.append(
             document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
         )
         if match is not None:
-            result.data += match.group()
+            parts.append(match.group())
+            line += data.count(b"\n", start, match.end())
             start = match.end()
+    result.data = b"".join(parts)
     return result
 
 

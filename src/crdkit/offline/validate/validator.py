@@ -189,12 +189,12 @@ class Validator:
         elif not document.value.get("apiVersion"):
             self._report_error(document, subject, "", "Object 'apiVersion' is missing")
         elif reason := self._index.unusable.get(key[:2]):
-            self.report.skipped[f"the CRD for {kind} {reason}"] += 1
+            self.report.skip(subject, f"the CRD for {kind} {reason}")
         elif self.settings.strict_kinds:
             message = f'no matches for kind "{key.kind}" in version "{document.value.get("apiVersion")}"'
             self._report_error(document, subject, "apiVersion", message)
         else:
-            self.report.skipped[f"no CRD for {kind}"] += 1
+            self.report.skip(subject, f"no CRD for {kind}")
 
     def _report_error(self, document: Document, subject: Subject, path: str, message: str) -> None:
         self.report.checked.append(subject)

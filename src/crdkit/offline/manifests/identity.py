@@ -1,0 +1,60 @@
+"""The kind and name of a manifest, which may be malformed in any way."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from crdkit.meta.types import Json, JsonObject
+
+DEFAULT_NAMESPACE: Final = "default"
+
+
+class GroupKind(NamedTuple):
+    """A kind in any version. ``str()`` gives ``Deployment.apps``."""
+
+    group: str
+    kind: str
+
+    def __str__(self) -> str:
+        return f"{self.kind}.{self.group}" if self.group else self.kind
+
+
+class ObjectKey(NamedTuple):
+    """The identity of an object in a cluster."""
+
+    group_kind: GroupKind
+    namespace: str
+    name: str
+
+
+def string_at(value: Json, *path: str) -> str:
+    """Return the string at a path of field names, or an empty string if there is none."""
+    for name in path:
+        value = value.get(name) if isinstance(value, dict) else None
+    return value if isinstance(value, str) else ""
+
+
+def group_kind(value: JsonObject, *path: str) -> GroupKind:
+    """Return the kind of an object, or of the ``apiVersion`` and ``kind`` reference at ``path``."""
+    return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
+
+
+def defined_kind(crd: JsonObject) -> GroupKind:
+    """Return the kind that a CRD defines."""
+    return GroupKind(string_at(crd, "spec", "group"), string_at(crd, "spec", "names", "kind"))
+
+
+def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
+    """Return an object's identity. The namespace of a namespaced object defaults to ``default``."""
+    namespace = string_at(value, "metadata", "namespace") or DEFAULT_NAMESPACE
+    return ObjectKey(group_kind(value), namespace if namespaced else "", string_at(value, "metadata", "name"))
+
+
+def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
+    """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name."""
+    kind, name = string_at(value, "kind"), string_at(value, "metadata", "name")
+    if not (kind or name):
+        return ""
+    kind, name = kind or "object", name or f"{string_at(value, 'metadata', 'generateName')}*"
+    namespace = string_at(value, "metadata", "namespace") or (DEFAULT_NAMESPACE if namespaced else "")
+    return f"{kind} {namespace}/{name}" if namespace else f"{kind} {name}"

@@ -1,0 +1,81 @@
+"""Reads manifests from files, directories, URLs and clusters."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.gocompat import json
+from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Input, NoInput
+
+CLUSTER: Final = "cluster:"
+"""The prefix of a source that stands for a cluster's CRDs. The name of a kubeconfig context may follow."""
+MAX_DOWNLOAD_BYTES: Final = 128 << 20
+_TIMEOUT_SECONDS: Final = 30
+
+
+def is_remote(source: str) -> bool:
+    """Return whether a source is a URL or a cluster."""
+    return source.startswith(("https://", "http://", CLUSTER))
+
+
+def expand(sources: Sequence[str], exclude: Sequence[str] = ()) -> list[str]:
+    """Replace directories and glob patterns with their files, except for excluded ones. Raises `NoInput`."""
+    local = [source for source in sources if not is_remote(source)]
+    return [*filter(is_remote, sources), *documents.expand_paths(local, exclude)]
+
+
+def read_source(source: str) -> list[Input]:
+    """Return the documents of a source; see `fetch`. Raises `NoInput`."""
+    return [item for name, data in fetch(source) for item in documents.parse(data, name)]
+
+
+def fetch(source: str) -> Iterator[tuple[str, bytes]]:
+    """Yield the name and content of each file in a source. Raises `NoInput` if it cannot be read.
+
+    A source is a file, a directory, a glob pattern, ``-``, an HTTP(S) URL or ``cluster:[CONTEXT]``.
+    """
+    if source.startswith(CLUSTER):
+        yield from _cluster_crds(source)
+    elif is_remote(source):
+        yield source, _download(source)
+    else:
+        try:
+            for file in documents.expand_paths([source]):
+                yield "<stdin>" if file == documents.STDIN else file, documents.read_bytes(file)
+        except OSError as error:
+            raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
+
+
+def _download(url: str) -> bytes:
+    import httpx2  # noqa: PLC0415 (most runs read only files)
+
+    content = bytearray()
+    try:
+        with httpx2.stream("GET", url, follow_redirects=True, timeout=_TIMEOUT_SECONDS) as response:
+            if not response.is_success:
+                raise NoInput(f"cannot read {url}: HTTP {response.status_code}")
+            for chunk in response.iter_bytes():
+                content += chunk
+                if len(content) > MAX_DOWNLOAD_BYTES:
+                    raise NoInput(f"cannot read {url}: larger than {MAX_DOWNLOAD_BYTES} bytes")
+    except (httpx2.HTTPError, httpx2.InvalidURL) as error:
+        raise NoInput(f"cannot read {url}: {error}") from error
+    return bytes(content)
+
+
+def _cluster_crds(source: str) -> Iterator[tuple[str, bytes]]:
+    from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
+
+    from crdkit.remote import client, kubeconfig  # noqa: PLC0415
+
+    type_meta = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    try:
+        config = kubeconfig.load_context(kubeconfig.default_paths(), source.removeprefix(CLUSTER))
+        with contextlib.closing(client.Client(config)) as cluster:
+            for crd in cluster.list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions"):
+                yield f"{source}/{crd['metadata']['name']}", json.encode(type_meta | crd)
+    except (ConfigError, client.ApiError, client.Unreachable) as error:
+        raise NoInput(f"cannot list the cluster's CRDs: {error}") from error

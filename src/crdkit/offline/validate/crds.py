@@ -1,0 +1,47 @@
+"""Validation of the CRDs in a set of manifests, each on its own, for the commands that analyze CRDs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from crdkit.crd import model
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.crd import CRD, is_crd, validate_crd
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.identity import display_name
+from crdkit.offline.report.findings import Report, Subject
+from crdkit.offline.validate.results import parse_finding, result_findings
+from crdkit.offline.validate.unknown_kinds import not_served
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
+
+
+class ValidCRD(NamedTuple):
+    """A valid CRD and its location in the input."""
+
+    document: Document
+    subject: Subject
+    stored: model.CRD
+
+
+def check_crds(
+    inputs: Iterable[Input], kube: KubeVersion, advance: Callable[[], None] = lambda: None
+) -> tuple[Report, list[ValidCRD]]:
+    """Return the server's findings for each CRD, and the valid CRDs. ``advance`` is called once per document."""
+    report, valid = Report(), []
+    for number, (file, document) in enumerate(inputs):
+        advance()
+        if isinstance(document, DocumentError):
+            report.findings.append(parse_finding(Subject(file, number), document))
+            continue
+        subject = Subject(file, number, display_name(document.value))
+        if not is_crd(document.value):
+            report.skip(subject, "not a CRD")
+            continue
+        is_served = document.value["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version
+        result = validate_crd(document.value, kube) if is_served else not_served(document.value, {})
+        report.checked.append(subject)
+        report.findings += result_findings(document, subject, result)
+        if result.accepted:
+            valid.append(ValidCRD(document, subject, CRD.from_result(result, kube).stored))
+    return report, valid

@@ -1,0 +1,65 @@
+"""Turns the server's response to a manifest into findings with line numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.manifests import lines
+from crdkit.offline.manifests.documents import Document, DocumentError
+from crdkit.offline.report.findings import Finding, Severity, Subject
+
+_RULES_NOT_CHECKED: Final = "some validation rules were not checked"
+_SHARED_FIELD_PATHS: Final = {
+    "spec.validation": "spec.versions[0].schema",
+    "spec.subresources": "spec.versions[0].subresources",
+    "spec.additionalPrinterColumns": "spec.versions[0].additionalPrinterColumns",
+    "spec.selectableFields": "spec.versions[0].selectableFields",
+}
+"""Maps the error path of a field that all versions of a CRD share to that field's location in a v1 manifest."""
+
+
+def parse_finding(subject: Subject, error: DocumentError) -> Finding:
+    """Return the finding for a document that could not be read."""
+    return Finding(subject, error.line, Severity.ERROR, "", str(error))
+
+
+def result_findings(
+    document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation = FieldValidation.STRICT
+) -> Iterator[Finding]:
+    """Yield the findings for a write that was sent with fieldValidation=Warn, which reports all problems at once."""
+    yield from _errors(document, subject, result)
+    unknown = {f'unknown field "{path}"': path for path in result.unknown_fields}
+    if validation is not FieldValidation.IGNORE:
+        # kubectl keeps the last value of a repeated key, so the server never sees the duplicate.
+        for duplicate in document.duplicates:
+            yield Finding(subject, duplicate.line, Severity.WARNING, "", duplicate.message)
+        severity = Severity.ERROR if validation is FieldValidation.STRICT else Severity.WARNING
+        for message, path in unknown.items():
+            yield Finding(subject, document.line(path), severity, path, message)
+    for message in result.warnings:
+        if message not in unknown:
+            yield Finding(subject, document.line(message.partition(": ")[0]), Severity.WARNING, "", message)
+
+
+def _errors(document: Document, subject: Subject, result: ValidationResult) -> Iterator[Finding]:
+    last_line = 0
+    for error in result.errors:
+        _, note, reason = error.message.partition(_RULES_NOT_CHECKED)
+        if note and last_line and error.path == "<nil>":
+            yield Finding(subject, last_line, Severity.NOTE, "", note + reason)
+            continue
+        line = document.line(_manifest_path(document, lines.error_path(error.path, error.message)))
+        last_line = max(last_line, line)
+        yield Finding(subject, line, Severity.ERROR, error.path, error.message)
+
+
+def _manifest_path(document: Document, path: str) -> str:
+    """Translate the path in a validation error to the corresponding path in the manifest."""
+    for reported, actual in _SHARED_FIELD_PATHS.items() if is_crd(document.value) else ():
+        if path.startswith(reported):
+            return actual + path.removeprefix(reported)
+    return path
