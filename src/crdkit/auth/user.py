@@ -35,6 +35,7 @@ class User:
         return {"username": self.name, "uid": self.uid, "groups": list(self.groups), "extra": extra}
 
 
+API_SERVER: Final = User("system:apiserver", (MASTERS,))
 ANONYMOUS: Final = User("system:anonymous", (UNAUTHENTICATED,))
 
 

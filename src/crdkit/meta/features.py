@@ -89,6 +89,7 @@ class Feature(enum.Enum):
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
 
     # Nodes and their policies
+    RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
     NODE_DECLARED_FEATURES = "1.36", "A node has status.declaredFeatures."
 
     # Workloads and autoscalers

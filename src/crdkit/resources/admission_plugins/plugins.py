@@ -13,7 +13,14 @@ from crdkit.registry.resource import Endpoint
 
 PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "namespace_lifecycle:NamespaceLifecycle": ("*",),
+    "limit_ranger:LimitRanger": ("pods", "pods/resize", "persistentvolumeclaims"),
+    "service_account:ServiceAccount": ("pods",),
     "nodes:TaintNodesByCondition": ("nodes",),
+    "pod_security.plugin:PodSecurity": (
+        *("namespaces", "pods", "pods/ephemeralcontainers", "podtemplates", "replicationcontrollers"),
+        *("daemonsets.apps", "deployments.apps", "replicasets.apps", "statefulsets.apps"),
+        *("cronjobs.batch", "jobs.batch"),
+    ),
     "priority:Priority": ("pods", "priorityclasses.scheduling.k8s.io"),
     "nodes:DefaultTolerationSeconds": ("pods",),
     "default_classes:DefaultStorageClass": ("persistentvolumeclaims",),
@@ -23,11 +30,13 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
         "volumeattributesclasses.storage.k8s.io",
     ),
     "volumes:PersistentVolumeClaimResize": ("persistentvolumeclaims",),
+    "runtime_class:RuntimeClass": ("pods",),
     "certificates:CertificateApproval": ("certificatesigningrequests.certificates.k8s.io/approval",),
     "certificates:CertificateSigning": ("certificatesigningrequests.certificates.k8s.io/status",),
     "certificates:CertificateSubjectRestriction": ("certificatesigningrequests.certificates.k8s.io",),
     "default_classes:DefaultIngressClass": ("ingresses.networking.k8s.io",),
     "nodes:PodTopologyLabels": ("pods", "pods/binding"),
+    "resource_quota:ResourceQuota": ("*",),
 }
 """Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
 
@@ -35,7 +44,7 @@ _UNIMPLEMENTED: Final = """
     AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
     NamespaceExists NodeRestriction OwnerReferencesPermissionEnforcement PodNodeSelector PodTolerationRestriction
-    ServiceAccount
+    NodeDeclaredFeatureValidator
 """
 """The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
 _ALWAYS_ON: Final = frozenset(
@@ -74,12 +83,16 @@ class AdmissionPlugins:
         disabled = set(cluster.options.disable_admission_plugins)
         if not cluster.controllers and "ServiceAccount" not in cluster.options.enable_admission_plugins:
             disabled.add("ServiceAccount")  # It would reject every pod, since nothing creates the default account.
-        self._enabled = {name: paths for name, paths in PLUGINS.items() if _plugin_name(name) not in disabled}
+        enabled = {name: paths for name, paths in PLUGINS.items() if _plugin_name(name) not in disabled}
+        self._by_path = {
+            path: [name for name, paths in enabled.items() if path in paths or "*" in paths]
+            for path in {"*"}.union(*enabled.values())
+        }
 
     def for_endpoint(self, endpoint: Endpoint) -> list[AdmissionPlugin]:
         """Return the plugins that see creates and updates through an endpoint."""
         path = f"{endpoint.resource.info.group_resource}/{endpoint.subresource}".rstrip("/")
-        return [self._load(name) for name, paths in self._enabled.items() if path in paths or "*" in paths]
+        return [self._load(name) for name in self._by_path.get(path, self._by_path["*"])]
 
     def _load(self, name: str) -> AdmissionPlugin:
         if name not in self._instances:

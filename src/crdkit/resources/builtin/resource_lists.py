@@ -70,6 +70,25 @@ def max_lists(largest: ResourceList, other: Mapping[str, str]) -> None:
             largest[name] = value
 
 
+def subtract_lists(total: ResourceList, other: Mapping[str, str]) -> None:
+    """Subtract the quantities of ``other`` from those that ``total`` has, in place."""
+    for name in total.keys() & other.keys():
+        total[name] = str(_bounded(total[name]).subtract(_bounded(other[name])))
+
+
+def divide(dividend: str, divisor: str) -> float:
+    """Return the ratio of two quantities. The divisor must not be zero."""
+    try:
+        return milli_value(dividend) / milli_value(divisor)
+    except OverflowError:
+        return float("inf")
+
+
+def is_standard(name: str) -> bool:
+    """Return whether a resource name is valid without a domain."""
+    return name in _STANDARD or name.removeprefix("requests.").startswith(HUGE_PAGES)
+
+
 def is_native(name: str) -> bool:
     """Return whether Kubernetes defines a resource name."""
     return "/" not in name or "kubernetes.io/" in name
@@ -94,7 +113,7 @@ def validate_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Ite
     """Validate that a resource name is standard or domain-qualified."""
     if messages := names.label_key(name, kube):
         yield from (errors.invalid(path, name_value(name), message) for message in messages)
-    elif "/" not in name and name not in _STANDARD and not name.removeprefix("requests.").startswith(HUGE_PAGES):
+    elif "/" not in name and not is_standard(name):
         yield errors.invalid(path, name_value(name), "must be a standard resource type or fully qualified")
 
 
@@ -114,10 +133,11 @@ def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterat
     if quantity(value).number < 0:
         yield errors.invalid(path, value, "must be greater than or equal to 0")
     if is_integer(name) and milli_value(value) % 1000:
-        yield errors.invalid(path, _quantity_struct(value), "must be an integer")
+        yield errors.invalid(path, quantity_struct(value), "must be an integer")
 
 
-def _quantity_struct(value: str) -> fmt.Typed:
+def quantity_struct(value: str) -> fmt.Typed:
+    """Return the value of an error in which kube-apiserver shows a quantity's struct instead of its string."""
     parsed = quantity(value)
     amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
     rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'

@@ -16,6 +16,7 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "ConfigMap": "core.config_map",
         "Endpoints": "core.service.endpoints",
         "Event": "core.event",
+        "LimitRange": "core.quota.limit_range",
         "Namespace": "core.namespace",
         "Node": "core.node",
         "PersistentVolume": "core.volumes.persistent_volume",
@@ -23,6 +24,7 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "Pod": "core.pod.strategy",
         "PodTemplate": "core.pod_template",
         "ReplicationController": "core.replication_controller",
+        "ResourceQuota": "core.quota.resource_quota",
         "Secret": "core.secret",
         "Service": "core.service.strategy",
         "ServiceAccount": "core.service_account",
@@ -91,6 +93,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "NetworkPolicy": "networking.network_policy",
         "ServiceCIDR": "networking.service_ips",
     },
+    "node.k8s.io/v1": {
+        "RuntimeClass": "node.runtime_class",
+    },
     "policy/v1": {
         "PodDisruptionBudget": "policy.pod_disruption_budget",
     },
@@ -105,6 +110,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
         "ResourceClaim": "resource.strategies",
         "ResourceClaimTemplate": "resource.strategies",
         "ResourceSlice": "resource.strategies",
+    },
+    "scheduling.k8s.io/v1": {
+        "PriorityClass": "scheduling.priority_class",
     },
     "storage.k8s.io/v1": {
         "CSIDriver": "storage.csi_driver",

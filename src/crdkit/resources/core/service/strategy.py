@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from typing_extensions import override
 
-from crdkit.auth.user import MASTERS, User
+from crdkit.auth.user import API_SERVER
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.status import StatusError
@@ -125,9 +125,10 @@ class ServiceStrategy(BuiltinStrategy):
     @override
     async def after_delete(self, cluster: Cluster, obj: JsonObject) -> None:
         namespace, name = obj["metadata"]["namespace"], obj["metadata"]["name"]
-        user = User("system:apiserver", (MASTERS,))
         try:
-            await cluster.handle(Request("delete", "", "v1", "endpoints", namespace=namespace, name=name, user=user))
+            await cluster.handle(
+                Request("delete", "", "v1", "endpoints", namespace=namespace, name=name, user=API_SERVER)
+            )
         except StatusError as error:
             if error.status.get("reason") != "NotFound":
                 logger.warning("cannot delete the Endpoints of the deleted Service %s/%s: %s", namespace, name, error)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.auth.user import MASTERS, User
+from crdkit.auth.user import API_SERVER
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.features import Feature
@@ -143,7 +143,7 @@ async def _record_disruption(cluster: Cluster, pod: JsonObject, budget: JsonObje
         namespace=budget["metadata"]["namespace"],
         name=budget["metadata"]["name"],
         body=json.encode(budget),
-        user=User("system:apiserver", (MASTERS,)),
+        user=API_SERVER,
         user_agent=APISERVER_MANAGER,
     )
     await cluster.handle(request)

@@ -1,0 +1,1 @@
+"""Pod Security admission. See https://kubernetes.io/docs/concepts/security/pod-security-admission/."""

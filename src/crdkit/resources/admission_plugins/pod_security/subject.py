@@ -1,0 +1,79 @@
+"""The view of a pod that the controls share, and the phrases that their messages are built from."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Sized
+from typing import NamedTuple
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.resources.core.pod.traversal import all_containers
+
+
+class Violation(NamedTuple):
+    """A failed control: its short name, and what the pod must change."""
+
+    reason: str
+    detail: str
+
+
+def plural(noun: str, items: Sized) -> str:
+    """Return a noun in the number that fits ``items``."""
+    return noun if len(items) == 1 else f"{noun}s"
+
+
+def quoted(values: Iterable[str]) -> str:
+    """Join strings, each in unescaped quotes."""
+    return ", ".join(f'"{value}"' for value in values)
+
+
+def named(noun: str, items: Collection[str]) -> str:
+    """Return a phrase such as ``containers "a", "b"``."""
+    return f"{plural(noun, items)} {quoted(items)}"
+
+
+def users(noun: str, items: Collection[str]) -> str:
+    """Return a phrase such as ``container "a" uses``."""
+    return f"{named(noun, items)} {'uses' if len(items) == 1 else 'use'}"
+
+
+def setting(holder: JsonObject, path: str) -> Json:
+    """Return the value at a dotted path in the securityContext of a pod spec or container, or None."""
+    value = holder.get("securityContext")
+    for name in path.split("."):
+        value = (value or {}).get(name)
+    return value
+
+
+class Subject:
+    """A pod or pod template, to be checked against the standards of Kubernetes 1.``minor``."""
+
+    def __init__(self, pod: JsonObject, minor: int) -> None:
+        self.spec: JsonObject = pod["spec"]
+        self.annotations: dict[str, str] = pod["metadata"].get("annotations") or {}
+        self.containers = all_containers(self.spec)
+        self.minor = minor
+
+    def containers_where(self, path: str, predicate: Callable[[Json], object]) -> str:
+        """Name the containers whose `setting`, which may be None, satisfies a predicate. Return "" if none does."""
+        found = [container["name"] for container in self.containers if predicate(setting(container, path))]
+        return named("container", found) if found else ""
+
+    def setters(self, path: str, is_forbidden: Callable[[Json], object]) -> str:
+        """Name the pod and the containers that explicitly have a forbidden `setting`. Return "" if none does."""
+        own = setting(self.spec, path)
+        containers = self.containers_where(path, lambda value: value is not None and is_forbidden(value))
+        return " and ".join(filter(None, ("pod" if own is not None and is_forbidden(own) else "", containers)))
+
+    def values(self, path: str) -> list[Json]:
+        """Return each explicit `setting` of the pod and its containers."""
+        return [value for holder in (self.spec, *self.containers) if (value := setting(holder, path)) is not None]
+
+    def outside(self, path: str, allowed: Collection[str]) -> tuple[str, list[str]]:
+        """Return the `setters` of strings that are not allowed, and those strings in order."""
+        return self.setters(path, lambda value: value not in allowed), sorted(
+            set(self.values(path)).difference(allowed)
+        )
+
+    def unset(self, path: str) -> str:
+        """Name the containers that neither have a `setting` nor inherit it from the pod."""
+        return self.containers_where(path, lambda value: value is None) if setting(self.spec, path) is None else ""

@@ -1,0 +1,1 @@
+"""ResourceQuotas and LimitRanges, which bound what a namespace consumes."""

@@ -1,0 +1,53 @@
+"""Decides whether a write fits a quota. Only the quota's status counts, not its spec."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.resource_lists import ResourceList, add_lists, milli_value, subtract_lists
+from crdkit.resources.core.quota.scopes import CPU_AND_MEMORY_QUOTAS, in_scope
+from crdkit.resources.core.quota.usage import consumer_of, usage_of
+
+
+class QuotaError(Exception):
+    """A quota does not allow a write."""
+
+
+def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None) -> ResourceList | None:
+    """Return a quota's ``status.used`` after a write, or None if it does not grow. Raises `QuotaError`."""
+    name, hard, used = quota["metadata"]["name"], quota["status"].get("hard", {}), quota["status"].get("used", {})
+    tracked = sorted(key for key in hard if consumer_of(key) == resource)
+    if not tracked or not in_scope(quota, resource, new):
+        return None
+    before = usage_of(resource, old) if old and in_scope(quota, resource, old) else {}
+    after = usage_of(resource, new)
+    if after == before:
+        return None
+    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new["spec"], tracked))):
+        raise QuotaError(f"failed quota: {name}: must specify {missing}")
+    if tracked - used.keys():
+        raise QuotaError(f"status unknown for quota: {name}, resources: {','.join(tracked)}")
+    subtract_lists(after, before)
+    requested = {key: after[key] for key in tracked if milli_value(after.get(key, "0")) > 0}
+    total = dict(used)
+    add_lists(total, requested)
+    if exceeded := [key for key in requested if milli_value(total[key]) > milli_value(hard[key])]:
+        shown = [",".join(f"{key}={amounts[key]}" for key in exceeded) for amounts in (requested, used, hard)]
+        raise QuotaError("exceeded quota: {}, requested: {}, used: {}, limited: {}".format(name, *shown))
+    return total if requested else None
+
+
+def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
+    """Describe the containers that omit a CPU or memory amount for which there is a quota."""
+    if spec.get("resources"):
+        return
+    for key in sorted(CPU_AND_MEMORY_QUOTAS.intersection(tracked)):
+        section, _, name = key.rpartition(".")
+        missing = sorted(
+            container["name"]
+            for container in (*spec["containers"], *spec.get("initContainers", ()))
+            if name not in container["resources"].get(section or "requests", ())
+        )
+        if missing:
+            yield f"{key} for: {','.join(missing)}"

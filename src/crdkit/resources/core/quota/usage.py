@@ -1,0 +1,98 @@
+"""How much quota an object uses. A ``resource`` is a plural with its group, such as ``pods`` or ``jobs.batch``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Final
+
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.resource_lists import (
+    COMPUTE_RESOURCES,
+    HUGE_PAGES,
+    ResourceList,
+    add_lists,
+    max_lists,
+    milli_value,
+)
+from crdkit.resources.core.pod.compute import pod_limits, pod_requests
+from crdkit.resources.core.volumes.common import storage_class_name
+
+_COUNTED_BY_PLURAL: Final = ("configmaps", "replicationcontrollers", "resourcequotas", "secrets")
+_STORAGE_CLASS: Final = ".storageclass.storage.k8s.io/"
+_DEVICE_CLASS: Final = ".deviceclass.resource.k8s.io/devices"
+_RESOURCE_CLAIMS: Final = "resourceclaims.resource.k8s.io"
+_MAX_DEVICES: Final = 32
+
+
+def consumer_of(name: str) -> str | None:
+    """Return the resource whose objects count toward a quota name such as ``requests.cpu``, if there is one."""
+    if name.startswith("count/") or name in (*_COUNTED_BY_PLURAL, "pods"):
+        return name.removeprefix("count/")
+    if name in ("services", "services.nodeports", "services.loadbalancers"):
+        return "services"
+    if name.rpartition(_STORAGE_CLASS)[2] in ("persistentvolumeclaims", "requests.storage"):
+        return "persistentvolumeclaims"
+    if name.endswith(_DEVICE_CLASS):
+        return _RESOURCE_CLAIMS
+    is_compute = name.startswith(("requests.", HUGE_PAGES)) or name.removeprefix("limits.") in COMPUTE_RESOURCES
+    return "pods" if is_compute else None
+
+
+def usage_of(resource: str, obj: JsonObject) -> ResourceList:
+    """Return the amounts that an object uses, by quota name."""
+    count = {f"count/{resource}": "1"}
+    if resource in _COUNTED_BY_PLURAL:
+        count[resource] = "1"
+    return count | _USAGE[resource](obj) if resource in _USAGE else count
+
+
+def _pod_usage(pod: JsonObject) -> ResourceList:
+    if pod["status"].get("phase") in ("Succeeded", "Failed"):
+        return {}
+    usage = {f"limits.{name}": value for name, value in pod_limits(pod["spec"]).items() if name in COMPUTE_RESOURCES}
+    for name, value in pod_requests(pod["spec"]).items():
+        usage[f"requests.{name}"] = value
+        if "/" not in name:
+            usage[name] = value
+    return usage | {"pods": "1"}
+
+
+def _service_usage(service: JsonObject) -> ResourceList:
+    spec = service["spec"]
+    return {
+        "services": "1",
+        "services.loadbalancers": "1" if spec.get("type") == "LoadBalancer" else "0",
+        "services.nodeports": str(sum("nodePort" in port for port in spec.get("ports", ()))),
+    }
+
+
+def _claim_usage(claim: JsonObject) -> ResourceList:
+    sizes = dict(claim["spec"]["resources"].get("requests", {}))
+    max_lists(sizes, claim["status"].get("allocatedResources", {}))
+    size = sizes.get("storage", "0")
+    if milli_value(size) % 1000:
+        size = str(milli_value(size) // 1000 + 1)
+    usage = {"persistentvolumeclaims": "1", "requests.storage": size}
+    if storage_class := storage_class_name(claim):
+        usage |= {storage_class + _STORAGE_CLASS + name: value for name, value in usage.items()}
+    return usage
+
+
+def _device_usage(claim: JsonObject) -> ResourceList:
+    """Return the most devices of each class that a ResourceClaim could be allocated."""
+    usage: ResourceList = {}
+    for request in claim["spec"]["devices"].get("requests") or ():
+        largest: ResourceList = {}
+        for option in [request["exactly"]] if "exactly" in request else request.get("firstAvailable", ()):
+            count = _MAX_DEVICES if option.get("allocationMode") == "All" else option.get("count", 1)
+            max_lists(largest, {option["deviceClassName"] + _DEVICE_CLASS: str(count)})
+        add_lists(usage, largest)
+    return usage
+
+
+_USAGE: Final[Mapping[str, Callable[[JsonObject], ResourceList]]] = {
+    "pods": _pod_usage,
+    "services": _service_usage,
+    "persistentvolumeclaims": _claim_usage,
+    _RESOURCE_CLAIMS: _device_usage,
+}

@@ -1,0 +1,66 @@
+"""RuntimeClass (node.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin import rules
+from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.pod.validation.requirements import validate_overhead
+from crdkit.resources.core.pod.validation.scheduling import TOLERATIONS
+from crdkit.scheme.error_values import error_value
+
+
+def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope: rules.Scope) -> Iterator[FieldError]:
+    yield from TOLERATIONS(tolerations, path / "tolerations", scope)  # kube-apiserver repeats the field name.
+    identities = (tuple(map(item.get, ("key", "operator", "value", "effect"))) for item in tolerations)
+    for index, _ in rules.repeated(identities):
+        yield errors.duplicate(path.index(index), error_value("core.v1.Toleration", tolerations[index], scope.kube))
+
+
+_FIELDS: Final = rules.struct(
+    handler=rules.since(Feature.RUNTIME_HANDLER_REQUIRED, rules.not_empty(rules.DNS_LABEL), before=rules.DNS_LABEL),
+    overhead=rules.struct(podFixed=rules.reported_as("", validate_overhead)),
+    scheduling=rules.struct(nodeSelector=rules.LABELS, tolerations=_validate_tolerations),
+)
+
+
+class RuntimeClassStrategy(BuiltinStrategy):
+    """The rules of RuntimeClasses."""
+
+    allow_create_on_update = True
+    allow_unconditional_update = False
+    metadata_rules = MetadataRules(create_checks_on_update=True)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _FIELDS(obj, ROOT, rules.Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        yield from immutable("string", new["handler"], old["handler"], ROOT / "handler", self.kube)
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        for key in new.get("scheduling", {}).get("nodeSelector", ()):
+            if key in DEPRECATED_LABELS:
+                yield f"scheduling.nodeSelector: {DEPRECATED_LABELS[key]}"
+
+    @override
+    def table(self) -> Table:
+        handler = column("Handler", "The container runtime configuration that runs the pods.", string_field("handler"))
+        return build_table(NAME_COLUMN, handler, AGE_COLUMN)

@@ -1,0 +1,82 @@
+"""PriorityClass (scheduling.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.meta import errors
+from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT
+from crdkit.meta.status import forbidden
+from crdkit.meta.types import JsonObject
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin import rules
+from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.strategy import BuiltinStrategy
+
+_MAX_USER_PRIORITY: Final = 1_000_000_000
+_SYSTEM_CLASSES: Final = {"system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000}
+_FIELDS: Final = rules.struct(preemptionPolicy=rules.Required(rules.one_of("PreemptLowerPriority", "Never")))
+
+
+class PriorityClassStrategy(BuiltinStrategy):
+    """The rules of PriorityClasses."""
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        obj.setdefault("preemptionPolicy", "PreemptLowerPriority")
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        obj["metadata"]["generation"] = 1
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        if obj["metadata"].get("name", "").startswith("system-"):
+            if mismatch := _system_class_mismatch(obj):
+                detail = "priority class names with 'system-' prefix are reserved for system use only"
+                yield errors.forbidden("metadata.name", f"{detail}. error: {mismatch}")
+        elif obj["value"] > _MAX_USER_PRIORITY:
+            yield errors.forbidden("value", f"maximum allowed value of a user defined priority is {_MAX_USER_PRIORITY}")
+        yield from _FIELDS(obj, ROOT, rules.Scope(self.kube))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        if new["value"] != old["value"]:
+            yield errors.forbidden("value", "may not be changed in an update.")
+        if new["preemptionPolicy"] != old.get("preemptionPolicy"):
+            yield errors.invalid("preemptionPolicy", new["preemptionPolicy"], "field is immutable")
+
+    @override
+    def check_delete_allowed(self, name: str) -> None:
+        if name in _SYSTEM_CLASSES:
+            raise forbidden(self.info.group_resource, name, "this is a system priority class and cannot be deleted")
+
+    @override
+    def table(self) -> Table:
+        return build_table(
+            NAME_COLUMN,
+            column("Value", "The priority of pods in this class.", lambda obj: obj["value"], cell_type="integer"),
+            column(
+                "Global-Default",
+                "Whether pods that name no class get this one.",
+                lambda obj: obj.get("globalDefault", False),
+                cell_type="boolean",
+            ),
+            AGE_COLUMN,
+            column("PreemptionPolicy", "Whether pods may preempt others.", string_field("preemptionPolicy")),
+        )
+
+
+def _system_class_mismatch(obj: JsonObject) -> str | None:
+    """Return how a class differs from the system class of the same name, if it does."""
+    name = obj["metadata"]["name"]
+    if name not in _SYSTEM_CLASSES:
+        return f"{name} is not a known system priority class"
+    if obj["value"] != _SYSTEM_CLASSES[name]:
+        return f"value of {name} PriorityClass must be {_SYSTEM_CLASSES[name]}"
+    return f"globalDefault of {name} PriorityClass must be false" if obj.get("globalDefault") else None
