@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from crdkit.auth.user import User
 from crdkit.gocompat import json
@@ -19,6 +19,16 @@ from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, BuiltinKind
 from crdkit.storage.types import Conflict, Entry
+
+
+@contextlib.contextmanager
+def ignore_concurrent_changes() -> Iterator[None]:
+    """Ignore a request that fails because its object was changed or deleted. The controller gets that event next."""
+    try:
+        yield
+    except StatusError as error:
+        if error.status.get("reason") not in ("Conflict", "NotFound"):
+            raise
 
 
 class Client:

@@ -9,9 +9,15 @@ from typing import ClassVar
 
 from crdkit.controllers.client import Client
 from crdkit.controllers.work_queue import WorkQueue
+from crdkit.gocompat import json
 from crdkit.meta.time_slice import time_sliced
 from crdkit.resources.registry import Registry
 from crdkit.storage.types import Event, EventKind
+
+
+def is_terminating(value: bytes) -> bool:
+    """Return whether a stored object has a deletionTimestamp. Most values need not be decoded."""
+    return b'"deletionTimestamp"' in value and bool(json.decode(value)["metadata"].get("deletionTimestamp"))
 
 
 class Controller(ABC):

@@ -6,9 +6,17 @@ from crdkit.controllers.controller import Controller
 from crdkit.controllers.crd_finalizer import CRDFinalizer
 from crdkit.controllers.crd_status import CRDStatusController
 from crdkit.controllers.garbage_collection.collector import GarbageCollector
+from crdkit.controllers.namespace_defaults import NamespaceDefaultsController
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS, NamespaceController
+from crdkit.controllers.pod_termination import PodTerminationController
+from crdkit.controllers.quota_status import QuotaStatusController
 from crdkit.controllers.role_aggregation import RoleAggregationController
 from crdkit.controllers.storage_migration import StorageMigrationController
+from crdkit.controllers.storage_protection import (
+    AttributesClassProtectionController,
+    ClaimProtectionController,
+    VolumeProtectionController,
+)
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import MIGRATION
 
@@ -41,11 +49,24 @@ class CRDControllers(_ControllerSet):
 
 
 class ControllerManager(_ControllerSet):
-    """The controllers that ``--no-controllers`` disables. ``grace`` is the delay before emptying a namespace."""
+    """The controllers that ``--no-controllers`` disables.
 
-    def __init__(self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS) -> None:
+    ``grace`` is the delay before emptying a namespace, and ``root_ca`` the PEM bundle that clients should trust.
+    """
+
+    def __init__(self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS, root_ca: str = "") -> None:
         super().__init__(
-            NamespaceController(registry, grace=grace), RoleAggregationController(registry), GarbageCollector(registry)
+            NamespaceController(registry, grace=grace),
+            RoleAggregationController(registry),
+            GarbageCollector(registry),
+            NamespaceDefaultsController(registry, root_ca),
+            PodTerminationController(registry),
+            QuotaStatusController(registry),
+            ClaimProtectionController(registry),
+            VolumeProtectionController(registry),
         )
-        if any(kind.kind == MIGRATION.kind for kind in registry.kinds()):
+        served = {kind.kind for kind in registry.kinds()}
+        if "VolumeAttributesClass" in served:
+            self.controllers.append(AttributesClassProtectionController(registry))
+        if MIGRATION.kind in served:
             self.controllers.append(StorageMigrationController(registry))

@@ -6,7 +6,7 @@ import asyncio
 import ssl
 from collections.abc import Callable
 from contextlib import AsyncExitStack
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Final
 
@@ -77,7 +77,7 @@ class Server:
             if settings.audit_log is not None:
                 self._logs["audit"] = AuditLog(settings.audit_log)
             await self._open()
-            self._listener = Listener(self.application, sock, _tls_context(settings))
+            self._listener = Listener(self.application, sock, self._tls)
             ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
             kubeconfig.write(address.kubeconfig, url=address.url, token=address.token, ca_bundle=ca_bundle)
             self._listener.start()
@@ -124,10 +124,21 @@ class Server:
             ca_bundle = settings.client_ca_file.read_text(errors="replace")
             await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
         if settings.controllers:
-            self._controllers = create_controllers(self.registry, driver, grace=settings.namespace_grace)
+            self._controllers = create_controllers(
+                self.registry, driver, grace=settings.namespace_grace, root_ca=self._root_ca()
+            )
             await self._controllers.start()
             on_close(self._controllers.stop)
         self.application = self._build_application(authenticator, authorizer)
+
+    @cached_property
+    def _tls(self) -> ssl.SSLContext | None:
+        return _tls_context(self._settings)
+
+    def _root_ca(self) -> str:
+        """Return the CA bundle, or "" without TLS. A generated CA exists only once the TLS context is loaded."""
+        certificate = self._settings.certificate
+        return certificate.ca_bundle().decode(errors="replace") if self._tls and certificate else ""
 
     def _create_authenticator(self) -> Authenticator:
         options = self._settings.cluster

@@ -57,20 +57,22 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
     return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube), ttl=ttl)
 
 
-def create_controllers(registry: Registry, driver: Driver, *, grace: float) -> ControllerManager | ElectedControllers:
+def create_controllers(
+    registry: Registry, driver: Driver, *, grace: float, root_ca: str
+) -> ControllerManager | ElectedControllers:
     """Return the controller manager, wrapped in leader election if other servers share the store."""
     if isinstance(driver, SharedDriver):
-        return ElectedControllers(registry, cast("EtcdDriver", driver), grace)
-    return ControllerManager(registry, grace=grace)
+        return ElectedControllers(registry, cast("EtcdDriver", driver), grace, root_ca)
+    return ControllerManager(registry, grace=grace, root_ca=root_ca)
 
 
 class ElectedControllers:
     """Runs a controller manager while this server is the leader. A fence rejects its writes after that."""
 
-    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float) -> None:
+    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float, root_ca: str) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector
 
-        self._registry, self._grace = registry, grace
+        self._registry, self._grace, self._root_ca = registry, grace, root_ca
         self._manager: ControllerManager | None = None
         self._elector = LeaderElector(
             driver, f"{socket.gethostname()}:{os.getpid()}", begin=self._lead, end=self._resign
@@ -87,7 +89,7 @@ class ElectedControllers:
     async def _lead(self, leadership: Precondition) -> None:
         await self._registry.cache.catch_up()
         with fence(leadership):
-            self._manager = ControllerManager(self._registry, grace=self._grace)
+            self._manager = ControllerManager(self._registry, grace=self._grace, root_ca=self._root_ca)
             await self._manager.start()
 
     async def _resign(self) -> None:

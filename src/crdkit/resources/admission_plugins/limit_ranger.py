@@ -15,11 +15,14 @@ from crdkit.registry.context import WriteContext
 from crdkit.resources.admission_plugins.common import list_objects, rejection
 from crdkit.resources.builtin.resource_lists import divide, milli_value, quantity
 from crdkit.resources.core.pod.compute import pod_limits, pod_requests
+from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.scheme.kinds import find_kind
 
 _LIMIT_RANGE: Final = find_kind("v1", "LimitRange")
 _CONTAINER_LISTS: Final = {"containers": "container", "initContainers": "init container"}
 _CLAIM: Final = "PersistentVolumeClaim"
+_MAX_COMPARISONS: Final = 20_000
+"""Bounds the defaults and messages of one pod, which grow with containers times limits."""
 
 
 class LimitRanger(AdmissionPlugin):
@@ -27,25 +30,28 @@ class LimitRanger(AdmissionPlugin):
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        async for limits in time_sliced(await self._limits(ctx, old)):
+        async for limits in time_sliced(await self._limits(ctx, new, old)):
             for limit in limits:
                 if limit["type"] == "Container":
                     await ctx.run(_apply_defaults, new, limit)
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        async for limits in time_sliced(await self._limits(ctx, old)):
+        async for limits in time_sliced(await self._limits(ctx, new, old)):
             if messages := await ctx.run(_violations, ctx.info.kind, new["spec"], limits):
                 raise rejection(ctx, new, errors.join_messages(messages))
 
-    async def _limits(self, ctx: WriteContext, old: JsonObject | None) -> list[list[JsonObject]]:
+    async def _limits(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[list[JsonObject]]:
         """Return the limits of each LimitRange that applies to a request."""
         can_resize = ctx.info.kind == _CLAIM or ctx.request.subresource == "resize"
         if old is not None and (old["metadata"].get("deletionTimestamp") or not can_resize):
             return []
-        return [
-            obj["spec"]["limits"] or [] for obj in await list_objects(self.cluster, _LIMIT_RANGE, ctx.request.namespace)
-        ]
+        ranges = await list_objects(self.cluster, _LIMIT_RANGE, ctx.request.namespace)
+        by_range = [obj["spec"]["limits"] or [] for obj in ranges]
+        bounds = sum(len(limit[key]) for limits in by_range for limit in limits for key in limit if key != "type")
+        if bounds * len(all_containers(new["spec"])) > _MAX_COMPARISONS:
+            raise rejection(ctx, new, "too many containers for the number of limits in the namespace's LimitRanges")
+        return by_range
 
 
 def _apply_defaults(pod: JsonObject, limit: JsonObject) -> None:

@@ -38,6 +38,12 @@ def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | 
     return total if requested else None
 
 
+def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject) -> None:
+    """Add an existing object's usage of a quota to the amounts that ``used`` has, in place."""
+    if in_scope(quota, resource, obj):
+        add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
+
+
 def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
     """Describe the containers that omit a CPU or memory amount for which there is a quota."""
     if spec.get("resources"):

@@ -32,6 +32,7 @@ from crdkit.resources.core.quota.scopes import SCOPE_RESOURCES
 from crdkit.scheme.error_values import error_value
 
 _SCOPES_TYPE: Final = "[]core.v1.ResourceQuotaScope"
+_MAX_IDENTICAL_ERRORS: Final = 10
 _SCOPES_WITH_VALUES: Final = ("PriorityClass", "VolumeAttributesClass")
 
 
@@ -113,9 +114,9 @@ def _validate_scope_resources(
     scopes: Iterable[str], standard: set[str], path: FieldPath, shown: Json
 ) -> Iterator[FieldError]:
     """Yield an error for each standard resource that a scope cannot restrict."""
-    for scope in filter(SCOPE_RESOURCES.get, scopes):
-        for _ in standard - SCOPE_RESOURCES[scope]:
-            yield errors.invalid(path, shown, "unsupported scope applied to resource")
+    count = sum(len(standard - SCOPE_RESOURCES[scope]) for scope in scopes if scope in SCOPE_RESOURCES)
+    for _ in range(min(count, _MAX_IDENTICAL_ERRORS)):
+        yield errors.invalid(path, shown, "unsupported scope applied to resource")
 
 
 def _validate_no_opposites(scopes: Iterable[str], path: FieldPath, shown: Json) -> Iterator[FieldError]:

@@ -1,0 +1,42 @@
+"""The controller that completes the graceful deletion of pods, which is a kubelet's job on a real cluster."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.auth.user import service_account_user
+from crdkit.controllers.client import ignore_concurrent_changes
+from crdkit.controllers.controller import Controller, is_terminating
+from crdkit.gocompat import json
+from crdkit.scheme.kinds import LEASE, find_kind
+from crdkit.storage.types import Event
+
+_POD: Final = find_kind("v1", "Pod")
+_USER: Final = service_account_user("kube-system", "pod-garbage-collector")
+_RECHECK_SECONDS: Final = 5.0
+
+
+class PodTerminationController(Controller):
+    """Ends a pod's grace period at once, since it has no containers to stop. Keys are storage keys."""
+
+    prefix = _POD.prefix
+    workers = 4
+
+    @override
+    def on_event(self, event: Event) -> None:
+        if is_terminating(event.value):
+            self.queue.add(event.key)
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        entry = self.cache.get(key)
+        if entry is None or not (pod := json.decode(entry.value))["metadata"].get("deletionGracePeriodSeconds"):
+            return
+        if self.cache.get(f"{LEASE.prefix}kube-node-lease/{pod['spec'].get('nodeName')}"):
+            self.queue.add_after(key, _RECHECK_SECONDS)  # A node with a heartbeat has a kubelet to do this.
+            return
+        options = {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}}
+        with ignore_concurrent_changes():
+            await self.client.delete(self.registry.resource_of(_POD), key, options, _USER)

@@ -1,0 +1,83 @@
+"""The resource quota controller: puts a quota into effect by writing its status, and releases unused quota."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.controllers.controller import Controller
+from crdkit.gocompat import json
+from crdkit.meta.time_slice import time_sliced
+from crdkit.meta.types import JsonObject
+from crdkit.registry.field_management import CONTROLLER_MANAGER
+from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import find_kind
+from crdkit.storage.types import Conflict, Event
+
+_QUOTA: Final = find_kind("v1", "ResourceQuota")
+_RECOUNT_SECONDS: Final = 30.0
+"""How soon the charge for a write that failed after admission is released."""
+
+
+class QuotaStatusController(Controller):
+    """Recounts a quota when its spec changes or its usage may have fallen. Keys are storage keys.
+
+    Creations are left to admission: a recount would drop the charges of writes that are not yet stored.
+    """
+
+    prefix = _QUOTA.prefix
+
+    def __init__(self, registry: Registry) -> None:
+        super().__init__(registry)
+        self._counted_prefixes: dict[str, tuple[str, ...]] = {}
+
+    @override
+    async def start(self) -> None:
+        await super().start()
+        self.subscribe("", self._on_content_event)
+
+    @override
+    def on_event(self, event: Event) -> None:
+        if (
+            not (event.value and event.previous)
+            or json.decode(event.value)["spec"] != json.decode(event.previous.value)["spec"]
+        ):
+            self.queue.add(event.key)
+
+    def _on_content_event(self, event: Event) -> None:
+        if self._counted_prefixes and event.previous and not (event.value and event.key.startswith(self.prefix)):
+            self.queue.add(*(key for key, prefixes in self._counted_prefixes.items() if event.key.startswith(prefixes)))
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        if (entry := self.cache.get(key)) is None:
+            self._counted_prefixes.pop(key, None)
+            return
+        resource = self.registry.resource_of(_QUOTA)
+        quota, endpoint = await resource.read(entry), resource.endpoint("status")
+        assert endpoint is not None
+        status = {"hard": quota["spec"].get("hard"), "used": await self._count(key, quota)}
+        updated = quota | {"status": {name: amounts for name, amounts in status.items() if amounts}}
+        self.queue.add_after(key, _RECOUNT_SECONDS)
+        if updated != quota:
+            try:
+                await self.registry.store.update_object(endpoint, entry, updated, quota, CONTROLLER_MANAGER)
+            except Conflict:
+                self.queue.add(key)
+
+    async def _count(self, key: str, quota: JsonObject) -> dict[str, str]:
+        from crdkit.resources.core.quota import charging, usage  # noqa: PLC0415 (few servers have quotas)
+
+        used = dict.fromkeys(filter(usage.consumer_of, quota["spec"].get("hard", ())), "0")
+        consumers = set(map(usage.consumer_of, used))
+        prefixes = {
+            name: resource.info.key(quota["metadata"]["namespace"], "")
+            for resource in self.registry.namespaced()
+            if (name := str(resource.info.group_resource)) in consumers
+        }
+        self._counted_prefixes[key] = tuple(prefixes.values())
+        for name, prefix in prefixes.items():
+            async for entry in time_sliced(self.cache.list(prefix).entries):
+                charging.count(used, quota, name, json.decode(entry.value))
+        return used
