@@ -67,8 +67,8 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
     ``differing`` skips the cases whose responses are the same in all versions. Their result is None.
     """
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
-    if run.area != WITH_CONTROLLERS:
-        options.append("--no-controllers")
+    # The recorded kube-controller-manager ran without its root CA publisher.
+    options.append("--no-publish-root-ca" if run.area == WITH_CONTROLLERS else "--no-controllers")
     if run.area == "protocol":  # This area was recorded from servers with another audience.
         options.append("--api-audiences=https://localhost")
     env = {"CRDKIT_CODEGEN": run.codegen}

@@ -51,10 +51,12 @@ class CRDControllers(_ControllerSet):
 class ControllerManager(_ControllerSet):
     """The controllers that ``--no-controllers`` disables.
 
-    ``grace`` is the delay before emptying a namespace, and ``root_ca`` the PEM bundle that clients should trust.
+    ``grace`` is the delay before emptying a namespace, and ``root_ca`` the PEM bundle to publish in each, if any.
     """
 
-    def __init__(self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS, root_ca: str = "") -> None:
+    def __init__(
+        self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS, root_ca: str | None = None
+    ) -> None:
         super().__init__(
             NamespaceController(registry, grace=grace),
             RoleAggregationController(registry),

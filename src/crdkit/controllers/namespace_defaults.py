@@ -21,7 +21,7 @@ _ROOT_CA: Final = "kube-root-ca.crt"
 
 
 class NamespaceDefaultsController(Controller):
-    """Publishes ``root_ca``, a PEM bundle that is empty without TLS. Keys are namespace names.
+    """Publishes the PEM bundle ``root_ca``, unless it is None. Keys are namespace names.
 
     Like the bootstrap objects, both objects are stored directly, so that start-up does not load their kinds.
     """
@@ -29,7 +29,7 @@ class NamespaceDefaultsController(Controller):
     prefix = NAMESPACE.prefix
     workers = 4
 
-    def __init__(self, registry: Registry, root_ca: str) -> None:
+    def __init__(self, registry: Registry, root_ca: str | None) -> None:
         super().__init__(registry)
         self._root_ca = root_ca
 
@@ -54,7 +54,8 @@ class NamespaceDefaultsController(Controller):
             return
         with suppress(Conflict):  # the concurrent write has queued another pass
             await self._ensure(namespace, SERVICE_ACCOUNT, _ACCOUNT, {})
-            await self._ensure(namespace, CONFIG_MAP, _ROOT_CA, {"data": {"ca.crt": self._root_ca}})
+            if self._root_ca is not None:
+                await self._ensure(namespace, CONFIG_MAP, _ROOT_CA, {"data": {"ca.crt": self._root_ca}})
 
     async def _ensure(self, namespace: Entry, kind: BuiltinKind, name: str, content: JsonObject) -> None:
         """Create an object with the given top-level fields, or restore them."""

@@ -135,8 +135,10 @@ class Server:
     def _tls(self) -> ssl.SSLContext | None:
         return _tls_context(self._settings)
 
-    def _root_ca(self) -> str:
-        """Return the CA bundle, or "" without TLS. A generated CA exists only once the TLS context is loaded."""
+    def _root_ca(self) -> str | None:
+        """Return the CA bundle to publish, if any. A generated CA exists only once the TLS context is loaded."""
+        if not self._settings.publish_root_ca:
+            return None
         certificate = self._settings.certificate
         return certificate.ca_bundle().decode(errors="replace") if self._tls and certificate else ""
 

@@ -49,6 +49,7 @@ class Settings:
     """Enables or disables optional built-in APIs."""
     cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True
+    publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""
     services: ServiceResolver = field(default_factory=ServiceResolver)

@@ -58,7 +58,7 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
 
 
 def create_controllers(
-    registry: Registry, driver: Driver, *, grace: float, root_ca: str
+    registry: Registry, driver: Driver, *, grace: float, root_ca: str | None
 ) -> ControllerManager | ElectedControllers:
     """Return the controller manager, wrapped in leader election if other servers share the store."""
     if isinstance(driver, SharedDriver):
@@ -69,7 +69,7 @@ def create_controllers(
 class ElectedControllers:
     """Runs a controller manager while this server is the leader. A fence rejects its writes after that."""
 
-    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float, root_ca: str) -> None:
+    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float, root_ca: str | None) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector
 
         self._registry, self._grace, self._root_ca = registry, grace, root_ca

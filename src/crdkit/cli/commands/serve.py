@@ -81,6 +81,12 @@ Examples:
     default=None,
     help="Run controllers such as garbage collection and namespace deletion.  [default: on, except with --etcd-shared]",
 )
+@click.option(
+    "--publish-root-ca/--no-publish-root-ca",
+    default=True,
+    show_default=True,
+    help="Keep the ConfigMap kube-root-ca.crt in every namespace, if controllers run.",
+)
 @cluster_flags
 @options.services
 @click.option(
@@ -163,6 +169,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         kube=flags.kube_version,
         apis=options.parsed("--runtime-config", RuntimeConfig.parse, flags.runtime_config),
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
+        publish_root_ca=flags.publish_root_ca,
         services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
         conversion_batch_size=flags.conversion_batch_size,
         cluster=flags.cluster,

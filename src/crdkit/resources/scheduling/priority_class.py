@@ -16,7 +16,7 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table,
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.strategy import BuiltinStrategy
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 
 _MAX_USER_PRIORITY: Final = 1_000_000_000
 _SYSTEM_CLASSES: Final = {"system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000}
@@ -25,6 +25,8 @@ _FIELDS: Final = rules.struct(preemptionPolicy=rules.Required(rules.one_of("Pree
 
 class PriorityClassStrategy(BuiltinStrategy):
     """The rules of PriorityClasses."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
