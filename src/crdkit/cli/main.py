@@ -20,6 +20,7 @@ COMMANDS: Final = {
     "migrate": "Migrate custom resources to their storage version.",
     "repair": "Remove corrupt objects from the data directory.",
     "restore": "Restore objects from a backup.",
+    "sample": "Generate a valid custom resource from a CRD.",
     "serve": "Run the API server.",
     "upgrade": "Upgrade v1beta1 CRDs to v1.",
     "validate": "Validate CRDs and custom resources in files.",

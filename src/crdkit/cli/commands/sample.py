@@ -1,0 +1,83 @@
+"""``crdkit sample``: generate valid custom resources from CRDs."""
+
+from __future__ import annotations
+
+import json
+import sys
+
+import click
+
+from crdkit.cli import options, reporting
+from crdkit.gocompat import yaml_writer
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.samples import sampler
+
+
+@click.command(epilog=options.examples("sample crd.yaml", "sample config/crd --kind CronTab --version v1 --full"))
+@options.inputs
+@click.option("--full", is_flag=True, help="Set every field that the rules allow together, not only required ones.")
+@click.option("--kind", metavar="KIND", help="Use only the CRD of this kind.")
+@click.option("--version", metavar="VERSION", help="Version to generate.  [default: the preferred version]")
+@click.option(
+    "-o", "--output", type=click.Choice(("yaml", "json")), default="yaml", show_default=True, help="Output format."
+)
+@options.kube_version
+def sample(
+    *,
+    paths: tuple[str, ...],
+    filenames: tuple[str, ...],
+    full: bool,
+    kind: str | None,
+    version: str | None,
+    output: str,
+    kube_version: KubeVersion,
+) -> None:
+    """Print a custom resource for each CRD that passes its schema and CEL rules.
+
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+
+    Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
+    contains no CRD.
+    """
+    objects, errors = [], []
+    with reporting.progress() as progress:
+        crds = _select_crds(reporting.read([*paths, *filenames], progress), kind)
+        progress.begin("Generating", len(crds))
+        for document in crds:
+            try:
+                objects.append(sampler.sample(CRD.from_manifest(document.value, kube_version), version, full=full))
+            except (InvalidCRD, sampler.SampleError) as error:
+                errors.append(f"{document.file}:{document.line()}: {error}")
+            progress.advance()
+    click.echo(_render(objects, output), nl=False)
+    for message in errors:
+        click.echo(message, err=True)
+    sys.exit(1 if errors else 0)
+
+
+def _select_crds(inputs: list[Input], kind: str | None) -> list[Document]:
+    crds = []
+    for file, document in inputs:
+        if isinstance(document, DocumentError):
+            reporting.fail(f"{file}:{document.line}: {document}")
+        if is_crd(document.value) and (kind is None or _defines(document.value, kind)):
+            crds.append(document)
+    if not crds:
+        reporting.fail(f"no CRD of kind {kind} found" if kind else "no CRDs found")
+    return crds
+
+
+def _defines(manifest: JsonObject, kind: str) -> bool:
+    match manifest:
+        case {"spec": {"names": {"kind": str(defined)}}}:
+            return defined.lower() == kind.lower()
+    return False
+
+
+def _render(objects: list[JsonObject], output: str) -> str:
+    if output == "json":
+        return "".join(json.dumps(obj, indent=2) + "\n" for obj in objects)
+    return "---\n".join(yaml_writer.encode(obj).decode() for obj in objects)

@@ -1,0 +1,1 @@
+"""Generation of custom resources that satisfy a schema and its CEL rules."""

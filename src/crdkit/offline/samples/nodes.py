@@ -1,0 +1,170 @@
+"""Schema nodes that can validate a value on its own, without the rest of the custom resource."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import replace
+from functools import cached_property
+from typing import Final, TypeAlias
+
+from crdkit.meta.errors import ErrorKind
+from crdkit.meta.paths import ROOT
+from crdkit.meta.types import Json
+from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.samples.hints import Hints, junctor_branches
+from crdkit.schema import pruning
+from crdkit.schema.defaulting import Defaulter
+from crdkit.schema.list_types import UniqueLists
+from crdkit.schema.rules.rule_set import SchemaRules
+from crdkit.schema.structural import ABSENT, TYPE_FIELDS, Structural
+from crdkit.schema.validation.validator import Validator
+
+ANY: Final = Structural(preserve_unknown_fields=True, nullable=True)
+"""The schema of a preserved unknown field."""
+_STRING: Final = Structural(type="string")
+
+
+class Element(enum.Enum):
+    """A path step into a list, or into a field that is not among the properties."""
+
+    ITEM = "[*]"
+    VALUE = ".*"
+
+
+Step: TypeAlias = str | Element
+SchemaPath: TypeAlias = tuple[Step, ...]
+
+
+def format_path(path: SchemaPath) -> str:
+    """Return a path such as ``spec.ports[*].labels.*``; the root is ``.``."""
+    return "".join(step.value if isinstance(step, Element) else f".{step}" for step in path)[1:] or "."
+
+
+def value_at(value: Json, path: SchemaPath) -> Json:
+    """Return the value at a path, following the first element of lists and maps, or `ABSENT`."""
+    for step in path:
+        if not isinstance(value, list if step is Element.ITEM else dict) or not value:
+            return ABSENT
+        if isinstance(value, list):
+            value = value[0]
+        elif isinstance(value, dict):
+            value = next(iter(value.values())) if step is Element.VALUE else value.get(step, ABSENT)
+    return value
+
+
+class Node:
+    """A schema node in which implicit fields are spelled out. Nodes are hashed by identity."""
+
+    def __init__(self, schema: Structural, kube: KubeVersion) -> None:
+        self.schema: Final = _with_resource_fields(schema) if schema.embedded_resource else schema
+        self.kube: Final = kube
+
+    def replace(self, **keywords: Json) -> Node:
+        """Return a node with some attributes of the schema replaced."""
+        return Node(replace(self.schema, **keywords), self.kube)
+
+    @cached_property
+    def properties(self) -> dict[str, Node]:
+        """The nodes of the named fields."""
+        return {name: Node(child, self.kube) for name, child in self.schema.properties.items()}
+
+    @cached_property
+    def items(self) -> Node | None:
+        """The node of a list's items, which inherit x-kubernetes-preserve-unknown-fields."""
+        if self.schema.items is None:
+            return None
+        items = Node(self.schema.items, self.kube)
+        return items.replace(preserve_unknown_fields=True) if self.schema.preserve_unknown_fields else items
+
+    @cached_property
+    def values(self) -> Node | None:
+        """The node of all fields that are not among the properties, or None if they are pruned or forbidden."""
+        schema = self.schema
+        if schema.additional_properties:
+            return Node(schema.values or Structural(nullable=True), self.kube)
+        preserves = schema.preserve_unknown_fields and schema.additional_properties is None
+        return Node(ANY, self.kube) if preserves and schema.type in ("object", "") else None
+
+    def child(self, step: Step) -> Node | None:
+        """Return the node one step down, or None if no value is kept there."""
+        if isinstance(step, str):
+            return self.properties.get(step, self.values)
+        return self.items if step is Element.ITEM else self.values
+
+    def find(self, path: SchemaPath) -> Node | None:
+        """Return the node at a path, or None if no value is kept there."""
+        node: Node | None = self
+        for step in path:
+            node = node and node.child(step)
+        return node
+
+    @cached_property
+    def children(self) -> dict[Step, Node]:
+        """The child nodes that the schema declares."""
+        steps: list[Step] = [*self.properties, Element.VALUE if self.schema.values else Element.ITEM]
+        return {step: child for step in steps if (child := self.child(step))}
+
+    @cached_property
+    def required(self) -> list[str]:
+        """The fields that a client must send: those that are required and have no default."""
+        return [name for name in self.schema.required if not self.schema.properties.get(name, ANY).has_default]
+
+    @cached_property
+    def hints(self) -> Hints:
+        """The hints from this node's own keywords."""
+        return Hints.of(self.schema)
+
+    @cached_property
+    def relates_children(self) -> bool:
+        """Whether the node has rules, junctors or other keywords that can reject a combination of valid children."""
+        schema = self.schema
+        counts_fields = schema.min_properties or schema.max_properties is not None
+        return bool(schema.validations or schema.enum or counts_fields or any(junctor_branches(schema)))
+
+    def count_errors(self, value: Json, old: Json = None) -> int:
+        """Return the number of validation errors in a value after defaulting. ``old`` is for transition rules."""
+        value = self._defaulted(value)
+        errors = [*self._validator.validate(value, ROOT), *self._unique_lists.validate(value)]
+        if self._rules and not any(error.kind is ErrorKind.TYPE_INVALID for error in errors):
+            errors += self._rules.validate_value(value, self._defaulted(old), ROOT).errors
+        return len(errors)
+
+    def accepts(self, value: Json) -> bool:
+        """Return whether a value is valid."""
+        return not self.count_errors(value)
+
+    def _defaulted(self, value: Json) -> Json:
+        if isinstance(value, dict | list):
+            value = deep_copy(value)
+            pruning.drop_nulls(self.schema, value)
+            self._defaulter.apply(value)
+        return value
+
+    @cached_property
+    def _defaulter(self) -> Defaulter:
+        return Defaulter(self.schema)
+
+    @cached_property
+    def _validator(self) -> Validator:
+        return Validator(self.schema, self.kube)
+
+    @cached_property
+    def _unique_lists(self) -> UniqueLists:
+        return UniqueLists(self.schema)
+
+    @cached_property
+    def _rules(self) -> SchemaRules | None:
+        return SchemaRules.of(self.schema, self.kube, is_root=self.schema.embedded_resource)
+
+
+def _with_resource_fields(schema: Structural) -> Structural:
+    """Declare the apiVersion, kind and metadata that a resource has whether or not its schema lists them."""
+    metadata = schema.properties.get("metadata", Structural(type="object"))
+    names = {"name": _STRING, "generateName": _STRING, **metadata.properties}
+    metadata = replace(metadata, properties=names, preserve_unknown_fields=True)
+    return replace(
+        schema,
+        properties={**dict.fromkeys(TYPE_FIELDS, _STRING), **schema.properties, "metadata": metadata},
+        required=tuple(dict.fromkeys((*TYPE_FIELDS, *schema.required))),
+    )

@@ -1,0 +1,100 @@
+"""Sample custom resources, verified with the server's write pipeline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.offline.dry_run.conversion import version_of
+from crdkit.offline.dry_run.crd import CRD
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.samples.generator import Generator
+from crdkit.offline.samples.nodes import Node, SchemaPath, value_at
+from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS
+
+
+class SampleError(ValueError):
+    """No valid custom resource could be generated. The message gives the reason."""
+
+
+def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonObject:
+    """Return a custom resource that the server accepts. Raises `SampleError`.
+
+    ``version`` defaults to the preferred version. The object has only the required fields of its spec, or with
+    ``full`` all fields that the rules allow together.
+    """
+    if not crd.versions:
+        raise SampleError(f"{crd.name} serves no version")
+    version = (version or crd.stored.served_versions[0].name).removeprefix(f"{crd.group}/")
+    if version not in crd.versions:
+        raise SampleError(f"{crd.name} serves {', '.join(crd.versions)}, not {version!r}")
+    return Sampler(crd, version).sample(full=full)
+
+
+class Sampler:
+    """Generates and validates custom resources of one version of a CRD."""
+
+    def __init__(self, crd: CRD, version: str) -> None:
+        self.crd: Final = crd
+        self.version: Final = version_of(crd.stored, version)
+        self.root: Final = Node(replace(self.version.compiled.structural, embedded_resource=True), crd.kube_version)
+        self.generator: Final = Generator(self.root, self.version.api_version, crd.kind)
+
+    def sample(self, *, full: bool = False) -> JsonObject:
+        """Return a minimal or full object that can be created. Raises `SampleError`."""
+        if full:
+            candidates = [self.embed((), self.generator.full(self.root))]
+        else:
+            # An object without a spec is often valid, but shows nothing.
+            paths = [("spec",), ()] if "spec" in self.root.properties else [()]
+            candidates = [self.with_field(path) for path in paths]
+        for obj in candidates:
+            if self.version.has_status:
+                obj.pop("status", None)
+            result = self.write(obj)
+            if result.accepted:
+                return obj
+        raise SampleError(f"cannot generate a valid {self.crd.kind} in {self.version.api_version}: {result.message}")
+
+    def embed(self, path: SchemaPath, value: Json) -> JsonObject:
+        """Return a new object, not yet validated, that has ``value`` at ``path``."""
+        obj: JsonObject = deep_copy(self.generator.embed(self.root, path, value))
+        return obj
+
+    def with_field(self, path: SchemaPath) -> JsonObject:
+        """Return a new object, not yet validated, that has a minimal value at ``path``."""
+        node = self.root.find(path)
+        assert node is not None
+        return self.embed(path, self.generator.minimal(node))
+
+    def write(self, obj: JsonObject, old: JsonObject | None = None, subresource: str = "") -> ValidationResult:
+        """Return the response to a create or update in this version, whatever the objects' apiVersion."""
+        version = {"apiVersion": self.version.api_version}
+        return self.crd.admit(
+            obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN
+        )
+
+    def covering_samples(self) -> tuple[list[JsonObject], list[SchemaPath]]:
+        """Return valid objects that together set every field, status included, and the paths that none could set."""
+        full = self.embed((), self.generator.full(self.root))
+        objects = [full] if self.root.accepts(full) else []
+        missing = []
+        for path, node in _descendants(self.root, ()):
+            if all(value_at(obj, path) is ABSENT for obj in objects):
+                options = (self.embed(path, build(node)) for build in (self.generator.full, self.generator.minimal))
+                if obj := next(filter(self.root.accepts, options), None):
+                    objects.append(obj)
+                else:
+                    missing.append(path)
+        return objects, missing
+
+
+def _descendants(node: Node, path: SchemaPath) -> Iterator[tuple[SchemaPath, Node]]:
+    for step, child in node.children.items():
+        if not (node.schema.embedded_resource and step in RESOURCE_FIELDS):
+            yield (*path, step), child
+            yield from _descendants(child, (*path, step))

@@ -1,0 +1,135 @@
+"""Candidate strings, numbers and booleans for a schema node. The caller discards those that are invalid."""
+
+from __future__ import annotations
+
+import functools
+import math
+import random
+import re
+import warnings
+from collections.abc import Iterator
+from typing import Any, Final
+
+from rstr.xeger import Xeger
+from typing_extensions import override
+
+from crdkit.meta.types import Json
+from crdkit.offline.samples.hints import Hints
+from crdkit.schema.patterns import compile_pattern
+from crdkit.schema.structural import Structural
+
+MAX_STRING_LENGTH: Final = 1_100_000
+"""Long enough to exceed a maxLength of 1 MiB, and short enough for etcd to store."""
+_MATCHES_PER_PATTERN: Final = 12
+_UUID: Final = "123e4567-e89b-{}2d3-a456-426614174000"
+_FORMAT_EXAMPLES: Final = {
+    "bsonobjectid": "0123456789abcdef01234567",
+    "byte": "ZXhhbXBsZQ==",
+    "cidr": "192.0.2.0/24",
+    "creditcard": "4111111111111111",
+    "date": "2025-01-01",
+    "datetime": "2025-01-01T00:00:00Z",
+    "duration": "1h",
+    "email": "user@example.com",
+    "hexcolor": "#336699",
+    "hostname": "example.com",
+    "ipv4": "192.0.2.1",
+    "ipv6": "2001:db8::1",
+    "isbn": "0306406152",
+    "isbn10": "0306406152",
+    "isbn13": "9780306406157",
+    "mac": "00:00:5e:00:53:01",
+    "rgbcolor": "rgb(0,0,0)",
+    "ssn": "000-00-0000",
+    "uri": "https://example.com",
+    "uuid": _UUID.format(4),
+    **{f"uuid{version}": _UUID.format(version) for version in (3, 4, 5)},
+}
+_COMMON_STRINGS: Final = (
+    *("other", "Example", "1", "1s", "/example", "example.com/name", "1.0.0", "2026-01-01T00:00:00Z"),
+    *(_FORMAT_EXAMPLES[name] for name in ("duration", "hostname", "uri", "ipv4", "ipv6", "cidr")),
+)
+_UNUSUAL_STRINGS: Final = ("", "Not valid!")
+_RE2_SYNTAX: Final = {
+    re.compile(r"\[:(?:alnum|alpha|ascii|graph|lower|print|word|xdigit):\]|\\p\{Ll?\}|\\pL"): "a",
+    re.compile(r"\[:upper:\]|\\p\{Lu\}"): "A",
+    re.compile(r"\[:digit:\]|\\p\{Nd?\}|\\pN"): "1",
+    re.compile(r"\[:(?:blank|space):\]|\\p\{Zs?\}"): " ",
+    re.compile(r"\\z|\(\?[ims]{1,3}\)"): "",
+}
+"""RE2 syntax that Python lacks, and a string that it matches."""
+
+
+def candidates(schema: Structural, hints: Hints) -> Iterator[Json]:
+    """Yield scalars of the node's type, the most natural first."""
+    if schema.enum:
+        yield from sorted(schema.enum, key=lambda value: not value)
+        return
+    if schema.type in ("integer", "number", ""):
+        yield from _numbers(schema, hints)
+    if schema.type in ("string", ""):
+        yield from _strings(schema, hints)
+    if schema.type in ("boolean", ""):
+        yield from (True, False)
+
+
+def _numbers(schema: Structural, hints: Hints) -> Iterator[float]:
+    numbers = [1, *hints.numbers, 2, 0, -1, 0.5, 2**31]
+    if schema.minimum is not None and schema.maximum is not None:
+        numbers.append(schema.minimum / 2 + schema.maximum / 2)
+    if step := schema.multiple_of:
+        numbers = [(number // step + offset) * step for number in numbers for offset in (0, 1)]
+    for number in filter(math.isfinite, numbers):
+        yield int(number) if number == int(number) and abs(number) < 2**63 else float(number)
+
+
+def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
+    usual = _FORMAT_EXAMPLES.get(schema.format.replace("-", ""), "example")
+    seeds = [usual, *(string for string in hints.strings if string and string not in hints.patterns), *_COMMON_STRINGS]
+    yield from seeds
+    for pattern in hints.patterns:
+        seeds += _matching_strings(pattern)
+        yield from _matching_strings(pattern)
+    yield from _UNUSUAL_STRINGS
+    for affix in hints.strings:
+        yield from (affix + usual, usual + affix)
+    matches = compile_pattern(schema.pattern).matches
+    seeds = [seed for seed in seeds if seed and matches(seed)][:4]
+    for length in hints.sizes(MAX_STRING_LENGTH):
+        yield next((string for seed in seeds for string in _resized(seed, length) if matches(string)), "")
+
+
+def _resized(seed: str, length: int) -> Iterator[str]:
+    """Yield strings of a given length that resemble the seed."""
+    for separator in ("", "."):
+        yield ((seed + separator) * (length // len(seed) + 1))[:length]
+    if length > len(seed):
+        for index, character in enumerate(seed):
+            yield seed[:index] + character * (length - len(seed)) + seed[index:]
+
+
+class _ReadableRandom(random.Random):
+    """Prefers letters, digits and few repetitions, and does not depend on the order of a set of characters."""
+
+    @override
+    def choice(self, seq: Any) -> Any:
+        if all(isinstance(option, str) for option in seq):
+            seq = sorted(filter(str.isalnum, seq)) or sorted(seq)
+        return super().choice(seq)
+
+    @override
+    def randint(self, a: int, b: int) -> int:
+        return super().randint(a, max(a, min(b, a + 2)))
+
+
+@functools.lru_cache(maxsize=256)
+def _matching_strings(pattern: str) -> tuple[str, ...]:
+    """Return strings that probably match an RE2 pattern, or none if Python cannot parse it."""
+    for syntax, replacement in _RE2_SYNTAX.items():
+        pattern = syntax.sub(replacement, pattern)
+    generator = Xeger(_ReadableRandom(0))
+    with warnings.catch_warnings(action="ignore", category=FutureWarning):
+        try:
+            return tuple(generator.xeger(pattern) for _ in range(_MATCHES_PER_PATTERN))
+        except (re.error, IndexError):  # IndexError: a character class has no printable member
+            return ()
