@@ -39,6 +39,10 @@ def test_each_configuration_has_its_own_directory() -> None:
     assert {"etcd", "kube-apiserver", "kubectl"} <= {path.name for path in assets().iterdir()}
 
 
+def test_simulation_turns_the_controllers_on() -> None:
+    assert " --controllers --simulate" in (assets("--simulate") / "kube-apiserver").read_text()
+
+
 def test_server_options_are_passed_on_with_absolute_paths(tmp_path: Path) -> None:
     (tmp_path / "users.csv").touch()
     script = (assets("--token-file", "users.csv", "--audit-log-path=audit.log") / "kube-apiserver").read_text()

@@ -14,7 +14,7 @@ from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.registry.handlers.delete import delete_entry
-from crdkit.registry.request import Request
+from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Resource, ResourceChanged
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, BuiltinKind
@@ -39,9 +39,20 @@ class Client:
 
     async def create(self, kind: BuiltinKind, obj: JsonObject, user: User) -> None:
         """Create an object of a built-in kind."""
-        await self._send(
-            "create", self._registry.resource_of(kind), obj["metadata"].get("namespace", ""), "", obj, user
+        await self.write("create", kind, obj, user)
+
+    async def write(
+        self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
+    ) -> JsonObject:
+        """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
+        resource, metadata = self._registry.resource_of(kind), obj["metadata"]
+        name = metadata["name"] if subresource or verb == "update" else ""
+        response = await self._send(
+            verb, resource, metadata.get("namespace", ""), name, obj, user, subresource=subresource
         )
+        assert isinstance(response.body, bytes)
+        result: JsonObject = json.decode(response.body)
+        return result
 
     async def patch_metadata(self, resource: Resource, entry: Entry, metadata: JsonObject, user: User) -> None:
         """Merge-patch an object's metadata. Fails with a conflict if ``entry`` is no longer current."""
@@ -104,8 +115,16 @@ class Client:
             await delete_entry(self._store, resource, key, options)
 
     async def _send(
-        self, verb: str, resource: Resource, namespace: str, name: str, body: JsonObject, user: User
-    ) -> None:
+        self,
+        verb: str,
+        resource: Resource,
+        namespace: str,
+        name: str,
+        body: JsonObject,
+        user: User,
+        *,
+        subresource: str = "",
+    ) -> Response:
         info = resource.info
         request = Request(
             verb,
@@ -114,9 +133,12 @@ class Client:
             info.plural,
             namespace=namespace,
             name=name,
+            subresource=subresource,
             content_type=MERGE_PATCH if verb == "patch" else "application/json",
             body=json.encode(body),
             user=user,
             user_agent=CONTROLLER_MANAGER,
         )
-        await self._registry.handle(request)
+        response = await self._registry.handle(request)
+        assert isinstance(response, Response)
+        return response

@@ -52,10 +52,16 @@ class ControllerManager(_ControllerSet):
     """The controllers that ``--no-controllers`` disables.
 
     ``grace`` is the delay before emptying a namespace, and ``root_ca`` the PEM bundle to publish in each, if any.
+    ``simulate`` adds the controllers that simulate workloads.
     """
 
     def __init__(
-        self, registry: Registry, *, grace: float = DELETION_GRACE_SECONDS, root_ca: str | None = None
+        self,
+        registry: Registry,
+        *,
+        grace: float = DELETION_GRACE_SECONDS,
+        root_ca: str | None = None,
+        simulate: bool = False,
     ) -> None:
         super().__init__(
             NamespaceController(registry, grace=grace),
@@ -72,3 +78,7 @@ class ControllerManager(_ControllerSet):
             self.controllers.append(AttributesClassProtectionController(registry))
         if MIGRATION.kind in served:
             self.controllers.append(StorageMigrationController(registry))
+        if simulate:
+            from crdkit.controllers.simulation.simulators import SIMULATORS  # noqa: PLC0415 (off by default)
+
+            self.controllers += [simulator(registry) for simulator in SIMULATORS]

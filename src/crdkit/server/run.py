@@ -125,7 +125,11 @@ class Server:
             await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
         if settings.controllers:
             self._controllers = create_controllers(
-                self.registry, driver, grace=settings.namespace_grace, root_ca=self._root_ca()
+                self.registry,
+                driver,
+                grace=settings.namespace_grace,
+                root_ca=self._root_ca(),
+                simulate=settings.simulate,
             )
             await self._controllers.start()
             on_close(self._controllers.stop)

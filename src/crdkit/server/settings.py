@@ -49,6 +49,8 @@ class Settings:
     """Enables or disables optional built-in APIs."""
     cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True
+    simulate: bool = False
+    """Whether workloads get pods and become ready. Needs ``controllers``."""
     publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""

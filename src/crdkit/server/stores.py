@@ -5,9 +5,10 @@ from __future__ import annotations
 # ruff: noqa: PLC0415 (only the driver in use is imported)
 import os
 import socket
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, cast
 
 from crdkit.controllers.manager import ControllerManager
@@ -58,21 +59,22 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
 
 
 def create_controllers(
-    registry: Registry, driver: Driver, *, grace: float, root_ca: str | None
+    registry: Registry, driver: Driver, *, grace: float, root_ca: str | None, simulate: bool
 ) -> ControllerManager | ElectedControllers:
     """Return the controller manager, wrapped in leader election if other servers share the store."""
+    create = partial(ControllerManager, registry, grace=grace, root_ca=root_ca, simulate=simulate)
     if isinstance(driver, SharedDriver):
-        return ElectedControllers(registry, cast("EtcdDriver", driver), grace, root_ca)
-    return ControllerManager(registry, grace=grace, root_ca=root_ca)
+        return ElectedControllers(registry, cast("EtcdDriver", driver), create)
+    return create()
 
 
 class ElectedControllers:
     """Runs a controller manager while this server is the leader. A fence rejects its writes after that."""
 
-    def __init__(self, registry: Registry, driver: EtcdDriver, grace: float, root_ca: str | None) -> None:
+    def __init__(self, registry: Registry, driver: EtcdDriver, create: Callable[[], ControllerManager]) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector
 
-        self._registry, self._grace, self._root_ca = registry, grace, root_ca
+        self._registry, self._create = registry, create
         self._manager: ControllerManager | None = None
         self._elector = LeaderElector(
             driver, f"{socket.gethostname()}:{os.getpid()}", begin=self._lead, end=self._resign
@@ -89,7 +91,7 @@ class ElectedControllers:
     async def _lead(self, leadership: Precondition) -> None:
         await self._registry.cache.catch_up()
         with fence(leadership):
-            self._manager = ControllerManager(self._registry, grace=self._grace, root_ca=self._root_ca)
+            self._manager = self._create()
             await self._manager.start()
 
     async def _resign(self) -> None:

@@ -37,7 +37,10 @@ class _WrapperCommand(click.Command):
 @click.command(
     cls=_WrapperCommand,
     epilog=options.examples(
-        "envtest -- go test ./...", "envtest --kube-version 1.34 --controllers -- make test", "envtest --path"
+        "envtest -- go test ./...",
+        "envtest --kube-version 1.34 --controllers -- make test",
+        "envtest --simulate -- go test ./...",
+        "envtest --path",
     ),
 )
 @click.option("--path", "print_path", is_flag=True, help="Print a directory for KUBEBUILDER_ASSETS and exit.")
@@ -64,7 +67,7 @@ def envtest(
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
     parsed = _parse_server_options([f"--kube-version={kube_version}", *server_options])
-    controller_option = "--controllers" if controllers else "--no-controllers"
+    controller_option = "--controllers" if controllers or parsed.params["simulate"] else "--no-controllers"
     stand_ins = assets.Assets(kube_version, [controller_option, *_with_absolute_paths(server_options, parsed)])
     try:
         if print_path:

@@ -87,6 +87,7 @@ Examples:
     show_default=True,
     help="Keep the ConfigMap kube-root-ca.crt in every namespace, if controllers run.",
 )
+@click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers.")
 @cluster_flags
 @options.services
 @click.option(
@@ -131,6 +132,8 @@ def _check_combinations(flags: SimpleNamespace) -> None:
         raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")
     if flags.etcd_shared and not flags.etcd:
         raise click.UsageError("--etcd-shared needs --etcd-endpoints")
+    if flags.simulate and (flags.controllers is False or flags.etcd_shared):
+        raise click.UsageError("--simulate cannot be used with --no-controllers or --etcd-shared")
     if bool(flags.tls_cert_file) != bool(flags.tls_private_key_file):
         raise click.UsageError("--tls-cert-file and --tls-private-key-file must be used together")
     if flags.http and (flags.tls_cert_file or flags.client_ca_file):
@@ -169,6 +172,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         kube=flags.kube_version,
         apis=options.parsed("--runtime-config", RuntimeConfig.parse, flags.runtime_config),
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
+        simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,
         services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
         conversion_batch_size=flags.conversion_batch_size,

@@ -1,0 +1,42 @@
+"""Helm 3, Helm 4 and kubectl waiting for the workloads of ``crdkit serve --simulate``."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.clients.binaries import INSTALL_HINT, Layer, layers
+from tests.clients.test_helm import Helm, oldest_and_newest
+from tests.support.server_process import server_process
+from tests.support.waiting import TIMEOUT, wait_until
+
+CHART = str(Path(__file__).with_name("workload_chart"))
+
+
+@pytest.mark.skipif(not layers(), reason=f"needs {INSTALL_HINT}")
+@pytest.mark.parametrize("layer", oldest_and_newest(), ids=lambda layer: f"layer-{layer.minor}")
+def test_helm_and_kubectl_wait_for_a_release(layer: Layer, tmp_path: Path) -> None:
+    def kubectl(arguments: str) -> str:
+        command = [layer.kubectl, "--kubeconfig", server.kubeconfig, "--cache-dir", tmp_path, *arguments.split()]
+        result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        return result.stdout + result.stderr
+
+    with server_process(tmp_path, "--memory", "--simulate") as server:
+        helm = Helm(layer.helm, Path(server.kubeconfig), tmp_path)
+        assert "STATUS: deployed" in helm("install", "web", CHART, "--wait")
+        assert "Succeeded" in helm("test", "web")
+        helm("upgrade", "web", CHART, "--wait", "--set", "image=web:2,replicas=3")
+        assert "successfully rolled out" in kubectl("rollout status deployment/web")
+        assert "successfully rolled out" in kubectl("rollout status daemonset/web")
+        assert "complete" in kubectl("rollout status statefulset/web")
+        assert kubectl("get pods -o jsonpath={.items[*].spec.containers[0].image}").split() == ["web:2"] * 7
+
+        assert "pre-upgrade hooks failed" in helm.fails("upgrade", "web", CHART, "--set", "hookOutcome=fail")
+        assert "rolled back" in kubectl("rollout undo deployment/web")
+        kubectl("annotate deployment/web crdkit/simulate=fail")
+        assert "exceeded its progress deadline" in kubectl("rollout status deployment/web")
+
+        helm("uninstall", "web", "--wait")
+        wait_until(lambda: not kubectl("get pods,replicasets,endpointslices,pvc,pv -o name"))
