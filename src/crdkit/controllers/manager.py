@@ -30,6 +30,11 @@ class _ControllerSet:
         for controller in self.controllers:
             await controller.start()
 
+    async def drain(self) -> None:
+        """Wait until each controller in turn has done the work that is ready."""
+        for controller in self.controllers:
+            await controller.sync()
+
     async def stop(self) -> None:
         """Stop every controller."""
         for controller in self.controllers:

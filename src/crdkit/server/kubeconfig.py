@@ -21,7 +21,9 @@ def load_or_create_token(path: Path) -> str:
     return token
 
 
-def write(path: Path, *, url: str, token: str, ca_bundle: bytes | None) -> None:
+def write(
+    path: Path, *, url: str, token: str, ca_bundle: bytes | None, user: str = "admin", namespace: str = "default"
+) -> None:
     """Write a kubeconfig with one cluster and one user, as JSON with mode 0600. Raises `OSError`."""
     cluster = {"server": url}
     if ca_bundle is not None:
@@ -30,8 +32,8 @@ def write(path: Path, *, url: str, token: str, ca_bundle: bytes | None) -> None:
         "apiVersion": "v1",
         "kind": "Config",
         "clusters": [{"name": "crdkit", "cluster": cluster}],
-        "users": [{"name": "admin", "user": {"token": token}}],
-        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": "admin", "namespace": "default"}}],
+        "users": [{"name": user, "user": {"token": token}}],
+        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
         "current-context": "crdkit",
     }
     write_private(path, json.encode(config) + b"\n")

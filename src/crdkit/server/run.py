@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack
 from functools import cache, cached_property, partial
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.authentication import Authenticator
@@ -30,7 +30,8 @@ from crdkit.server import kubeconfig
 from crdkit.server.app import Application
 from crdkit.server.directories import ADMIN_TOKEN
 from crdkit.server.discovery.handler import DiscoveryHandler
-from crdkit.server.endpoints.messages import HttpRequest, HttpResponse, PathHandler
+from crdkit.server.endpoints.messages import Filter, HttpRequest, HttpResponse, PathHandler
+from crdkit.server.filters import Observer
 from crdkit.server.http import sockets, tls
 from crdkit.server.http.listener import Listener
 from crdkit.server.observability.access_log import AccessLog
@@ -39,7 +40,12 @@ from crdkit.server.observability.metrics import Metrics
 from crdkit.server.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.server.stores import ElectedControllers, create_controllers, open_store
 from crdkit.storage.cache import Cache
+from crdkit.storage.types import Entry
+from crdkit.webhooks.caller import Caller
 from crdkit.webhooks.client import HttpCaller
+
+if TYPE_CHECKING:
+    from crdkit.server.test_hooks.handler import HooksHandler
 
 ADMIN: Final = User("admin", (MASTERS,), "admin")
 
@@ -54,16 +60,26 @@ class Address:
 
 
 class Server:
-    """An API server on the running event loop. ``registry`` and ``application`` are available after `start`."""
+    """An API server on the running event loop. ``registry`` and ``application`` are available after `start`.
+
+    ``filters`` run after authorization, and ``wrap_caller`` may intercept webhook calls.
+    """
 
     registry: Registry
     application: Application
 
-    def __init__(self, settings: Settings) -> None:
-        self._settings = settings
+    def __init__(
+        self,
+        settings: Settings,
+        *,
+        filters: Sequence[Filter] = (),
+        wrap_caller: Callable[[Caller], Caller] = lambda caller: caller,
+    ) -> None:
+        self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
+        self.hooks = _create_hooks() if settings.fault_injection else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
         self._controllers: ControllerManager | ElectedControllers | None = None
-        self._backend = AsyncExitStack()  # closes everything that `reset` replaces
+        self._backend = AsyncExitStack()
 
     async def start(self) -> Address:
         """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
@@ -90,17 +106,25 @@ class Server:
         await self._listener.stop(seconds)
         await self._close()
 
-    async def reset(self) -> None:
-        """Reopen storage, which empties an in-memory store. Watches end; connections and credentials stay valid."""
+    async def snapshot(self) -> Sequence[Entry]:
+        """Return everything in storage, once the controllers have caught up."""
+        if isinstance(self._controllers, ControllerManager):
+            await self._controllers.drain()
+        return self._cache.list("").entries
+
+    async def roll_back(self, snapshot: Sequence[Entry]) -> None:
+        """Return to a `snapshot`. Watches end; connections and the administrator's credentials stay valid."""
         self.application.stop()
-        await self._backend.aclose()
-        await self._open()
-        self._listener.app = self.application
+        await self._stop_controllers()
+        await self._crd_controllers.drain()
+        await self._cache.roll_back(snapshot)
+        await self._start_controllers()
+        self.application = self._listener.app = self._new_application()
 
     async def _open(self) -> None:
         settings, on_close = self._settings, self._backend.push_async_callback
-        driver = await open_store(settings)
-        self._cache = Cache(driver)
+        self._driver = await open_store(settings)
+        self._cache = Cache(self._driver)
         on_close(self._cache.close)
         await self._cache.start()
 
@@ -114,26 +138,36 @@ class Server:
             settings.kube,
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
-            conversion=ConverterFactory(caller, settings.conversion_batch_size),
+            conversion=ConverterFactory(self._wrap_caller(caller), settings.conversion_batch_size),
             apis=settings.apis,
             options=settings.cluster,
         )
-        await self.registry.start(CRDControllers(self.registry))
+        self._crd_controllers = CRDControllers(self.registry)
+        await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
         if settings.client_ca_file is not None:
             ca_bundle = settings.client_ca_file.read_text(errors="replace")
             await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
+        await self._start_controllers()
+        on_close(self._stop_controllers)
+        self._new_application = partial(self._build_application, authenticator, authorizer)
+        self.application = self._new_application()
+
+    async def _start_controllers(self) -> None:
+        settings = self._settings
         if settings.controllers:
             self._controllers = create_controllers(
                 self.registry,
-                driver,
+                self._driver,
                 grace=settings.namespace_grace,
                 root_ca=self._root_ca(),
                 simulate=settings.simulate,
             )
             await self._controllers.start()
-            on_close(self._controllers.stop)
-        self.application = self._build_application(authenticator, authorizer)
+
+    async def _stop_controllers(self) -> None:
+        if self._controllers is not None:
+            await self._controllers.stop()
 
     @cached_property
     def _tls(self) -> ssl.SSLContext | None:
@@ -175,13 +209,20 @@ class Server:
             return MetricsHandler(metrics, registry, self._logs)
 
         host_port = self._address.url.partition("://")[2]
-        handlers = (
+        handlers: list[PathHandler] = [
             DiscoveryHandler(registry.crds, registry.kinds(), registry.kube, address=host_port),
             _LazyHandler("/openapi", openapi_handler),
             _LazyHandler("/metrics", metrics_handler),
+        ]
+        observers: list[Observer] = [metrics, *self._logs.values()]
+        filters = list(self._filters)
+        if self.hooks is not None:
+            handlers.append(self.hooks)
+            observers.append(self.hooks.recorder)
+            filters.append(self.hooks.injector)
+        return Application(
+            registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
         )
-        observers = (metrics, *self._logs.values())
-        return Application(registry, authenticator, authorizer, path_handlers=handlers, observers=observers)
 
 
 class _LazyHandler:
@@ -192,6 +233,12 @@ class _LazyHandler:
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
         return await self._handler().handle(request) if request.path.startswith(self._prefix) else None
+
+
+def _create_hooks() -> HooksHandler:
+    from crdkit.server.test_hooks.handler import HooksHandler  # noqa: PLC0415 (start-up time)
+
+    return HooksHandler()
 
 
 def _address(settings: Settings, port: int) -> Address:

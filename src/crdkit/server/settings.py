@@ -60,5 +60,7 @@ class Settings:
     """The number of objects sent to a conversion webhook per call."""
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
     """Seconds that requests may take to finish after a signal."""
+    fault_injection: bool = False
+    """Whether to record requests, and to let administrators inject faults."""
     access_log: bool = False
     audit_log: Path | None = None

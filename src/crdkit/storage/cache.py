@@ -196,6 +196,21 @@ class Cache:
             self._driver.delete(key, expected=expected, preconditions=fencing.fenced(preconditions))
         )
 
+    async def roll_back(self, snapshot: Sequence[Entry]) -> None:
+        """Undo every change since ``snapshot`` was listed, and discard the history. No other write may be running.
+
+        Unchanged keys are left alone, so subscribers keep what they have derived from them, such as compiled CRDs.
+        """
+        for key in self._entries.keys() - {entry.key for entry in snapshot}:
+            await self.delete(key, expected=self._entries[key].revision)
+        for entry in snapshot:
+            current = self._entries.get(entry.key)
+            if current is None or current.value != entry.value:
+                await self.put(entry.key, entry.value, expected=ABSENT if current is None else current.revision)
+        await self._driver.compact(self._revision)
+        count, size = self._history_limits
+        self._history = History(self._revision, count=count, size=size)
+
     async def _commit(self, write: Awaitable[Revision]) -> Revision:
         """Await a write until it is visible. On a conflict, wait for its cause instead, so that a retry sees it."""
         try:

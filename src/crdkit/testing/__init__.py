@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import importlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
+
+from crdkit.testing.errors import Cause, Denied, ManifestError, Rejected, WaitTimeout
 
 if TYPE_CHECKING:
-    from crdkit.testing.server import Rejected, Server
+    from crdkit.testing.server import Server
+    from crdkit.testing.webhooks import AdmissionRequest
 
-__all__ = ["Rejected", "Server"]
+__all__ = ["AdmissionRequest", "Cause", "Denied", "ManifestError", "Rejected", "Server", "WaitTimeout"]
+
+_MODULES: Final = {"AdmissionRequest": "crdkit.testing.webhooks", "Server": "crdkit.testing.server"}
 
 
 def __getattr__(name: str) -> Any:
     """Import the server on first use, because pytest imports this package wherever crdkit is installed."""
-    if name not in __all__:
-        raise AttributeError(name)
-    return getattr(importlib.import_module("crdkit.testing.server"), name)
+    if name not in _MODULES:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    return getattr(importlib.import_module(_MODULES[name]), name)

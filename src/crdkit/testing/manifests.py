@@ -1,43 +1,78 @@
-"""Collects the objects to apply from dictionaries, files and directories."""
+"""Collects the objects to apply from dictionaries, YAML or JSON strings, files and directories."""
 
 from __future__ import annotations
 
+import os
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
 from crdkit.offline.manifests import documents
+from crdkit.testing.errors import ManifestError
 
-Manifest: TypeAlias = "str | Path | Mapping[str, Any] | Iterable[Manifest]"
-_APPLY_FIRST: Final = ("CustomResourceDefinition", "Namespace")
+Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Iterable[Manifest]"
+_APPLY_ORDER: Final = {"CustomResourceDefinition": 0, "Namespace": 1}
+_KUSTOMIZE_FILES: Final = ("kustomization", "kustomizeconfig")
 
 
-def read(manifest: Manifest) -> Iterator[Mapping[str, Any]]:
-    """Yield the objects in a dictionary, file or directory, or an iterable of these. Lists are expanded."""
+class ManifestObject(NamedTuple):
+    """An object and its origin, as ``file:line``."""
+
+    value: JsonObject
+    origin: str
+
+
+def read(manifest: Manifest, *, strict: bool) -> list[ManifestObject]:
+    """Return the objects of a manifest: CRDs, then namespaces, then the rest in order. Raises `ManifestError`.
+
+    With ``strict``, duplicate keys are errors.
+    """
+    objects = [_checked(document, strict=strict) for document in _documents(manifest)]
+    if not objects:
+        raise ManifestError("no objects to apply")
+    return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))
+
+
+def _documents(manifest: Manifest) -> Iterator[documents.Document]:
     if isinstance(manifest, Mapping):
-        yield from _items(manifest)
-    elif isinstance(manifest, str | Path):
-        for path in _files(Path(manifest)):
-            yield from (document.value for document in documents.read_file(path))
+        yield from _parse(json.encode(dict(manifest)), "<dict>")
+    elif isinstance(manifest, bytes):
+        yield from _parse(manifest, "<bytes>")
+    elif isinstance(manifest, str) and (not manifest or "\n" in manifest or manifest.lstrip().startswith("{")):
+        yield from _parse(textwrap.dedent(manifest).encode(), "<string>")
+    elif isinstance(manifest, str | os.PathLike):
+        yield from _read_path(os.fspath(manifest))
     else:
         for entry in manifest:
-            yield from read(entry)
+            yield from _documents(entry)
 
 
-def in_apply_order(objects: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
-    """Sort CRDs first and namespaces second, keeping the order of all other objects."""
-    return sorted(
-        objects,
-        key=lambda obj: _APPLY_FIRST.index(obj["kind"]) if obj.get("kind") in _APPLY_FIRST else len(_APPLY_FIRST),
-    )
+def _read_path(path: str) -> list[documents.Document]:
+    try:
+        files = [file for file in documents.expand_paths([path]) if Path(file).stem.lower() not in _KUSTOMIZE_FILES]
+        found = [document for file in files for document in _parse(Path(file).read_bytes(), file)]
+    except (documents.NoInput, OSError) as error:
+        raise ManifestError(str(error)) from None
+    if not found:
+        raise ManifestError(f"no objects to apply in {path}")
+    return found
 
 
-def _files(path: Path) -> list[Path]:
-    return sorted(entry for entry in path.iterdir() if entry.suffix in documents.SUFFIXES) if path.is_dir() else [path]
-
-
-def _items(document: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
-    if str(document.get("kind", "")).endswith("List") and isinstance(document.get("items"), list):
-        yield from document["items"]
-    else:
+def _parse(data: bytes, file: str) -> Iterator[documents.Document]:
+    for document in documents.scan_bytes(data, file):
+        if isinstance(document, documents.DocumentError):
+            raise ManifestError(f"{file}:{document.line}: {document}")
         yield document
+
+
+def _checked(document: documents.Document, *, strict: bool) -> ManifestObject:
+    origin = f"{document.file}:{document.source.first_line}"
+    for field, expected in (("apiVersion", str), ("kind", str), ("metadata", dict)):
+        if not isinstance(document.value.get(field), expected):
+            raise ManifestError(f"{origin}: {field} is missing or invalid")
+    if strict and document.duplicates:
+        raise ManifestError(f"{document.file}:{document.duplicates[0].line}: {document.duplicates[0].message}")
+    return ManifestObject(document.value, origin)

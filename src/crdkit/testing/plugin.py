@@ -1,57 +1,101 @@
-"""The pytest plugin: `crdkit_server` runs for the whole session, and `crdkit` resets it before each test."""
+"""The pytest plugin: `apiserver_session` runs for the whole session, and `apiserver` resets it before each test."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from collections.abc import Generator
+from contextlib import ExitStack
+from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
 from crdkit.meta.version import KubeVersion
 
 if TYPE_CHECKING:
-    from crdkit.testing import Server
+    from crdkit.testing.server import Server
+
+_OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
+_SERVER: Final = pytest.StashKey["Server"]()
+_REDIRECTION: Final = pytest.StashKey[ExitStack]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the ini options."""
-    parser.addini("crdkit_kube_version", "Kubernetes version that the crdkit fixtures emulate")
-    parser.addini(
-        "crdkit_crds",
-        "files or directories to apply before each test that uses `crdkit`",
-        type="paths",
-        default=[],
-    )
+    parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
+    parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
+    parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
     """Validate the ini options. Runs last, because other plugins may generate the CRD files."""
-    if version := config.getini("crdkit_kube_version"):
+    options: dict[str, Any] = {}
+    for name, parse in (
+        ("kube_version", KubeVersion.parse),
+        ("timeout", float),
+    ):
         try:
-            KubeVersion.parse(version)
+            if value := config.getini(f"crdkit_{name}"):
+                options[name] = parse(value)
         except ValueError as error:
-            msg = f"crdkit_kube_version: {error}"
-            raise pytest.UsageError(msg) from error
+            raise pytest.UsageError(f"crdkit_{name}: {error}") from error
+    config.stash[_OPTIONS] = options
     for path in config.getini("crdkit_crds"):
         if not path.exists():
-            msg = f"crdkit_crds: {path} does not exist"
-            raise pytest.UsageError(msg)
+            raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
 
 
 @pytest.fixture(scope="session")
-def crdkit_server(pytestconfig: pytest.Config) -> Iterator[Server]:
-    """Provide a server shared by the whole session. Use `crdkit` to isolate tests from each other."""
-    from crdkit.testing import Server  # noqa: PLC0415 (keeps pytest's start-up fast)
-
-    version = pytestconfig.getini("crdkit_kube_version")
-    with Server(**({"kube_version": version} if version else {})) as server:
-        yield server
+def apiserver_session(pytestconfig: pytest.Config) -> Server:
+    """Provide the session's server without resetting it. Call `checkpoint` to make changes survive resets."""
+    return _session_server(pytestconfig)
 
 
 @pytest.fixture
-def crdkit(crdkit_server: Server, pytestconfig: pytest.Config) -> Server:
-    """Provide a freshly reset server with the manifests of the ini option `crdkit_crds` applied."""
-    crdkit_server.reset()
-    crdkit_server.apply(pytestconfig.getini("crdkit_crds"))
-    return crdkit_server
+def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Server:
+    """Provide a Kubernetes API server that holds only `crdkit_crds`, and point Kubernetes clients at it."""
+    apiserver_session.reset()
+    if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
+        _redirect(request.node, apiserver_session)
+    return apiserver_session
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Redirect clients before any fixture of the test runs, since one of them may start an operator."""
+    if "apiserver_session" in getattr(item, "fixturenames", ()):
+        _redirect(item, _session_server(item.config))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
+    """Undo the redirection after the test's fixtures have finished."""
+    with item.stash.get(_REDIRECTION, ExitStack()):
+        return (yield)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Add the last requests and rejections to the report of a failed test."""
+    report = yield
+    if report.failed and (server := item.stash.get(_SERVER, None)):
+        report.sections.append(("apiserver requests", server.request_log()))
+    return report
+
+
+def _redirect(item: pytest.Item, server: Server) -> None:
+    item.stash[_SERVER] = server
+    item.stash.setdefault(_REDIRECTION, ExitStack()).enter_context(server.redirect_clients())
+
+
+def _session_server(config: pytest.Config) -> Server:
+    """Return the server of this pytest process, starting it on first use."""
+    if _SERVER not in config.stash:
+        from crdkit.testing.server import Server  # noqa: PLC0415 (keeps pytest's start-up fast)
+
+        with ExitStack() as cleanup:
+            server = cleanup.enter_context(Server(**config.stash[_OPTIONS]))
+            if paths := config.getini("crdkit_crds"):
+                server.apply(paths)
+                server.checkpoint()
+            config.stash[_SERVER] = server
+            config.add_cleanup(cleanup.pop_all().close)
+    return config.stash[_SERVER]

@@ -74,8 +74,13 @@ def test_rejects_an_unsupported_kube_version() -> None:
         crdkit.load(make_crd(), kube_version=crdkit.KubeVersion(1, 30))
 
 
+def test_unknown_field_is_an_error(crontabs: crdkit.CRD) -> None:
+    (error,) = crontabs.validate(crontab(unknown=True))
+    assert 'unknown field "spec.unknown"' in error.message
+
+
 def test_valid_object_has_no_errors_and_is_not_modified(crontabs: crdkit.CRD) -> None:
-    obj = crontab(unknown=True)
+    obj = crontab()
     before = copy.deepcopy(obj)
     assert crontabs.validate(obj) == []
     assert obj == before

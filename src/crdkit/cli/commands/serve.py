@@ -105,6 +105,9 @@ Examples:
     metavar="SECONDS",
     help="How long requests may take to finish after SIGTERM.",
 )
+@click.option(
+    "--fault-injection", is_flag=True, help="For tests: let administrators inject faults and read recorded requests."
+)
 @click.option("--access-log", is_flag=True, help="Log each request to standard error.")
 @click.option("--audit-log-path", type=_OUTPUT_FILE, help="Write an audit log, which `crdkit versions` can read.")
 @click.option(
@@ -178,6 +181,7 @@ def _settings(flags: SimpleNamespace) -> Settings:
         conversion_batch_size=flags.conversion_batch_size,
         cluster=flags.cluster,
         shutdown_timeout=flags.shutdown_timeout,
+        fault_injection=flags.fault_injection,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
     )

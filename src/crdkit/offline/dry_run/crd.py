@@ -136,8 +136,8 @@ class CRD:
     def validate(
         self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None
     ) -> list[ValidationError]:
-        """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are not errors."""
-        return self.admit(obj, old, version=version).errors
+        """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are errors."""
+        return self.admit(obj, old, version=version, field_validation=FieldValidation.STRICT).errors
 
     def admit(
         self,

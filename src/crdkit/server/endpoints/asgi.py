@@ -46,7 +46,7 @@ async def serve(handler: Handler, scope: Scope, receive: Receive, send: Send) ->
 
 
 def _request(scope: Scope, receive: Receive) -> HttpRequest:
-    client = scope.get("client")
+    client, state = scope.get("client"), scope.get("state", {})
     return HttpRequest(
         scope["method"],
         target.decode_path(scope.get("raw_path") or quote(scope["path"]).encode()),
@@ -54,7 +54,8 @@ def _request(scope: Scope, receive: Receive) -> HttpRequest:
         Headers(scope["headers"]),
         _receive_body(receive),
         client_address=client[0] if client else "",
-        client_certificate=scope.get("state", {}).get("client_certificate"),
+        client_certificate=state.get("client_certificate"),
+        abort_connection=state.get("abort"),
     )
 
 

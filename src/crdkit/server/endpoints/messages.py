@@ -62,6 +62,7 @@ class HttpRequest:
     client_address: str = ""
     client_certificate: tuple[Mapping[str, Any], bytes] | None = None
     """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
+    abort_connection: Callable[[], None] | None = None
 
     audit_id: str = ""
     kube: KubeVersion = DEFAULT
@@ -74,6 +75,11 @@ class HttpRequest:
     """Whether ``info`` names a resource, subresource and verb that are served."""
     warnings: list[str] = field(default_factory=list)
     audit_annotations: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def in_process(self) -> bool:
+        """Whether the request was passed to the handler chain directly, without a connection."""
+        return self.abort_connection is None
 
     async def read_body(self) -> bytes:
         """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""

@@ -23,14 +23,15 @@ class WatchStream:
         self._transcode = transcode
         self._open_streams = open_streams
         self._reader: asyncio.Task[object] | None = None
-        self._ended = False
+        self.ended = False
+        self._last_event = b""
         self._timer = asyncio.get_running_loop().call_later(timeout, self.end)
         open_streams.add(self)
 
-    def end(self) -> None:
-        """End the iteration normally, also for a reader that is waiting for the next event."""
-        if not self._ended:
-            self._ended = True
+    def end(self, last_event: bytes = b"") -> None:
+        """End the iteration after ``last_event``, if given, also for a reader that is waiting for the next event."""
+        if not self.ended:
+            self.ended, self._last_event = True, last_event
             if self._reader is not None:
                 self._reader.cancel()
 
@@ -38,22 +39,30 @@ class WatchStream:
         return self
 
     async def __anext__(self) -> bytes:
-        if self._ended:
-            raise StopAsyncIteration
+        if self.ended:
+            return await self._finish()
         self._reader = asyncio.current_task()
         try:
-            lines = await anext(self._events)
-            return await self._transcode(lines) if self._transcode else lines
+            return await self._encode(await anext(self._events))
         except asyncio.CancelledError:
-            if self._ended and self._reader is not None and self._reader.uncancel() == 0:
-                raise StopAsyncIteration from None
+            if self.ended and self._reader is not None and self._reader.uncancel() == 0:
+                return await self._finish()
             raise
         finally:
             self._reader = None
 
+    async def _finish(self) -> bytes:
+        event, self._last_event = self._last_event, b""
+        if not event:
+            raise StopAsyncIteration
+        return await self._encode(event)
+
+    async def _encode(self, lines: bytes) -> bytes:
+        return await self._transcode(lines) if self._transcode else lines
+
     async def aclose(self) -> None:
         """Release the watch's subscription to storage."""
-        self._ended = True
+        self.ended = True
         self._timer.cancel()
         self._open_streams.discard(self)
         if isinstance(self._events, AsyncGenerator):

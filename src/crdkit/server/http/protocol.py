@@ -61,7 +61,7 @@ class _ResponseWriter:
 
 
 class HttpProtocol(HttpToolsProtocol):
-    """One connection. A verified client certificate is passed on in ``scope["state"]["client_certificate"]``."""
+    """One connection. ``scope["state"]`` holds its ``abort`` method and any verified ``client_certificate``."""
 
     def __init__(self, config: Config, server_state: ServerState) -> None:
         super().__init__(config, server_state, app_state={})
@@ -108,6 +108,7 @@ class HttpProtocol(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
         self.socket = transport.get_extra_info("socket")
+        self.app_state["abort"] = self.abort
         if certificate := transport.get_extra_info("peercert"):
             der = transport.get_extra_info("ssl_object").getpeercert(binary_form=True)
             self.app_state["client_certificate"] = certificate, der
@@ -115,6 +116,7 @@ class HttpProtocol(HttpToolsProtocol):
     @override
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
+        self.app_state.clear()  # breaks a reference cycle
         self._unset_keepalive_if_required()
         self._disconnect_requests()
         self._release_request()

@@ -1,0 +1,1 @@
+"""Fault injection and request recording, for the pytest fixture and ``crdkit serve --fault-injection``."""

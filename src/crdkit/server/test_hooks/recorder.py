@@ -1,0 +1,112 @@
+"""An observer that keeps recent requests in memory."""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass
+from typing import Any, Final
+
+from crdkit.gocompat import json, yaml
+from crdkit.meta.version import KubeVersion
+from crdkit.scheme.protobuf import envelope
+from crdkit.server.endpoints.messages import PROTOBUF, HttpRequest, HttpResponse
+from crdkit.server.endpoints.request_info import RequestInfo
+from crdkit.server.test_hooks.faults import AUDIT_ANNOTATION
+from crdkit.server.test_hooks.matching import RequestMatcher
+
+MAX_BYTES: Final = 32 * 1024 * 1024
+_RECORD_OVERHEAD: Final = 1024
+_MAX_MESSAGE_LENGTH: Final = 500
+
+
+class RecordingOverflow(RuntimeError):
+    """Old requests were discarded, so a query over all requests would be incomplete."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
+class RecordedRequest:
+    """A request and its outcome. ``info`` has the verb, group, version, resource, subresource, namespace and name."""
+
+    info: RequestInfo
+    user: str
+    code: int
+    message: str
+    """The beginning of the error message, if the request failed."""
+    fault: str
+    """A description of the injected fault, if any."""
+    content_type: str
+    raw_body: bytes
+    in_process: bool
+    kube: KubeVersion
+
+    @property
+    def body(self) -> Any:
+        """The object or patch that was sent, or None if the server read no body."""
+        if not self.raw_body:
+            return None
+        if self.content_type.startswith(PROTOBUF):
+            return envelope.decode(envelope.unwrap(self.raw_body), self.kube)
+        return yaml.read(self.raw_body).value if "yaml" in self.content_type else json.decode(self.raw_body)
+
+    def matches(self, matcher: RequestMatcher) -> bool:
+        """Return whether this request came from a client and matches."""
+        return not self.in_process and matcher.matches(self.info, self.user)
+
+    def __repr__(self) -> str:
+        line = f"{self.code} {self.info.verb} {self.info.path} by {'the test' if self.in_process else self.user}"
+        return (
+            line + (f" [injected {self.fault}]" if self.fault else "") + (f": {self.message}" if self.message else "")
+        )
+
+
+class RequestRecorder:
+    """Keeps the last `MAX_BYTES` of requests, in the order of their responses."""
+
+    def __init__(self) -> None:
+        self.recent: deque[RecordedRequest] = deque()
+        self._size = 0
+        self._overflowed = False
+
+    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
+        """Record a request, unless it is an in-process read: a test that polls would crowd out everything else."""
+        if request.in_process and request.method == "GET":
+            return
+        recorded = RecordedRequest(
+            info=request.info,
+            user=request.user.name,
+            code=response.code,
+            message=(response.status or {}).get("message", "")[:_MAX_MESSAGE_LENGTH],
+            fault=request.audit_annotations.get(AUDIT_ANNOTATION, ""),
+            content_type=request.headers.get(b"content-type"),
+            raw_body=request.body if isinstance(request.body, bytes) and not request.in_process else b"",
+            in_process=request.in_process,
+            kube=request.kube,
+        )
+        self.recent.append(recorded)
+        self._size += _size_of(recorded)
+        while self._size > MAX_BYTES:
+            self._size -= _size_of(self.recent.popleft())
+            self._overflowed = True
+
+    def select(self, matcher: RequestMatcher) -> list[RecordedRequest]:
+        """Return the matching requests of clients, oldest first. Raises `RecordingOverflow`."""
+        if self._overflowed:
+            raise RecordingOverflow(f"more than {MAX_BYTES >> 20} MiB of requests were recorded; clear them more often")
+        return [request for request in self.recent if request.matches(matcher)]
+
+    def clear(self) -> None:
+        """Discard all recorded requests."""
+        self.recent.clear()
+        self._size, self._overflowed = 0, False
+
+
+def _size_of(request: RecordedRequest) -> int:
+    parts = (
+        request.raw_body,
+        request.content_type,
+        request.message,
+        request.user,
+        request.info.path,
+        request.info.name,
+    )
+    return _RECORD_OVERHEAD + sum(map(len, parts))

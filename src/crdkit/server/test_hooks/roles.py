@@ -1,0 +1,60 @@
+"""Derives the smallest RBAC roles that allow a set of recorded requests."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from crdkit.gocompat import yaml_writer
+from crdkit.meta.types import JsonObject
+from crdkit.server.test_hooks.recorder import RecordedRequest
+
+
+class _Permission(NamedTuple):
+    namespace: str
+    group: str
+    resource: str
+    verb: str
+
+
+def minimal_roles(requests: Iterable[RecordedRequest], name: str) -> str:
+    """Return YAML with a ClusterRole for cluster-wide requests, and a Role for each namespace that needs more."""
+    needed = {permission for request in requests for permission in _permissions(request)}
+    by_namespace: defaultdict[str, list[_Permission]] = defaultdict(list)
+    for permission in sorted(needed):
+        if not permission.namespace or permission._replace(namespace="") not in needed:
+            by_namespace[permission.namespace].append(permission)
+    roles = (
+        {
+            "apiVersion": "rbac.authorization.k8s.io/v1",
+            "kind": "Role" if namespace else "ClusterRole",
+            "metadata": {"name": name, "namespace": namespace} if namespace else {"name": name},
+            "rules": _rules(permissions),
+        }
+        for namespace, permissions in by_namespace.items()
+    )
+    return "---\n".join(yaml_writer.encode(role).decode() for role in roles)
+
+
+def _permissions(request: RecordedRequest) -> Iterator[_Permission]:
+    info = request.info
+    if not info.verb or info.resource.startswith("selfsubject"):  # Every user may review their own access.
+        return
+    namespace = "" if (info.group, info.resource) == ("", "namespaces") else info.namespace
+    resource = f"{info.resource}/{info.subresource}" if info.subresource else info.resource
+    yield _Permission(namespace, info.group, resource, info.verb)
+    if request.code == 201:  # An update or apply that creates the object needs both verbs.
+        yield _Permission(namespace, info.group, resource, "create")
+
+
+def _rules(permissions: Iterable[_Permission]) -> list[JsonObject]:
+    """Return one rule for each API group and set of verbs."""
+    verbs: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
+    for permission in permissions:
+        verbs[permission.group, permission.resource].append(permission.verb)
+    rules: dict[tuple[str, ...], JsonObject] = {}
+    for (group, resource), needed in verbs.items():
+        rule = rules.setdefault((group, *needed), {"apiGroups": [group], "resources": [], "verbs": needed})
+        rule["resources"].append(resource)
+    return list(rules.values())

@@ -1,0 +1,146 @@
+"""Runs the API server in a background thread of the test process."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import Callable, Coroutine, Sequence
+from concurrent.futures import Future
+from functools import partial
+from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
+
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import JsonObject
+from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.server.endpoints import target
+from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
+from crdkit.server.process import new_event_loop
+from crdkit.server.run import Address, Server
+from crdkit.server.settings import Settings
+from crdkit.storage.types import Entry
+from crdkit.testing.webhook_router import Route, WebhookRouter
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+TIMEOUT_SECONDS: Final = 90.0
+"""Longer than the server's own limit on a request, so that the server reports timeouts."""
+SHUTDOWN_SECONDS: Final = 0.2
+USER_AGENT: Final = b"crdkit-testing"
+
+
+class Response(NamedTuple):
+    """An HTTP status code and the body: decoded JSON, or a string for other content types."""
+
+    code: int
+    body: Any
+
+
+class _Checkpoint(NamedTuple):
+    entries: Sequence[Entry]
+    webhook_routes: dict[str, Route]
+    last_applied: dict[str, JsonObject]
+
+
+class Backend:
+    """A running server and the state that a reset restores. Its coroutines must be passed to `run`."""
+
+    def __init__(self, settings: Settings) -> None:
+        self.settings = settings
+        self.webhook_routes: dict[str, Route] = {}
+        self.last_applied: dict[str, JsonObject] = {}
+        """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
+        self._in_flight: set[asyncio.Timeout] = set()
+        self.server = Server(settings, filters=[self._track], wrap_caller=partial(WebhookRouter, self.webhook_routes))
+        assert self.server.hooks is not None
+        self.injector, self.recorder = self.server.hooks.injector, self.server.hooks.recorder
+        started: Future[Address] = Future()
+        self._thread = threading.Thread(target=self._main, args=(started,), name="crdkit server", daemon=True)
+        self._thread.start()
+        self.address = started.result(TIMEOUT_SECONDS)
+
+    def stop(self) -> None:
+        """Stop the server and wait for its thread."""
+        self._loop.call_soon_threadsafe(self._stop.set)
+        self._thread.join(TIMEOUT_SECONDS)
+
+    def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        """Run a coroutine in the server's thread and return its result."""
+        if not self._thread.is_alive():
+            coroutine.close()
+            raise RuntimeError("the server has stopped")
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(TIMEOUT_SECONDS)
+
+    def call(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+        """Call a function in the server's thread, where it may use the server's state, and return its result."""
+
+        async def call() -> T:
+            return function(*args, **kwargs)
+
+        return self.run(call())
+
+    async def request(self, method: str, path: str, content: bytes, content_type: str) -> Response:
+        """Pass an administrator's request to the handler chain. Raises `ValueError` for a watch."""
+        headers = [
+            (b"authorization", f"Bearer {self.address.token}".encode()),
+            (b"content-type", content_type.encode()),
+            (b"user-agent", USER_AGENT),
+        ]
+        request = HttpRequest(method, *target.split(path.encode()), Headers(headers), content)
+        response = await self.server.application.handle(request)
+        body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
+        if isinstance(body, bytes):
+            return Response(
+                response.code, json.decode(body) if response.content_type.startswith(JSON) else body.decode()
+            )
+        await body.aclose()
+        raise ValueError(f"{path} is a watch: use a Kubernetes client to open it")
+
+    async def checkpoint(self) -> None:
+        """Make the current state the one that `reset` returns to."""
+        self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
+
+    async def reset(self) -> None:
+        """Cancel unfinished requests, return to the checkpoint, and clear faults and recorded requests."""
+        self.injector.clear()
+        unfinished = set(self._in_flight)
+        for timeout in unfinished:
+            timeout.reschedule(0)
+        while unfinished & self._in_flight:  # noqa: ASYNC110 (cancellation takes a few turns of the event loop)
+            await asyncio.sleep(0.001)
+        await self.server.roll_back(self._checkpoint.entries)
+        self.webhook_routes.clear()
+        self.webhook_routes.update(self._checkpoint.webhook_routes)
+        self.last_applied = dict(self._checkpoint.last_applied)
+        self.recorder.clear()
+
+    async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
+        """Let `reset` cancel the request, so that a slow write of one test cannot be committed during the next."""
+        timeout = asyncio.timeout(None)
+        self._in_flight.add(timeout)
+        try:
+            async with timeout:
+                return await call_next(request)
+        except TimeoutError:
+            if not timeout.expired():
+                raise
+            raise StatusError(failure(503, "ServiceUnavailable", "the test server was reset")) from None
+        finally:
+            self._in_flight.remove(timeout)
+
+    def _main(self, started: Future[Address]) -> None:
+        with asyncio.Runner(loop_factory=new_event_loop) as runner:
+            runner.run(self._serve(started))
+
+    async def _serve(self, started: Future[Address]) -> None:
+        self._loop, self._stop = asyncio.get_running_loop(), asyncio.Event()
+        try:
+            address = await self.server.start()
+        except Exception as error:  # noqa: BLE001 (re-raised by the constructor)
+            started.set_exception(error)
+            return
+        await self.checkpoint()
+        started.set_result(address)
+        await self._stop.wait()
+        await self.server.stop(seconds=SHUTDOWN_SECONDS)

@@ -1,0 +1,235 @@
+"""Reads and writes the objects of a test server as its administrator."""
+
+from __future__ import annotations
+
+import builtins
+from collections.abc import Mapping, Sequence
+from typing import Any, Final, Literal, TypedDict
+from urllib.parse import urlencode
+
+from crdkit.gocompat import json
+from crdkit.meta.status import failure
+from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
+from crdkit.scheme.merge_keys import merge_keys
+from crdkit.scheme.types import type_name_for_kind
+from crdkit.server.endpoints.messages import JSON
+from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.testing import kinds, manifests, three_way_merge, waiting
+from crdkit.testing.backend import Backend, Response
+from crdkit.testing.errors import Rejected, WaitTimeout
+from crdkit.testing.kinds import RESTMapping
+from crdkit.testing.manifests import Manifest
+
+__tracebackhide__ = True  # pytest then points at the test's own line
+
+DEFAULT_TIMEOUT: Final = 10.0
+_APPLY_ATTEMPTS: Final = 20
+_PATCH_TYPES: Final = {
+    "merge": "application/merge-patch+json",
+    "json": "application/json-patch+json",
+    "strategic": "application/strategic-merge-patch+json",
+    "apply": "application/apply-patch+yaml",
+}
+
+
+class Match(TypedDict, total=False):
+    """Selects requests. ``verb`` is a Kubernetes verb or ``write``; ``subresource=""`` excludes subresources."""
+
+    verb: str
+    kind: str
+    subresource: str
+    namespace: str
+    name: str
+    user: str
+
+
+class Client:
+    """The object methods of `crdkit.testing.Server`. All except `request` raise `Rejected` for an error response.
+
+    ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The namespace is
+    ignored for cluster-scoped kinds. ``timeout`` is the default number of seconds to wait.
+    """
+
+    _backend: Backend
+    timeout: float
+
+    def request(self, method: str, path: str, body: Any = None, *, content_type: str | None = None) -> Response:
+        """Send a request with bytes or a JSON value as its body. Raises `ValueError` for a watch.
+
+        By default, the body of a PATCH is a JSON Patch if it is a list, and otherwise a merge patch.
+        """
+        if content_type is None:
+            content_type = _PATCH_TYPES["json" if isinstance(body, list) else "merge"] if method == "PATCH" else JSON
+        content = body if isinstance(body, bytes) else b"" if body is None else json.encode(body)
+        return self._backend.run(self._backend.request(method, path, content, content_type))
+
+    def apply(
+        self, manifest: Manifest, *, namespace: str = "default", strict: bool = True
+    ) -> builtins.list[JsonObject]:
+        """Create or update objects like ``kubectl apply``, keeping the fields that others set, and return them.
+
+        The manifest is a dictionary, YAML or JSON, a file, a directory tree, a glob pattern, or an iterable of these.
+        CRDs come first and are established on return; namespaces come next. ``namespace`` is for objects without one,
+        and ``strict`` rejects unknown and duplicate fields. Raises `ManifestError` before anything is applied.
+        """
+        applied = []
+        for obj, origin in manifests.read(manifest, strict=strict):
+            try:
+                result = self._apply(obj, obj["metadata"].get("namespace") or namespace, _field_validation(strict))
+                is_crd = obj["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version
+                applied.append(self._established_crd(obj["metadata"]["name"]) if is_crd else result)
+            except Rejected as error:
+                if not origin.startswith("<"):
+                    error.add_note(f"while applying {origin}")
+                raise error.with_traceback(None) from None
+        return applied
+
+    def get(self, kind: str, name: str, *, namespace: str = "default", subresource: str = "") -> JsonObject:
+        """Return an object."""
+        return _checked(self.request("GET", self._object_path(kind, namespace, name, subresource)))
+
+    def list(
+        self, kind: str, *, namespace: str | None = "default", labels: str | Mapping[str, str] = "", fields: str = ""
+    ) -> builtins.list[JsonObject]:
+        """Return the objects that match a label and a field selector. ``namespace=None`` lists all namespaces."""
+        mapping = self.resolve(kind)
+        selector = labels if isinstance(labels, str) else ",".join(f"{key}={value}" for key, value in labels.items())
+        query = urlencode({"labelSelector": selector, "fieldSelector": fields})
+        items = _checked(self.request("GET", f"{mapping.path(namespace)}?{query}"))["items"]
+        return [{"apiVersion": mapping.api_version, "kind": mapping.resource.kind, **item} for item in items]
+
+    def patch(
+        self,
+        kind: str,
+        name: str,
+        patch: JsonObject | Sequence[JsonObject],
+        *,
+        namespace: str = "default",
+        subresource: str = "",
+        patch_type: Literal["merge", "json", "strategic", "apply"] | None = None,
+        strict: bool = True,
+    ) -> JsonObject:
+        """Patch an object and return it. By default, a dictionary is a merge patch and a list is a JSON Patch."""
+        path = self._object_path(kind, namespace, name, subresource) + _field_validation(strict)
+        content_type = _PATCH_TYPES[patch_type] if patch_type else None
+        return _checked(self.request("PATCH", f"{path}&fieldManager=crdkit-patch", patch, content_type=content_type))
+
+    def delete(
+        self,
+        kind: str,
+        name: str,
+        *,
+        namespace: str = "default",
+        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+    ) -> None:
+        """Request the deletion of an object. Use `wait_for_deletion` to wait for its finalizers."""
+        _checked(self.request("DELETE", f"{self._object_path(kind, namespace, name)}?propagationPolicy={propagation}"))
+
+    def wait_for(
+        self,
+        kind: str,
+        name: str,
+        condition: waiting.Condition | None = None,
+        *,
+        namespace: str = "default",
+        timeout: float | None = None,
+    ) -> JsonObject:
+        """Return an object once it exists and meets a condition. Raises `WaitTimeout` with its state and events.
+
+        The condition is a status condition such as ``Ready`` or ``Ready=False``, or a predicate on the object.
+        A predicate that raises `KeyError` or `IndexError` counts as false.
+        """
+        path = self._object_path(kind, namespace, name)
+        for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+            reason: str | None = "it does not exist"
+            if (obj := self._find(path)) is not None and (reason := waiting.unmet_reason(condition, obj)) is None:
+                return obj
+        raise WaitTimeout(f"timed out waiting for {kind} {name}: {reason}\n{self._describe(obj, name)}")
+
+    def wait_for_deletion(
+        self, kind: str, name: str, *, namespace: str = "default", timeout: float | None = None
+    ) -> None:
+        """Wait until an object does not exist. Raises `WaitTimeout` with its state and events."""
+        path = self._object_path(kind, namespace, name)
+        for _ in waiting.attempts(self.timeout if timeout is None else timeout):
+            if (obj := self._find(path)) is None:
+                return
+        raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
+
+    def resolve(self, kind: str) -> RESTMapping:
+        """Return the group, version and resource that a kind or resource name refers to."""
+        try:
+            return self._backend.call(kinds.by_name, self._backend.server.registry, kind)
+        except Rejected as error:
+            raise error.with_traceback(None) from None
+
+    def _matcher(self, match: Match) -> RequestMatcher:
+        criteria: dict[str, Any] = dict(match)
+        if "kind" in criteria:
+            mapping = self.resolve(criteria.pop("kind"))
+            criteria |= {"group": mapping.group, "resource": mapping.resource.plural}
+        return RequestMatcher(**criteria)
+
+    def _object_path(self, kind: str, namespace: str, name: str, subresource: str = "") -> str:
+        if not name:  # The path would be that of the whole collection.
+            raise ValueError("name must not be empty")
+        return self.resolve(kind).path(namespace or "default", name, subresource)
+
+    def _find(self, path: str) -> JsonObject | None:
+        response = self.request("GET", path)
+        return None if response.code == 404 else _checked(response)
+
+    def _describe(self, obj: JsonObject | None, name: str) -> str:
+        """Describe an object with the events of its owners, and of any object whose name starts with its own."""
+        owners = [owner["uid"] for owner in obj["metadata"].get("ownerReferences", ())] if obj else []
+        events = [
+            event
+            for event in self.list("events", namespace=None)
+            if f"{event['involvedObject'].get('name')}-".startswith(f"{name}-")
+            or event["involvedObject"].get("uid") in owners
+        ]
+        return waiting.describe(obj, events)
+
+    def _apply(self, obj: JsonObject, namespace: str, query: str) -> JsonObject:
+        backend, name = self._backend, obj["metadata"].get("name")
+        mapping = backend.call(kinds.by_kind, backend.server.registry, obj["apiVersion"], obj["kind"])
+        for _ in range(_APPLY_ATTEMPTS):
+            if name and (live := self._find(mapping.path(namespace, name))):
+                response = self.request("PUT", mapping.path(namespace, name) + query, self._merge(mapping, live, obj))
+            else:
+                response = self.request("POST", mapping.path(namespace) + query, obj)
+            if response.code != 409:
+                break
+        result = _checked(response)
+        backend.last_applied[result["metadata"].get("uid", "")] = obj
+        return result
+
+    def _merge(self, mapping: RESTMapping, live: JsonObject, obj: JsonObject) -> JsonObject:
+        keys: Mapping[str, str] = {}
+        if mapping.resource.builtin:
+            keys = merge_keys(type_name_for_kind(obj["apiVersion"], obj["kind"]), self._backend.settings.kube)
+        last_applied = self._backend.last_applied.get(live["metadata"]["uid"])
+        merged: JsonObject = three_way_merge.merge(live, last_applied, obj, keys)
+        merged["metadata"].setdefault("resourceVersion", live["metadata"]["resourceVersion"])
+        return merged
+
+    def _established_crd(self, name: str) -> JsonObject:
+        """Return a CRD that was just written, or raise if its names conflict. The write waited for its status."""
+        crd = self.get(CUSTOM_RESOURCE_DEFINITION.plural, name)
+        for condition in crd["status"].get("conditions") or ():
+            if condition["type"] in ("NamesAccepted", "Established") and condition["status"] != "True":
+                raise Rejected(failure(409, condition["reason"], f"CRD {name}: {condition['message']}"))
+        return crd
+
+
+def _field_validation(strict: bool) -> str:
+    return f"?fieldValidation={'Strict' if strict else 'Ignore'}"
+
+
+def _checked(response: Response) -> JsonObject:
+    if response.code >= 300:
+        is_status = isinstance(response.body, dict)
+        raise Rejected(response.body if is_status else failure(response.code, "", response.body.strip()))
+    body: JsonObject = response.body
+    return body

@@ -1,0 +1,65 @@
+"""Resolves the names that kubectl accepts, such as ``Deployment`` or ``deployments.v1.apps``, to a resource."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from urllib.parse import quote
+
+from crdkit.meta.status import failure
+from crdkit.resources.registry import Registry
+from crdkit.server.discovery.catalog import APIResource, build_catalog
+from crdkit.testing.errors import Rejected
+
+
+class RESTMapping(NamedTuple):
+    """A served resource in one API version."""
+
+    group: str
+    version: str
+    resource: APIResource
+
+    @property
+    def api_version(self) -> str:
+        """``group/version``, or only the version in the core group."""
+        return f"{self.group}/{self.version}".lstrip("/")
+
+    def path(self, namespace: str | None, *segments: str) -> str:
+        """Return the URL path of the collection followed by ``segments``. None stands for all namespaces."""
+        scope = ("namespaces", namespace) if namespace and self.resource.namespaced else ()
+        parts = ("apis" if self.group else "api", self.group, self.version, *scope, self.resource.plural, *segments)
+        return "".join(f"/{quote(str(part), safe='')}" for part in parts if part)
+
+    def has_name(self, qualified_name: str) -> bool:
+        """Return whether a name of the form ``name[[.version].group]`` refers to this resource."""
+        name, _, qualifier = qualified_name.lower().partition(".")
+        names = (self.resource.kind.lower(), self.resource.plural, self.resource.singular, *self.resource.short_names)
+        return name in names and qualifier in ("", self.group, f"{self.version}.{self.group}".rstrip("."))
+
+
+def by_name(registry: Registry, name: str) -> RESTMapping:
+    """Return the preferred version of a resource; built-in ones win. Raises `Rejected` if unknown or ambiguous."""
+    matches = [mapping for mapping in _mappings(registry) if mapping.has_name(name)]
+    if not matches:
+        raise Rejected(failure(400, "BadRequest", f'the server doesn\'t have a resource type "{name}"'))
+    choices = sorted({f"{mapping.resource.plural}.{mapping.group}" for mapping in matches})
+    if len(choices) > 1 and not matches[0].resource.builtin:
+        raise Rejected(failure(400, "BadRequest", f'"{name}" is ambiguous: use one of {", ".join(choices)}'))
+    return matches[0]
+
+
+def by_kind(registry: Registry, api_version: str, kind: str) -> RESTMapping:
+    """Return the resource that stores objects of this apiVersion and kind. Raises `Rejected`."""
+    served = {mapping.api_version: mapping for mapping in _mappings(registry) if mapping.resource.kind == kind}
+    if api_version not in served:
+        hint = f"it is served as {', '.join(served)}" if served else "apply its CRD first"
+        raise Rejected(failure(400, "BadRequest", f'no matches for kind "{kind}" in version "{api_version}": {hint}'))
+    return served[api_version]
+
+
+def _mappings(registry: Registry) -> list[RESTMapping]:
+    return [
+        RESTMapping(group, version, resource)
+        for group, versions in build_catalog(registry.kinds(), registry.crds.all()).items()
+        for version, resources in versions.items()
+        for resource in resources
+    ]

@@ -1,0 +1,109 @@
+"""Points Kubernetes clients at a test server, and undoes that afterwards.
+
+Setting ``KUBECONFIG`` is not enough: libraries read it on import, cache clients, or prefer a pod's own credentials.
+"""
+
+from __future__ import annotations
+
+# ruff: noqa: SLF001 (the libraries have no public way to save and restore their defaults)
+import os
+import sys
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any, Final
+from unittest.mock import patch
+
+from crdkit.server.run import Address
+from crdkit.testing import connection_guard
+
+_OFFICIAL_CLIENTS: Final = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
+_OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HELM_KUBE", "HELM_NAMESPACE")
+"""Prefixes of the environment variables that take precedence over a kubeconfig."""
+
+
+@contextmanager
+def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
+    """Make ``address`` the default cluster of this process and its subprocesses, and block the user's other clusters."""
+    others = connection_guard.configured_clusters() - {connection_guard.address_of(address.url)}
+    with ExitStack() as stack:
+        stack.enter_context(connection_guard.block_connections(others))
+        for package in _OFFICIAL_CLIENTS:
+            _redirect_official_client(stack, package, address, ca_file)
+        stack.enter_context(_replace("kr8s._api:Api", "_instances", {}, initial={}))
+        if "KUBERNETES_SERVICE_HOST" in os.environ:
+            _hide_pod_credentials_from_lightkube(stack)
+        variables: dict[str, str | None] = {name: None for name in os.environ if name.startswith(_OVERRIDING_VARIABLES)}
+        variables["KUBECONFIG"] = str(address.kubeconfig)
+        # kubectl would otherwise cache the CRDs of one test for the next.
+        variables["KUBECACHEDIR"] = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+        stack.callback(_refresh_kopf_login)
+        stack.callback(_set_environment, {name: os.environ.get(name) for name in variables})
+        _set_environment(variables)
+        _refresh_kopf_login()
+        yield
+
+
+def _set_environment(variables: Mapping[str, str | None]) -> None:
+    for name, value in variables.items():
+        if value is None:
+            os.environ.pop(name, None)
+        else:
+            os.environ[name] = value
+
+
+def _redirect_official_client(stack: ExitStack, package: str, address: Address, ca_file: Path) -> None:
+    location = os.environ.get("KUBECONFIG", connection_guard.DEFAULT_KUBECONFIG)
+    for module in (f"{package}.config", f"{package}.config.kube_config"):
+        stack.enter_context(_replace(module, "KUBE_CONFIG_DEFAULT_LOCATION", str(address.kubeconfig), initial=location))
+    configuration = None
+    if client := _imported(f"{package}.client"):
+        # The name of the key depends on the library's version.
+        keys = dict.fromkeys(("authorization", "BearerToken"), f"Bearer {address.token}")
+        configuration = client.Configuration(host=address.url, api_key=keys)
+        configuration.ssl_ca_cert = str(ca_file)
+    stack.enter_context(
+        _replace(f"{package}.client.configuration:Configuration", "_default", configuration, initial=None)
+    )
+    stack.enter_context(_replace(f"{package}.client.api_client:ApiClient", "_default", None, initial=None))
+
+
+def _hide_pod_credentials_from_lightkube(stack: ExitStack) -> None:
+    from lightkube import ConfigError, KubeConfig  # noqa: PLC0415 (needed only inside a pod)
+
+    error = ConfigError("crdkit hides the pod's credentials during a test")
+    stack.enter_context(patch.object(KubeConfig, "from_service_account", side_effect=error))
+
+
+def _refresh_kopf_login() -> None:
+    """Choose kopf's default login handlers again. It does that on import, when there may have been no kubeconfig."""
+    if kopf := _imported("kopf"):
+        registry = kopf.get_default_registry()
+        handlers = registry._activities._handlers
+        defaults = type(registry)()._activities._handlers
+        # A pod's credentials are for the wrong cluster.
+        in_pod = "KUBERNETES_SERVICE_HOST" in os.environ
+        usable = [handler for handler in defaults if in_pod or handler.id != "login_with_service_account"]
+        handlers[:] = usable + [handler for handler in handlers if not handler._fallback]
+
+
+@contextmanager
+def _replace(owner: str, attribute: str, value: object, *, initial: object) -> Iterator[None]:
+    """Replace an attribute of ``module`` or ``module:Class`` without importing it.
+
+    If the module is first imported inside the block, the attribute is left as ``initial``.
+    """
+    if target := _imported(owner):
+        initial = getattr(target, attribute, initial)
+        setattr(target, attribute, value)
+    try:
+        yield
+    finally:
+        if target := _imported(owner):
+            setattr(target, attribute, initial)
+
+
+def _imported(name: str) -> Any:
+    module, _, member = name.partition(":")
+    return getattr(sys.modules.get(module), member, None) if member else sys.modules.get(module)

@@ -1,0 +1,58 @@
+"""Polling, conditions on objects, and the description of an object that a wait timed out on."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Iterator
+from typing import Final, TypeAlias
+
+from crdkit.gocompat import yaml_writer
+from crdkit.meta.types import JsonObject
+
+Condition: TypeAlias = Callable[[JsonObject], object] | str
+POLL_SECONDS: Final = 0.02
+
+
+def attempts(timeout: float) -> Iterator[None]:
+    """Yield at once, and then at short intervals until ``timeout`` seconds have passed."""
+    deadline = time.monotonic() + timeout
+    yield
+    while time.monotonic() < deadline:
+        time.sleep(POLL_SECONDS)
+        yield
+
+
+def unmet_reason(condition: Condition | None, obj: JsonObject) -> str | None:
+    """Return why an object does not meet a condition, or None if it does."""
+    if isinstance(condition, str):
+        return None if _has_status_condition(obj, condition) else f"the condition {condition} is not met"
+    try:
+        return None if condition is None or condition(obj) else "the predicate is false"
+    except LookupError as error:  # The field that the predicate reads does not exist yet.
+        return f"the predicate raised {error!r}"
+
+
+def _has_status_condition(obj: JsonObject, condition: str) -> bool:
+    """Check ``Type`` or ``Type=Status`` as ``kubectl wait`` does, which ignores the status of older generations."""
+    name, _, value = condition.lower().partition("=")
+    status, generation = obj.get("status") or {}, obj["metadata"].get("generation", 0)
+    return any(
+        (item.get("type", "").lower(), str(item.get("status")).lower()) == (name, value or "true")
+        and item.get("observedGeneration", status.get("observedGeneration", generation)) >= generation
+        for item in status.get("conditions") or ()
+    )
+
+
+def describe(obj: JsonObject | None, events: Iterable[JsonObject]) -> str:
+    """Format the last state of an object, without managedFields, and its events."""
+    lines = []
+    if obj is not None:
+        metadata = {name: value for name, value in obj["metadata"].items() if name != "managedFields"}
+        lines += [
+            "Last state:",
+            *(f"  {line}" for line in yaml_writer.encode({**obj, "metadata": metadata}).decode().splitlines()),
+        ]
+    ordered = sorted(events, key=lambda event: int(event["metadata"]["resourceVersion"]))
+    lines.append("Events:" if ordered else "Events: none")
+    lines += [f"  {event.get('type', '')} {event.get('reason', '')}: {event.get('message', '')}" for event in ordered]
+    return "\n".join(lines)

@@ -1,0 +1,149 @@
+"""Registers Python functions and local servers as admission and conversion webhooks."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import inspect
+import socket
+import ssl
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any, TypeAlias
+
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy, deep_equal
+from crdkit.server.directories import CA_FILE, CERTIFICATE_FILE, write_private
+from crdkit.server.settings import LOOPBACK
+from crdkit.testing.client import Client
+from crdkit.testing.errors import Denied
+from crdkit.testing.webhook_router import ReviewFunction, Route
+from crdkit.webhooks.client_config import ClientConfig, Service
+
+
+@dataclass
+class AdmissionRequest:
+    """The argument of an admission function. ``object`` is empty for DELETE, and ``old_object`` is None for CREATE."""
+
+    operation: str
+    object: JsonObject
+    old_object: JsonObject | None
+    user: str
+    dry_run: bool
+    warnings: list[str] = field(default_factory=list)
+    """Append to this list to send warnings to the client."""
+
+
+AdmissionFunction: TypeAlias = Callable[[AdmissionRequest], Any]
+
+
+@dataclass(frozen=True)
+class WebhookEndpoint:
+    """The address that a local webhook server must listen on, and its certificate."""
+
+    host: str
+    port: int
+    cert_file: Path
+    """Named ``tls.crt``, in one directory with ``tls.key``, as controller-runtime expects."""
+    key_file: Path
+    ca_file: Path
+
+    def ssl_context(self) -> ssl.SSLContext:
+        """Return a server-side TLS context with the certificate."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.cert_file, self.key_file)
+        return context
+
+
+class Webhooks:
+    """Adds webhooks until the next reset. Functions run in a worker thread, and may be ``async``."""
+
+    def __init__(self, client: Client, routes: dict[str, Route], certificates: Path) -> None:
+        self._client, self._routes, self._certificates = client, routes, certificates
+
+    def validate(
+        self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
+    ) -> None:
+        """Register a validating webhook. The function returns None or raises `Denied`."""
+        self._add_admission("Validating", kind, function, operations)
+
+    def mutate(
+        self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
+    ) -> None:
+        """Register a mutating webhook. The function modifies ``request.object`` and returns None, or raises `Denied`."""
+        self._add_admission("Mutating", kind, function, operations)
+
+    def convert(self, kind: str, function: Callable[[JsonObject, str], Any]) -> None:
+        """Replace a CRD's conversion with a function from an object and an apiVersion to the converted object."""
+        mapping = self._client.resolve(kind)
+        host = self._add_route(partial(_convert, function))
+        webhook = {"clientConfig": {"url": f"https://{host}"}, "conversionReviewVersions": ["v1"]}
+        operation = {"op": "add", "path": "/spec/conversion", "value": {"strategy": "Webhook", "webhook": webhook}}
+        self._client.patch("crd", f"{mapping.resource.plural}.{mapping.group}", [operation])
+
+    def service(self, name: str, *, namespace: str = "default", port: int = 0) -> WebhookEndpoint:
+        """Send calls for a ``clientConfig.service`` to a local port, whatever its caBundle. Port 0 picks a free one."""
+        if not port:
+            with socket.create_server((LOOPBACK, 0)) as probe:
+                port = probe.getsockname()[1]
+        directory = self._certificates
+        endpoint = WebhookEndpoint(LOOPBACK, port, directory / "tls.crt", directory / "tls.key", directory / CA_FILE)
+        certificate, end, key = (directory / CERTIFICATE_FILE).read_bytes().partition(b"-----END CERTIFICATE-----\n")
+        write_private(endpoint.cert_file, certificate + end)
+        write_private(endpoint.key_file, key)
+        local = ClientConfig(f"{LOOPBACK}:{port}", ca_bundle=endpoint.ca_file.read_bytes())
+        self._routes[Service(namespace, name).host] = local
+        return endpoint
+
+    def _add_route(self, function: ReviewFunction) -> str:
+        host = f"function-{len(self._routes):03}.crdkit.invalid"  # Webhooks are called in the order of their names.
+        self._routes[host] = function
+        return host
+
+    def _add_admission(self, phase: str, kind: str, function: AdmissionFunction, operations: Sequence[str]) -> None:
+        mapping = self._client.resolve(kind)
+        host = self._add_route(partial(_admit, function))
+        rule = {"apiGroups": [mapping.group], "apiVersions": [mapping.version], "resources": [mapping.resource.plural]}
+        webhook = {
+            "name": host,
+            "clientConfig": {"url": f"https://{host}"},
+            "rules": [{**rule, "operations": list(operations)}],
+            "admissionReviewVersions": ["v1"],
+            "sideEffects": "None",
+        }
+        type_meta = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": f"{phase}WebhookConfiguration"}
+        self._client.apply({**type_meta, "metadata": {"name": host}, "webhooks": [webhook]})
+
+
+def _admit(function: AdmissionFunction, raw: JsonObject) -> JsonObject:
+    original = raw.get("object") or {}
+    request = AdmissionRequest(
+        raw["operation"], deep_copy(original), raw.get("oldObject"), raw["userInfo"]["username"], raw["dryRun"]
+    )
+    try:
+        if _call(function, request) is not None:  # Otherwise `return False` would silently allow the request.
+            raise TypeError("an admission function must return None: modify request.object or raise Denied")
+    except Denied as denied:
+        return {
+            "allowed": False,
+            "status": {"code": 403, "reason": "Forbidden", "message": str(denied)},
+            "warnings": request.warnings,
+        }
+    response = {"allowed": True, "warnings": request.warnings}
+    if not deep_equal(request.object, original):
+        patch = json.encode([{"op": "replace", "path": "", "value": request.object}])
+        response |= {"patchType": "JSONPatch", "patch": base64.b64encode(patch).decode()}
+    return response
+
+
+def _convert(function: Callable[[JsonObject, str], Any], request: JsonObject) -> JsonObject:
+    converted = [_call(function, obj, request["desiredAPIVersion"]) for obj in request["objects"]]
+    return {"result": {"status": "Success"}, "convertedObjects": converted}
+
+
+def _call(function: Callable[..., Any], *arguments: object) -> Any:
+    result = function(*arguments)
+    return asyncio.run(result) if inspect.iscoroutine(result) else result
