@@ -23,6 +23,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "conversion": conversion.measure,
     "validate": tools.measure_validate,
     "testing": tools.measure_test_server,
+    "reset": tools.measure_reset,
 }
 
 

@@ -9,13 +9,14 @@ from typing import Final
 
 import yaml
 
-from benchmarks import parcels
-from benchmarks.results import Row, microseconds
-from crdkit.offline.manifests.documents import Input, scan_bytes
+from benchmarks import gateway, parcels
+from benchmarks.results import Row, Skipped, microseconds
+from crdkit.offline.manifests.documents import Input, read_file, scan_bytes
 from crdkit.offline.validate.validator import Settings, validate
 from crdkit.testing import Server
 
 OBJECTS: Final = 1000
+PUBLIC_CRDS: Final = 20
 
 
 def measure_validate(seconds: float, *, objects: int = OBJECTS) -> Iterator[Row]:
@@ -33,17 +34,43 @@ def measure_validate(seconds: float, *, objects: int = OBJECTS) -> Iterator[Row]
 
 
 def measure_test_server(seconds: float) -> Iterator[Row]:
-    """Measure the median time to start a `crdkit.testing.Server`, and to reset one that holds a CRD."""
+    """Measure the median time to start a `crdkit.testing.Server` once it is imported, and to reset it."""
     starts: list[float] = []
-    resets: list[float] = []
     deadline = time.perf_counter() + seconds
     while not starts or time.perf_counter() < deadline:
         start = time.perf_counter()
-        with Server() as server:
+        with Server():
             starts.append(time.perf_counter() - start)
-            server.apply(parcels.crd())
-            start = time.perf_counter()
-            server.reset()
-            resets.append(time.perf_counter() - start)
     yield Row("start a test server", statistics.median(starts) * 1000, "ms", goal=500)
-    yield Row("reset a test server", statistics.median(resets) * 1000, "ms", goal=200)
+    with Server() as server:
+        yield Row("reset a test server", _reset_milliseconds(server, seconds), "ms")
+
+
+def measure_reset(seconds: float, *, count: int = PUBLIC_CRDS) -> Iterator[Row]:
+    """Compare a reset with the alternative of starting a server and installing public CRDs. Raises `Skipped`."""
+    projects = sorted(gateway.CRD_DIRECTORY.parents[1].glob("*/crds"))
+    files = [file for project in projects for file in sorted(project.glob("*.yaml"))[:1]]
+    if len(files) < count:
+        raise Skipped("the public CRDs are not available")
+    crds = [next(read_file(file)).value for file in files[:count]]
+    start = time.perf_counter()
+    with Server() as server:
+        server.apply(crds, strict=False)
+        started = (time.perf_counter() - start) * 1000
+        yield Row(f"start with {count} public CRDs", started, "ms")
+        yield Row(f"reset with {count} public CRDs", _reset_milliseconds(server, seconds), "ms", goal=started / 10)
+
+
+def _reset_milliseconds(server: Server, seconds: float) -> float:
+    """Return the median time to undo a test that created ten objects, until the controllers are idle again."""
+    server.apply(parcels.crd())
+    server.checkpoint()
+    resets: list[float] = []
+    deadline = time.perf_counter() + seconds
+    while not resets or time.perf_counter() < deadline:
+        server.apply([parcels.parcel(f"parcel-{number}") for number in range(10)], strict=False)
+        start = time.perf_counter()
+        server.reset()
+        server.checkpoint()  # waits for the controllers
+        resets.append(time.perf_counter() - start)
+    return statistics.median(resets) * 1000

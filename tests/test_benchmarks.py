@@ -33,6 +33,11 @@ def test_gateway_api_benchmark():
     assert all(row.value > 0 for row in gateway.measure(SECONDS))
 
 
+@pytest.mark.skipif(not gateway.available(), reason="the public CRDs are not available")
+def test_reset_benchmark():
+    assert [row.value > 0 for row in tools.measure_reset(SECONDS, count=1)] == [True, True]
+
+
 def test_skipped_benchmark_is_reported(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(gateway, "CRD_DIRECTORY", tmp_path / "none")
     monkeypatch.setattr("sys.argv", ["benchmarks", "gateway"])

@@ -7,7 +7,7 @@ from tests.clients.widgets import WIDGET_CRD
 
 
 @pytest.fixture
-def server(crdkit: Server) -> Server:
+def server(apiserver: Server) -> Server:
     """Provide a server with the Widget CRD installed."""
-    crdkit.apply(WIDGET_CRD)
-    return crdkit
+    apiserver.apply(WIDGET_CRD)
+    return apiserver

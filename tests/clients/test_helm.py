@@ -26,7 +26,7 @@ class Helm:
     """Runs helm in isolation from the user's configuration."""
 
     program: Path
-    kubeconfig: Path
+    kubeconfig: str
     home: Path
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -52,48 +52,49 @@ def oldest_and_newest() -> list[Layer]:
 
 
 @pytest.fixture(params=oldest_and_newest(), ids=lambda layer: f"layer-{layer.minor}")
-def helm(crdkit: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Helm:
-    return Helm(request.param.helm, crdkit.kubeconfig, tmp_path)
+def helm(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Helm:
+    return Helm(request.param.helm, apiserver.kubeconfig, tmp_path)
 
 
 def spec(server: Server) -> Any:
     return server.request("GET", KITE).body["spec"]
 
 
-def test_a_release_is_installed_upgraded_rolled_back_and_uninstalled(helm: Helm, crdkit: Server) -> None:
+def test_a_release_is_installed_upgraded_rolled_back_and_uninstalled(helm: Helm, apiserver: Server) -> None:
     assert "STATUS: deployed" in helm("install", "red", CHART)
-    created = crdkit.request("GET", KITE).body
+    created = apiserver.request("GET", KITE).body
     assert (created["spec"], created["metadata"]["labels"]) == (
         {"lines": 1, "color": "red"},
         {"app.kubernetes.io/managed-by": "Helm"},
     )
     assert created["metadata"]["annotations"]["meta.helm.sh/release-name"] == "red"
 
-    crdkit.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
+    apiserver.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
     helm("upgrade", "red", CHART, "--set", "lines=2,color=")
-    assert spec(crdkit) == {"lines": 2, "owner": "ann"}
+    assert spec(apiserver) == {"lines": 2, "owner": "ann"}
     helm("rollback", "red", "1")
-    assert spec(crdkit) == {"lines": 1, "color": "red", "owner": "ann"}
+    assert spec(apiserver) == {"lines": 1, "color": "red", "owner": "ann"}
 
     history = json.loads(helm("history", "red", "-o", "json"))
     assert [item["status"] for item in history] == ["superseded", "superseded", "deployed"]
     assert [item["name"] for item in json.loads(helm("list", "-o", "json"))] == ["red"]
-    secrets = crdkit.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm,status=deployed").body[
-        "items"
-    ]
+    secrets = apiserver.request(
+        "GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm,status=deployed"
+    ).body["items"]
     assert [(item["metadata"]["name"], item["type"]) for item in secrets] == [
         ("sh.helm.release.v1.red.v3", "helm.sh/release.v1")
     ]
 
     helm("uninstall", "red")
-    assert crdkit.request("GET", KITE).code == 404
-    assert crdkit.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm").body["items"] == []
+    assert apiserver.request("GET", KITE).code == 404
+    assert apiserver.request("GET", "/api/v1/namespaces/default/secrets?labelSelector=owner=helm").body["items"] == []
     assert (
-        crdkit.request("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com").code == 200
+        apiserver.request("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kites.example.com").code
+        == 200
     )
 
 
-def test_rejected_object_fails_the_release(helm: Helm, crdkit: Server) -> None:
+def test_rejected_object_fails_the_release(helm: Helm, apiserver: Server) -> None:
     stderr = helm.fails("install", "red", CHART, "--set", "lines=0")
     assert "spec.lines in body should be greater than or equal to 1" in stderr
     (release,) = json.loads(
@@ -101,54 +102,56 @@ def test_rejected_object_fails_the_release(helm: Helm, crdkit: Server) -> None:
     )
     assert release["status"] == "failed"
     assert "STATUS: deployed" in helm("upgrade", "--install", "red", CHART, "--set", "lines=1")
-    assert spec(crdkit) == {"lines": 1, "color": "red"}
+    assert spec(apiserver) == {"lines": 1, "color": "red"}
 
 
 def major_version(helm: Helm) -> int:
     return int(helm("version", "--template", "{{.Version}}").removeprefix("v").partition(".")[0])
 
 
-def test_install_into_a_new_namespace(helm: Helm, crdkit: Server) -> None:
+def test_install_into_a_new_namespace(helm: Helm, apiserver: Server) -> None:
     helm("install", "red", CHART, "--namespace", "sky", "--create-namespace", "--wait", "--timeout", "10s")
-    assert crdkit.request("GET", "/apis/example.com/v1/namespaces/sky/kites/red").code == 200
+    assert apiserver.request("GET", "/apis/example.com/v1/namespaces/sky/kites/red").code == 200
     assert json.loads(helm("list", "-o", "json")) == []
     assert len(json.loads(helm("list", "-A", "-o", "json"))) == 1
     assert "kind: Kite" in helm("get", "manifest", "red", "-n", "sky")
 
 
-def test_dry_run_changes_nothing(helm: Helm, crdkit: Server) -> None:
+def test_dry_run_changes_nothing(helm: Helm, apiserver: Server) -> None:
     assert "kind: Kite" in helm("template", "red", CHART)
     helm("install", "red", CHART)
     assert "lines: 2" in helm("upgrade", "red", CHART, "--set", "lines=2", "--dry-run=server")
-    assert spec(crdkit)["lines"] == 1
+    assert spec(apiserver)["lines"] == 1
 
 
-def test_helm_4_needs_force_to_resolve_a_conflict(crdkit: Server, tmp_path: Path) -> None:
-    helm = Helm(layers()[-1].helm, crdkit.kubeconfig, tmp_path)
+def test_helm_4_needs_force_to_resolve_a_conflict(apiserver: Server, tmp_path: Path) -> None:
+    helm = Helm(layers()[-1].helm, apiserver.kubeconfig, tmp_path)
     helm("install", "red", CHART)
-    crdkit.request("PATCH", f"{KITE}?fieldManager=ann", {"spec": {"lines": 7}}, content_type=MERGE)
+    apiserver.request("PATCH", f"{KITE}?fieldManager=ann", {"spec": {"lines": 7}}, content_type=MERGE)
     assert 'conflict with "ann" using example.com/v1: .spec.lines' in helm.fails(
         "upgrade", "red", CHART, "--set", "lines=2"
     )
     helm("upgrade", "red", CHART, "--set", "lines=2", "--force-conflicts")
-    assert spec(crdkit) == {"lines": 2, "color": "red"}
+    assert spec(apiserver) == {"lines": 2, "color": "red"}
 
 
-def test_helm_4_client_side_merge(crdkit: Server, tmp_path: Path) -> None:
-    helm = Helm(layers()[-1].helm, crdkit.kubeconfig, tmp_path)
+def test_helm_4_client_side_merge(apiserver: Server, tmp_path: Path) -> None:
+    helm = Helm(layers()[-1].helm, apiserver.kubeconfig, tmp_path)
     helm("install", "red", CHART, "--server-side=false")
-    crdkit.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
+    apiserver.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
     helm("upgrade", "red", CHART, "--set", "lines=2,color=")
-    assert spec(crdkit) == {"lines": 2, "owner": "ann"}
-    assert {entry["operation"] for entry in crdkit.request("GET", KITE).body["metadata"]["managedFields"]} == {"Update"}
+    assert spec(apiserver) == {"lines": 2, "owner": "ann"}
+    assert {entry["operation"] for entry in apiserver.request("GET", KITE).body["metadata"]["managedFields"]} == {
+        "Update"
+    }
 
 
-def test_the_starter_chart_is_installed_upgraded_and_uninstalled(helm: Helm, crdkit: Server, tmp_path: Path) -> None:
+def test_the_starter_chart_is_installed_upgraded_and_uninstalled(helm: Helm, apiserver: Server, tmp_path: Path) -> None:
     chart, deployments = str(tmp_path / "web"), "/apis/apps/v1/namespaces/default/deployments"
     helm("create", chart)
     helm("install", "web", chart)
     helm("upgrade", "web", chart, "--set", "image.tag=next,ingress.enabled=true,autoscaling.enabled=true")
-    [deployment] = crdkit.request("GET", deployments).body["items"]
+    [deployment] = apiserver.request("GET", deployments).body["items"]
     assert deployment["spec"]["template"]["spec"]["containers"][0]["image"] == "nginx:next"
     helm("uninstall", "web")
-    assert crdkit.request("GET", deployments).body["items"] == []
+    assert apiserver.request("GET", deployments).body["items"] == []

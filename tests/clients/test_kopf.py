@@ -34,7 +34,7 @@ def operator(server: Server, tmp_path: Path) -> Iterator[None]:
     command = [sys.executable, "-m", "kopf", "run", "--standalone", "--namespace", "default", str(HANDLERS)]
     with log.open("wb") as output:
         process = subprocess.Popen(
-            command, env={**os.environ, "KUBECONFIG": str(server.kubeconfig)}, stdout=output, stderr=output
+            command, env={**os.environ, "KUBECONFIG": server.kubeconfig}, stdout=output, stderr=output
         )
     yield
     process.terminate()

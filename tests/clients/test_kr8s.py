@@ -17,7 +17,7 @@ pytestmark = pytest.mark.filterwarnings("ignore:Kubernetes version .* is not sup
 
 @pytest.fixture
 async def api(server: Server) -> Any:
-    api = await kr8s.asyncio.api(kubeconfig=str(server.kubeconfig), namespace="default")
+    api = await kr8s.asyncio.api(kubeconfig=server.kubeconfig, namespace="default")
     yield api
     await api._session.aclose()
 

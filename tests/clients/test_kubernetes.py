@@ -22,7 +22,7 @@ TIMEOUT = 10.0
 
 @pytest.fixture
 def client(server: Server) -> Iterator[Any]:
-    with kubernetes.config.new_client_from_config(str(server.kubeconfig)) as client:
+    with kubernetes.config.new_client_from_config(server.kubeconfig) as client:
         yield client
         client.rest_client.close()
 

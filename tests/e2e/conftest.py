@@ -14,11 +14,11 @@ from tests.storage.etcd import Etcd
 
 
 @pytest.fixture(params=PROGRAMS or [None])
-def kubectl(crdkit: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
+def kubectl(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
     """Provide each installed version of kubectl."""
     if request.param is None:
         pytest.skip(f"needs kubectl on the PATH, or {INSTALL_HINT}")
-    return Kubectl(PROGRAMS[request.param](), str(crdkit.kubeconfig), tmp_path / "cache")
+    return Kubectl(PROGRAMS[request.param](), apiserver.kubeconfig, tmp_path / "cache")
 
 
 @pytest.fixture

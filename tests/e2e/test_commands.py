@@ -20,8 +20,8 @@ WIDGET_A = f"widget.{GROUP}/a"
 
 
 @pytest.fixture(autouse=True)
-def _install_crd(crdkit: Server) -> None:
-    crdkit.apply(WIDGET_CRD)
+def _install_crd(apiserver: Server) -> None:
+    apiserver.apply(WIDGET_CRD)
 
 
 def spec(kubectl: Kubectl) -> Any:

@@ -41,12 +41,12 @@ def lines(text: str) -> list[str]:
 
 
 @pytest.mark.parametrize("source", PYTHON)
-def test_python_runs(source: str, crdkit: Server) -> None:
+def test_python_runs(source: str, apiserver: Server) -> None:
     namespace: dict[str, object] = {}
     exec(compile(source, "README.md", "exec"), namespace)
     for name, value in namespace.items():
         if name.startswith("test_") and callable(value):
-            value(crdkit)
+            value(apiserver)
 
 
 def test_examples_are_found() -> None:

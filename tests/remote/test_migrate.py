@@ -49,12 +49,12 @@ def server() -> Iterator[Server]:
 
 @pytest.fixture
 def api(server: Server) -> Iterator[client.Client]:
-    with closing(client.Client(load_context([server.kubeconfig]))) as api:
+    with closing(client.Client(load_context([Path(server.kubeconfig)]))) as api:
         yield api
 
 
 def run(server: Server, *arguments: str) -> tuple[int, str, str]:
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(server.kubeconfig), *arguments])
+    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", server.kubeconfig, *arguments])
     return result.exit_code, result.stdout, result.stderr
 
 
@@ -167,7 +167,7 @@ def kubeconfig(directory: Path, cluster: Json, user: Json = None) -> Path:
 
 @pytest.fixture
 def cluster(server: Server) -> Json:
-    ca_bundle = load_context([server.kubeconfig]).cluster.certificate_auth_data
+    ca_bundle = load_context([Path(server.kubeconfig)]).cluster.certificate_auth_data
     return {"server": server.url, "certificate-authority-data": ca_bundle}
 
 

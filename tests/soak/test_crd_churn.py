@@ -63,7 +63,7 @@ def count_live_objects(server: Server) -> Counter[str]:
     """Count the live per-CRD objects, index entries, queued keys and stored objects."""
     gc.collect()
     counts = Counter(cls.__name__ for obj in gc.get_objects() for cls in TRACKED_TYPES if isinstance(obj, cls))
-    registry: Any = server._server.registry
+    registry: Any = server._backend.server.registry
     counts["indexed"] = len(registry.crds.all()) + len(registry.crds._serving)
     counts["cleanups"] = sum(len(controller.queue) for controller in registry._crd_controllers.controllers)
     counts["stored"] = len(registry.cache)
@@ -110,7 +110,9 @@ def test_deleted_crds_leak_nothing() -> None:
         server.request("GET", "/openapi/v2")
         after = count_live_objects(server)
         collector: Any = next(
-            item for item in server._server._controllers.controllers if type(item).__name__ == "GarbageCollector"
+            item
+            for item in server._backend.server._controllers.controllers
+            if type(item).__name__ == "GarbageCollector"
         )
         assert (len(collector._index), len(collector._waitlist), len(collector.queue)) == (0, 0, 0)
         series = server.request("GET", "/metrics").body.count("_request_total{")

@@ -1,100 +1,76 @@
-"""The in-process test server."""
+"""The life cycle of the test server."""
 
 from __future__ import annotations
 
+import json
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import httpx2
 import pytest
 
-from crdkit.testing import Server
-from crdkit.testing.server import Rejected
-
-MANIFEST = """
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: kites.example.com}
-spec:
-  group: example.com
-  scope: Namespaced
-  names: {plural: kites, kind: Kite}
-  versions:
-  - name: v1
-    served: true
-    storage: true
-    schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {lines: {type: integer}}}}}}
----
-# between two documents
----
-apiVersion: example.com/v1
-kind: Kite
-metadata: {name: a}
-spec: {lines: 2}
-"""
-KITE = "/apis/example.com/v1/namespaces/default/kites/a"
-
-
-@pytest.fixture
-def manifest(tmp_path: Path) -> Path:
-    path = tmp_path / "kites.yaml"
-    path.write_text(MANIFEST)
-    return path
-
-
-def test_applied_crd_is_served_immediately(crdkit: Server, manifest: Path) -> None:
-    assert [obj["kind"] for obj in crdkit.apply(manifest)] == ["CustomResourceDefinition", "Kite"]
-    assert crdkit.request("GET", KITE).body["spec"] == {"lines": 2}
-
-
-def test_applying_again_replaces(crdkit: Server, manifest: Path) -> None:
-    crdkit.apply(manifest)
-    crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "a"}, "spec": {"lines": 3}})
-    assert crdkit.request("GET", KITE).body["spec"] == {"lines": 3}
-
-
-def test_crds_and_namespaces_are_applied_first(crdkit: Server, tmp_path: Path) -> None:
-    crd, _, kite = MANIFEST.split("---")
-    (tmp_path / "a.yaml").write_text(kite.replace("name: a", "name: a, namespace: sky"))
-    (tmp_path / "b.yaml").write_text("{apiVersion: v1, kind: Namespace, metadata: {name: sky}}")
-    (tmp_path / "c.yaml").write_text(crd)
-    assert [obj["kind"] for obj in crdkit.apply(tmp_path)] == ["CustomResourceDefinition", "Namespace", "Kite"]
-
-
-def test_expands_directories_and_lists(crdkit: Server, manifest: Path) -> None:
-    kites = [{"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": name}} for name in "bc"]
-    applied = crdkit.apply([manifest.parent, {"apiVersion": "v1", "kind": "List", "items": kites}])
-    assert [obj["metadata"]["name"] for obj in applied] == ["kites.example.com", "a", "b", "c"]
-
-
-def test_each_test_starts_empty(crdkit: Server) -> None:
-    assert crdkit.request("GET", KITE).code == 404
-
-
-def test_rejection_has_the_server_message(crdkit: Server, manifest: Path) -> None:
-    crdkit.apply(manifest)
-    with pytest.raises(Rejected) as raised:
-        crdkit.apply(
-            {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}, "spec": {"lines": "many"}}
-        )
-    assert str(raised.value) == (
-        'Kite.example.com "b" is invalid: spec.lines: Invalid value: "string": spec.lines in body must be of type integer: "string"'
-    )
-
-
-def test_rejects_a_kind_without_a_crd(crdkit: Server) -> None:
-    with pytest.raises(Rejected) as raised:
-        crdkit.apply({"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "b"}})
-    assert str(raised.value) == 'no matches for kind "Kite" in version "example.com/v1": apply its CRD first'
-    with pytest.raises(Rejected, match=r"^Object 'Kind' is missing$"):
-        crdkit.apply({"apiVersion": "example.com/v1", "metadata": {"name": "b"}})
-
-
-def test_applies_every_document_of_a_crlf_file(crdkit: Server, manifest: Path) -> None:
-    manifest.write_bytes(MANIFEST.replace("\n", "\r\n").encode())
-    assert [obj["kind"] for obj in crdkit.apply(manifest)] == ["CustomResourceDefinition", "Kite"]
+from crdkit.testing import Rejected, Server
+from tests.support.waiting import wait_until
+from tests.testing.kites import CRD, KITES, kite
 
 
 def test_kube_version_is_configurable() -> None:
     with Server(tls=False, kube_version="1.33") as server:
         assert server.request("GET", "/version").body["minor"] == "33"
+    with pytest.raises(RuntimeError, match="the server has stopped"):
+        server.list("pods")
     with pytest.raises(ValueError, match=r"unsupported Kubernetes version '1\.2'"):
         Server(kube_version="1.2")
+
+
+def test_reset_returns_to_the_checkpoint_and_keeps_crds_compiled() -> None:
+    with Server() as server:
+        server.apply([CRD, kite("a", lines=1), kite("b", lines=2)])
+        server.checkpoint()
+        registry = server._backend.server.registry
+        resource = registry.find("example.com", "v1", "kites")
+        server.apply([kite("a", color="red"), {**kite(), "metadata": {"name": "c", "finalizers": ["example.com/x"]}}])
+        server.delete("Kite", "b")
+        server.webhooks.validate("Kite", lambda request: pytest.fail("the webhook outlived the reset"))
+        server.reset()
+        assert [obj["spec"] for obj in server.list("Kite")] == [{"lines": 1}, {"lines": 2}]
+        assert server.apply(kite("a"))[0]["spec"] == {}
+        assert registry.find("example.com", "v1", "kites") is resource
+
+        server.delete("crd", "kites.example.com")
+        server.reset()
+        assert len(server.list("Kite")) == 2
+
+
+def test_reset_releases_cluster_ips(apiserver: Server) -> None:
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}, "spec": {"ports": [{"port": 80}]}}
+    spec = apiserver.apply(service)[0]["spec"]
+    apiserver.reset()
+    assert apiserver.apply({**service, "metadata": {"name": "b"}, "spec": spec})[0]["spec"] == spec
+
+
+def test_reset_hides_the_history_of_the_previous_test(server: Server, http: httpx2.Client) -> None:
+    version = server.apply(kite())[0]["metadata"]["resourceVersion"]
+    server.reset()
+    assert http.get(f"/api/v1/pods?watch=1&resourceVersion={version}").json()["object"]["code"] == 410
+
+
+def test_reset_cancels_unfinished_requests(server: Server, http: httpx2.Client) -> None:
+    fault = server.faults.delay(50, times=None)
+    with ThreadPoolExecutor() as pool:
+        response = pool.submit(http.post, KITES, json=kite())
+        wait_until(lambda: fault.hits)
+        server.reset()
+        assert response.result().status_code == 503
+    assert server.requests() == []
+    assert http.get("/api/v1/pods").status_code == 200
+
+
+def test_service_account_kubeconfig_is_subject_to_rbac(server: Server, http: httpx2.Client) -> None:
+    with pytest.raises(Rejected, match='"pilot" not found'):
+        server.kubeconfig_for("pilot")
+    server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "pilot"}}, namespace="kube-public")
+    config = json.loads(Path(server.kubeconfig_for("pilot", namespace="kube-public")).read_text())
+    assert config["contexts"][0]["context"]["namespace"] == "kube-public"
+    response = http.get(KITES, headers={"Authorization": f"Bearer {config['users'][0]['user']['token']}"})
+    assert 'User "system:serviceaccount:kube-public:pilot" cannot list' in response.json()["message"]

@@ -18,7 +18,7 @@ _SHOWN_REQUESTS: Final = 20
 
 
 class RecordingClient(Client):
-    """Adds the methods on recorded requests. They ignore discovery, the built-in controllers and the test's own calls."""
+    """Queries recorded requests, which exclude discovery, the built-in controllers and the test's own calls."""
 
     def requests(self, **match: Unpack[Match]) -> list[RecordedRequest]:
         """Return the matching requests since the last reset or `clear_requests`, oldest first."""

@@ -25,7 +25,7 @@ _OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HEL
 
 @contextmanager
 def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
-    """Make ``address`` the default cluster of this process and its subprocesses, and block the user's other clusters."""
+    """Make ``address`` the default cluster of this process and its subprocesses, and block other clusters."""
     others = connection_guard.configured_clusters() - {connection_guard.address_of(address.url)}
     with ExitStack() as stack:
         stack.enter_context(connection_guard.block_connections(others))

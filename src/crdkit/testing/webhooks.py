@@ -73,7 +73,7 @@ class Webhooks:
     def mutate(
         self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
     ) -> None:
-        """Register a mutating webhook. The function modifies ``request.object`` and returns None, or raises `Denied`."""
+        """Register a mutating webhook. The function modifies ``request.object`` in place or raises `Denied`."""
         self._add_admission("Mutating", kind, function, operations)
 
     def convert(self, kind: str, function: Callable[[JsonObject, str], Any]) -> None:

@@ -127,7 +127,7 @@ def test_idle_connections_retain_no_request_data(connect: Connect) -> None:
 @pytest.mark.parametrize("reset", [False, True])
 @pytest.mark.parametrize("requests", [1, 3])
 def test_disconnect_frees_the_connection_and_its_watch(server: Server, reset: bool, requests: int) -> None:
-    state = server._server._listener._state
+    state = server._backend.server._listener._state
     gc.disable()  # full collections are rare in the server, so reference counting has to suffice
     try:
         with Client(server) as client:
@@ -189,6 +189,6 @@ def test_watches_are_never_evicted(connect: Connect) -> None:
 def test_request_that_outlasts_the_grace_period_is_aborted(server: Server, connect: Connect) -> None:
     client = connect()
     client.request(f"GET {CONFIG_MAPS}?resourceVersion={2**62}")
-    wait_until(lambda: server._server._listener._state.tasks)
+    wait_until(lambda: server._backend.server._listener._state.tasks)
     server.stop()
     assert client.is_closed()

@@ -240,7 +240,7 @@ def test_incomplete_body_is_not_processed(http_server: Server, ending: bytes) ->
         client.request(f"POST {KITES}", "Transfer-Encoding: chunked", "Expect: 100-continue")
         assert client.read_head()[0] == 100
         client.send(b"%x\r\n%b\r\n%b" % (len(body), body, ending))
-    wait_until(lambda: not http_server._server._listener._state.tasks)
+    wait_until(lambda: not http_server._backend.server._listener._state.tasks)
     assert http_server.request("GET", f"{KITES}/incomplete").code == 404
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from crdkit.testing import server as testing
+from crdkit.testing import backend
 from crdkit.testing.server import Server
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -21,7 +21,7 @@ LARGE = 700 * 1024
 @pytest.fixture(params=[True, False], ids=["tls", "plain"])
 def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
     """A server with the production grace period."""
-    monkeypatch.setattr(testing, "SHUTDOWN_SECONDS", 30.0)
+    monkeypatch.setattr(backend, "SHUTDOWN_SECONDS", 30.0)
     with Server(tls=request.param) as server:
         yield server
 

@@ -1,0 +1,76 @@
+"""Clients reach the fixture, although they were imported and configured for another cluster."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from crdkit.testing import Server
+from tests.clients.binaries import layers
+from tests.support.pytest_process import run_pytest
+
+for package in ("kopf", "kr8s", "kubernetes"):
+    pytest.importorskip(package, reason=f"needs {package}: pip install {package}")
+
+IMPORTED_EARLIER = """
+import os, subprocess
+import kopf.testing, kr8s, kubernetes, lightkube, pytest
+from lightkube.resources.core_v1 import Secret
+
+kubernetes.config.load_kube_config()
+EARLY_CLIENT, CACHED_API = kubernetes.client.CoreV1Api(), kr8s.api()
+
+def test_clients(apiserver):
+    kubernetes.client.CoreV1Api().list_namespaced_secret("default")
+    for arguments in ([], [apiserver.kubeconfig]):
+        kubernetes.config.load_kube_config(*arguments)
+        kubernetes.client.CoreV1Api().list_namespaced_secret("default")
+    list(kr8s.get("secrets"))
+    list(lightkube.Client().list(Secret))
+    subprocess.run([os.environ["KUBECTL"], "get", "secrets"], check=True)
+    assert len(apiserver.requests(verb="list", kind="Secret")) == 6
+    with kopf.testing.KopfRunner(["run", "--standalone", "-A"]):
+        apiserver.wait_for_request(verb="watch", timeout=60)
+    with pytest.raises(RuntimeError, match="crdkit blocked a connection"):
+        EARLY_CLIENT.list_namespaced_secret("default")
+
+def test_afterwards():
+    assert kr8s.api() is CACHED_API
+    kubernetes.client.CoreV1Api().list_node()
+"""
+IMPORTED_LATER = """
+def test_import(apiserver):
+    import kubernetes
+    kubernetes.config.load_kube_config()
+    assert kubernetes.client.Configuration.get_default_copy().host == apiserver.url
+
+def test_afterwards():
+    import kubernetes
+    kubernetes.config.load_kube_config()
+    kubernetes.client.CoreV1Api().list_node()
+"""
+KOPF_ALONE = """
+import sys
+sys.modules["kubernetes"] = None
+import kopf.testing
+
+def test_login(apiserver):
+    with kopf.testing.KopfRunner(["run", "--standalone", "-A"]):
+        apiserver.wait_for_request(verb="watch", timeout=60)
+"""
+
+
+@pytest.mark.skipif(not layers(), reason="needs kubectl")
+@pytest.mark.parametrize("source", [IMPORTED_EARLIER, IMPORTED_LATER], ids=["earlier", "later"])
+def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: Path, source: str) -> None:
+    (tmp_path / "test_it.py").write_text(source)
+    process = run_pytest(tmp_path, KUBECTL=str(layers()[-1].kubectl), KUBERNETES_SERVICE_HOST="192.0.2.1")
+    assert process.returncode == 0, process.stdout
+    assert [request.info.resource for request in apiserver.requests()] == ["nodes"]
+
+
+def test_kopf_logs_in_although_it_was_imported_without_a_kubeconfig(tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(KOPF_ALONE)
+    process = run_pytest(tmp_path, HOME=str(tmp_path), KUBECONFIG="")
+    assert process.returncode == 0, process.stdout

@@ -1,0 +1,74 @@
+"""Assertions on recorded requests."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+
+import httpx2
+import pytest
+
+from crdkit.server.test_hooks import recorder
+from crdkit.testing import Server, WaitTimeout
+from tests.testing.kites import KITE, KITES, kite
+
+APPLY = {"Content-Type": "application/apply-patch+yaml"}
+
+
+def test_records_only_resource_requests_of_clients(server: Server, http: httpx2.Client) -> None:
+    http.get("/apis")
+    http.patch(f"{KITES}/a?fieldManager=x", content=KITE, headers=APPLY)
+    (request,) = server.requests()
+    assert (request.info.verb, request.code, request.user, request.body) == ("patch", 201, "admin", kite(lines=2))
+    assert server.wait_for_request(kind="Kite") is request
+    with pytest.raises(WaitTimeout, match="1 of 2 requests"):
+        server.wait_for_request(count=2, timeout=0)
+
+
+def test_decodes_protobuf_bodies(server: Server, http: httpx2.Client) -> None:
+    path, protobuf = "/api/v1/namespaces/default", "application/vnd.kubernetes.protobuf"
+    http.put(path, content=http.get(path, headers={"Accept": protobuf}).content, headers={"Content-Type": protobuf})
+    assert server.requests(verb="update")[0].body["metadata"]["name"] == "default"
+
+
+def test_detects_a_hot_loop(server: Server, http: httpx2.Client) -> None:
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(server.wait_until_idle, 1, timeout=0)
+        while not waiting.done():
+            http.post(KITES, json=kite())
+    with pytest.raises(WaitTimeout, match=f"409 create {KITES} by admin"):
+        waiting.result()
+    server.wait_until_idle(0.05)
+
+
+def test_overflow_is_an_error(server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(recorder, "MAX_BYTES", 5000)
+    http.post(KITES, json=kite(color="x" * 5000))
+    with pytest.raises(recorder.RecordingOverflow):
+        server.requests()
+    server.clear_requests()
+    assert server.requests() == []
+
+
+def test_minimal_role(server: Server, http: httpx2.Client) -> None:
+    for path in (
+        "/api/v1/pods",
+        "/api/v1/secrets",
+        "/api/v1/namespaces/default/pods",
+        "/api/v1/namespaces/default",
+        f"{KITES}/a/status",
+    ):
+        http.get(path)
+    http.patch(f"{KITES}/a?fieldManager=x", content=KITE, headers=APPLY)
+    http.get("/api/v1/nodes", headers={"Impersonate-User": "other"})
+    cluster_role, role = server.apply(server.minimal_role(user="admin"))
+    assert cluster_role["rules"] == [
+        {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["get"]},
+        {"apiGroups": [""], "resources": ["pods", "secrets"], "verbs": ["list"]},
+    ]
+    assert role["rules"] == [
+        {"apiGroups": ["example.com"], "resources": ["kites"], "verbs": ["create", "patch"]},
+        {"apiGroups": ["example.com"], "resources": ["kites/status"], "verbs": ["get"]},
+    ]
+    assert "nodes" in server.minimal_role(user="other")
+    with pytest.raises(LookupError, match="nobody"):
+        server.minimal_role(user="nobody")

@@ -1,0 +1,84 @@
+"""Functions and local servers as webhooks."""
+
+from __future__ import annotations
+
+import sys
+
+import httpx2
+import pytest
+import yaml
+from aiohttp import web
+
+from crdkit.testing import AdmissionRequest, Denied, Rejected, Server
+from tests.support.waiting import eventually
+from tests.testing.kites import CRD, KITES, kite
+
+
+def test_admission_functions(server: Server, http: httpx2.Client) -> None:
+    async def paint(request: AdmissionRequest) -> None:
+        request.object["spec"]["color"] = request.user
+        request.warnings.append("painted")
+
+    def only_one(request: AdmissionRequest) -> None:
+        if server.list("Kite"):
+            raise Denied("the sky is full")
+
+    server.webhooks.mutate("Kite", paint)
+    server.webhooks.validate("Kite", only_one, operations=["CREATE"])
+    response = http.post(KITES, json=kite())
+    assert (response.json()["spec"], response.headers["Warning"]) == ({"color": "admin"}, '299 - "painted"')
+    assert server.apply(kite(lines=1))[0]["spec"] == {"color": "admin", "lines": 1}
+    with pytest.raises(Rejected, match="denied the request: the sky is full"):
+        server.apply(kite("b"))
+
+
+@pytest.mark.parametrize(
+    ("function", "message"),
+    [
+        (lambda request: request.object["nope"], "KeyError: 'nope'"),
+        (lambda request: False, "must return None"),
+        (lambda request: sys.exit("stop"), "SystemExit: stop"),
+    ],
+)
+def test_broken_function_fails_the_request(
+    server: Server, function, message: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    server.webhooks.validate("Kite", function)
+    with pytest.raises(Rejected, match=f"failed calling webhook .*{message}"):
+        server.apply(kite())
+    assert "Traceback" in caplog.text
+
+
+def test_conversion_function(server: Server) -> None:
+    server.apply(kite())
+    server.webhooks.convert("Kite", lambda obj, version: {**obj, "apiVersion": version, "spec": {"color": version}})
+    assert server.get("kites.v1beta1.example.com", "a")["spec"] == {"color": "example.com/v1beta1"}
+
+
+async def test_service_on_the_event_loop_of_the_test(apiserver: Server) -> None:
+    async def convert(request: web.BaseRequest) -> web.Response:
+        review = await request.json()
+        asked = review.pop("request")
+        objects = [
+            {**obj, "apiVersion": asked["desiredAPIVersion"], "spec": {"color": request.path}}
+            for obj in asked["objects"]
+        ]
+        review["response"] = {"uid": asked["uid"], "result": {"status": "Success"}, "convertedObjects": objects}
+        return web.json_response(review, headers={"Connection": "close"})
+
+    crd = yaml.safe_load(CRD)
+    config = {"service": {"name": "hooks", "namespace": "system", "path": "/convert"}}
+    crd["spec"]["conversion"] = {
+        "strategy": "Webhook",
+        "webhook": {"clientConfig": config, "conversionReviewVersions": ["v1"]},
+    }
+    endpoint = apiserver.webhooks.service("hooks", namespace="system")
+    runner = web.ServerRunner(web.Server(convert))
+    await runner.setup()
+    await web.TCPSite(runner, endpoint.host, endpoint.port, ssl_context=endpoint.ssl_context()).start()
+    try:
+        _, applied = await apiserver.aio.apply([crd, {**kite(), "apiVersion": "example.com/v1beta1"}])
+        await eventually(lambda: not runner.server.connections)
+    finally:
+        await runner.cleanup()
+    assert applied["spec"] == {"color": "/convert"}
