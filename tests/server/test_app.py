@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from functools import partial
 
 import pytest
 
 from crdkit.auth.user import User
 from crdkit.meta.version import V1_33
 from crdkit.resources.registry import Registry
-from crdkit.server.app import Application
-from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.testing.server import Server
 from tests.server.conftest import KITES, Client, kite, kite_crd
 
@@ -299,18 +296,12 @@ def test_crd_changes_apply_to_the_next_request() -> None:
         assert client.read_head()[0] == 404
 
 
-def test_extra_filters_see_only_authorized_requests(monkeypatch: pytest.MonkeyPatch) -> None:
-    seen = []
-
-    async def record(call_next: Handler, request: HttpRequest) -> HttpResponse:
-        seen.append((request.user.name, await request.read_body()))
-        return await call_next(request)
-
-    monkeypatch.setattr("crdkit.server.run.Application", partial(Application, extra_filters=[record]))
+def test_extra_filters_see_only_authorized_requests() -> None:
     body = b'{"metadata":{"name":"a"}}'
     with Server(tls=False) as server, Client(server) as client:
-        for token, code in (("", 403), (server.token, 201)):
+        server.faults.fail(500, times=None)
+        for token, code in (("", 403), (server.token, 500)):
             client.token = token
             client.request("POST /api/v1/namespaces", body=body)
             assert client.read_response()[0] == code
-    assert seen == [("admin", body)]
+        assert [request.raw_body for request in server.requests()] == [b"", body]

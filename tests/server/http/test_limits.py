@@ -108,7 +108,7 @@ def test_slow_body_times_out(client: Client) -> None:
     assert client.read_response()[0] == 504
 
 
-def test_idle_connections_retain_no_request_data(connect: Connect) -> None:
+def test_idle_connections_retain_no_request_data(server: Server, connect: Connect) -> None:
     clients = [connect() for _ in range(10)]
     assert all(client.is_served() for client in clients)
     tracemalloc.start()
@@ -119,6 +119,7 @@ def test_idle_connections_retain_no_request_data(connect: Connect) -> None:
             client.request(f"POST /{filler}", *headers, *["ab:"] * 2000, body=filler.encode())
             assert client.read_response()[0] == 404
         del filler, headers
+        server.clear_requests()
         wait_until(lambda: tracemalloc.get_traced_memory()[0] < 400_000)
     finally:
         tracemalloc.stop()

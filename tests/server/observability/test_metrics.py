@@ -123,7 +123,8 @@ def test_metrics_can_be_scraped(server: Server) -> None:
     metrics = scrape(server)
     labels = {"group": "example.com", "version": "v1", "resource": "kites", "component": "apiserver"}
     assert value(metrics["apiserver_request_total"], **labels, verb="POST", code="201", scope="namespace") == [2]
-    assert value(metrics["apiserver_request_total"], **labels, verb="GET", code="404", scope="resource") == [1]
+    # Apply also looked for each of the two objects before creating it.
+    assert value(metrics["apiserver_request_total"], **labels, verb="GET", code="404", scope="resource") == [3]
     assert value(metrics["apiserver_request_duration_seconds_count"], **labels, verb="POST") == [2]
     assert value(metrics["apiserver_request_duration_seconds_bucket"], **labels, verb="POST", le="+Inf") == [2]
     deprecated = {
