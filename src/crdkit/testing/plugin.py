@@ -22,6 +22,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the ini options."""
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
     parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
+    parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
 
 
@@ -31,6 +32,7 @@ def pytest_configure(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
     for name, parse in (
         ("kube_version", KubeVersion.parse),
+        ("simulate", bool),
         ("timeout", float),
     ):
         try:

@@ -42,8 +42,9 @@ class Server(RecordingClient):
             ...  # connect with server.kubeconfig, or with server.url and server.token
 
     ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
-    version to emulate, and ``controllers`` enables controllers such as the garbage collector. ``tokens`` maps
-    additional bearer tokens to users. Port 0 selects a free port. ``timeout`` is the default for waits, in seconds.
+    version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
+    workloads get pods and become ready. ``tokens`` maps additional bearer tokens to users. Port 0 selects a free port.
+    ``timeout`` is the default for waits, in seconds.
     """
 
     url: str
@@ -62,10 +63,13 @@ class Server(RecordingClient):
         tls: bool = True,
         kube_version: KubeVersion | str = DEFAULT,
         controllers: bool = True,
+        simulate: bool = False,
         tokens: Mapping[str, User] | None = None,
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
+        if simulate and not controllers:
+            raise ValueError("simulate needs controllers")
         self.timeout = timeout
         self.aio = AsyncMethods(self)
         self._tls = tls
@@ -77,6 +81,7 @@ class Server(RecordingClient):
             tokens=dict(tokens or {}),
             kube=KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version,
             controllers=controllers,
+            simulate=simulate,
             namespace_grace=0,
             fault_injection=True,
         )

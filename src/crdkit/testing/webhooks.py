@@ -18,8 +18,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.server.directories import CA_FILE, CERTIFICATE_FILE, write_private
 from crdkit.server.settings import LOOPBACK
+from crdkit.testing import waiting
 from crdkit.testing.client import Client
-from crdkit.testing.errors import Denied
+from crdkit.testing.errors import Denied, WaitTimeout
 from crdkit.testing.webhook_router import ReviewFunction, Route
 from crdkit.webhooks.client_config import ClientConfig, Service
 
@@ -56,6 +57,14 @@ class WebhookEndpoint:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.cert_file, self.key_file)
         return context
+
+    def wait_until_listening(self, timeout: float = 30.0) -> None:
+        """Wait until a server in another thread or process accepts connections. Raises `WaitTimeout`."""
+        for _ in waiting.attempts(timeout):
+            with socket.socket() as probe:
+                if probe.connect_ex((self.host, self.port)) == 0:
+                    return
+        raise WaitTimeout(f"nothing is listening on {self.host}:{self.port}")
 
 
 class Webhooks:

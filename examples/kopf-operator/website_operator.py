@@ -1,0 +1,51 @@
+"""Runs each Website as a Deployment behind a Service."""
+
+import kopf
+from kubernetes import client
+
+LABEL = "example.com/website"
+# Server-side apply is idempotent, so kopf can safely retry a handler that failed halfway.
+APPLY = {"field_manager": "website-operator", "force": True, "_content_type": "application/apply-patch+yaml"}
+
+
+@kopf.on.startup()
+def configure(settings, **_):
+    """Keep kopf's state out of the status, and do without permissions on CRDs and namespaces."""
+    settings.persistence.progress_storage = kopf.AnnotationsProgressStorage()
+    settings.scanning.disabled = True
+
+
+@kopf.on.create("example.com", "websites", backoff=1)
+@kopf.on.update("example.com", "websites", backoff=1)
+def reconcile(name, namespace, spec, **_):
+    """Create or update the Deployment and the Service."""
+    labels = {LABEL: name}
+    pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": spec["image"]}]}}
+    deployment = {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {"name": name, "labels": labels},
+        "spec": {"replicas": spec["replicas"], "selector": {"matchLabels": labels}, "template": pod},
+    }
+    service = {
+        "apiVersion": "v1",
+        "kind": "Service",
+        "metadata": {"name": name},
+        "spec": {"selector": labels, "ports": [{"port": 80}]},
+    }
+    kopf.append_owner_reference([deployment, service])
+    client.AppsV1Api().patch_namespaced_deployment(name, namespace, deployment, **APPLY)
+    client.CoreV1Api().patch_namespaced_service(name, namespace, service, **APPLY)
+
+
+@kopf.on.event("apps", "deployments", labels={LABEL: kopf.PRESENT})
+def report_status(event, name, namespace, status, **_):
+    """Copy the number of ready pods to the Website."""
+    ready = 0 if event["type"] == "DELETED" else status.get("readyReplicas", 0)
+    try:
+        client.CustomObjectsApi().patch_namespaced_custom_object_status(
+            "example.com", "v1", namespace, "websites", name, {"status": {"readyReplicas": ready}}
+        )
+    except client.ApiException as error:
+        if error.status != 404:  # A deleted Website needs no status.
+            raise
