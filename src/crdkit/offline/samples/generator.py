@@ -141,14 +141,10 @@ class Generator:
         if name not in fields:
             fields = fields | {name: self.minimal(child)}
             yield fields
-        elif name not in node.required and not self._identifies_root(child):
+        elif name not in node.required and child is not self._root.find(("metadata", "name")):
             yield {key: value for key, value in fields.items() if key != name}
         for edited in self._edits(child, fields[name], hints):
             yield fields | {name: self._repair(child, edited, attempts=20) if isinstance(edited, dict) else edited}
-
-    def _identifies_root(self, node: Node) -> bool:
-        metadata = self._root.properties["metadata"]
-        return node is metadata or node is metadata.properties["name"]
 
     def _map_edits(self, node: Node, fields: JsonObject, hints: Hints) -> Iterator[JsonObject]:
         if node.schema.values:
@@ -156,8 +152,8 @@ class Generator:
             for key in keys:
                 yield {key: value for value in islice(fields.values(), 1)}
             yield from _interleave(self._field_edits(node, fields, key, hints) for key in keys)
-        for size in hints.sizes(_MAX_ELEMENTS) if node.schema.values else ():
-            yield self._grow_object(node, fields, size)
+            for size in hints.sizes(_MAX_ELEMENTS):
+                yield self._grow_object(node, fields, size)
 
     def _list_edits(self, node: Node, items: list[Json], hints: Hints) -> Iterator[list[Json]]:
         if node.items is None:

@@ -111,6 +111,14 @@ class Node:
         return [name for name in self.schema.required if not self.schema.properties.get(name, ANY).has_default]
 
     @cached_property
+    def finite_values(self) -> list[Json]:
+        """Every value that a boolean, or an enum of strings or integers, can have. Empty for other nodes."""
+        schema = self.schema
+        if schema.type == "boolean":
+            return [True, False, None] if schema.nullable else [True, False]
+        return list(schema.enum) if schema.type in ("string", "integer") else []
+
+    @cached_property
     def hints(self) -> Hints:
         """The hints from this node's own keywords."""
         return Hints.of(self.schema)

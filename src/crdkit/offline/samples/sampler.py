@@ -41,7 +41,9 @@ class Sampler:
     def __init__(self, crd: CRD, version: str) -> None:
         self.crd: Final = crd
         self.version: Final = version_of(crd.stored, version)
-        self.root: Final = Node(replace(self.version.compiled.structural, embedded_resource=True), crd.kube_version)
+        schema = self.version.compiled.structural
+        resource = replace(schema, embedded_resource=True, required=("metadata", *schema.required))
+        self.root: Final = Node(resource, crd.kube_version)
         self.generator: Final = Generator(self.root, self.version.api_version, crd.kind)
 
     def sample(self, *, full: bool = False) -> JsonObject:

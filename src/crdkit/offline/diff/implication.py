@@ -1,0 +1,231 @@
+"""Shows that a new CEL rule accepts every value that the old schema and rules accept.
+
+The rules are evaluated on assumptions instead of values: whether a field is set, and how it compares with the
+constants in the rules. Any other condition may be true, false or an error. The new rule is implied if it holds under
+every combination of assumptions that the old rules allow. A negative result proves nothing.
+"""
+
+from __future__ import annotations
+
+import enum
+import operator
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, Final
+
+from crdkit.offline.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, substitute, subterms
+from crdkit.offline.samples.nodes import Node
+
+_MAX_CASES: Final = 4000
+_EQUALITY: Final = {"_==_": operator.eq, "_!=_": operator.ne}
+_COMPARISONS: Final = _EQUALITY | {"_<_": operator.lt, "_<=_": operator.le, "_>_": operator.gt, "_>=_": operator.ge}
+
+
+class _Result(enum.Enum):
+    ERROR = enum.auto()
+    UNKNOWN = enum.auto()
+
+
+_ERROR: Final = _Result.ERROR
+_UNKNOWN: Final = _Result.UNKNOWN
+
+
+class _Undecided(Exception):
+    """Evaluation needs an assumption about which of ``options`` a term has as its value."""
+
+    def __init__(self, term: Term, options: Sequence[Any]) -> None:
+        self.term = term
+        self.options = options
+
+
+def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
+    """Return whether a rule is true for every value of ``node`` for which all premises are true."""
+    return _is_implied(rule, premises, node, iter(range(_MAX_CASES)))
+
+
+def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
+    """Check each case, consuming one item of ``budget``, which nested loops share."""
+    if rule[:2] == ("all", SELF) and len(rule) == 4:
+        loops = [premise for premise in premises if premise[:3] == rule[:3]]
+        return _is_implied(_for_any_item(rule), [*premises, *map(_for_any_item, loops)], node, budget)
+    terms = set(subterms(rule))
+    related_first = sorted(premises, key=lambda premise: -len(terms.intersection(subterms(premise))))
+    literals = [term[2] for term in subterms(("list", rule, *premises)) if term[0] == "const"]
+    pending: list[dict[Term, Any]] = [{}]
+    for _ in budget:
+        if not pending:
+            return True
+        assumptions = pending.pop()
+        case = _Case(node, literals, assumptions, budget)
+        try:
+            if case.truth(rule) is not True and all(case.truth(premise) is True for premise in related_first):
+                return False
+        except _Undecided as undecided:
+            pending += (assumptions | {undecided.term: option} for option in undecided.options)
+    return False
+
+
+def _for_any_item(loop: Term) -> Term:
+    """Return the predicate of a loop, applied to an arbitrary item."""
+    _, collection, variable, predicate = loop
+    return substitute(predicate, variable, ("item", collection, variable[1]))
+
+
+class _Case:
+    """Evaluates terms under one combination of assumptions."""
+
+    def __init__(self, root: Node, literals: list[Any], assumptions: dict[Term, Any], budget: Iterator[int]) -> None:
+        self._budget = budget
+        self._root = root
+        self._literals = literals
+        self._assumptions = assumptions
+
+    def truth(self, term: Term) -> Any:
+        """Return True, False or `_ERROR` for a condition. Raises `_Undecided`."""
+        value = self._evaluate(term)
+        return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
+
+    def _assume(self, term: Term, options: Sequence[Any]) -> Any:
+        if term not in self._assumptions:
+            raise _Undecided(term, options)
+        return self._assumptions[term]
+
+    def _evaluate(self, term: Term) -> Any:
+        """Return the exact value of a term, `_ERROR` or `_UNKNOWN`."""
+        match term:
+            case ("const", kind, value):
+                return value if kind in (bool, int, str) else _UNKNOWN
+            case ("_&&_" | "_||_" as function, *operands):
+                return self._logical(operands, decisive=function == "_||_")
+            case ("!_", operand):
+                return self._choose(operand, constant(False), constant(True))
+            case ("_?_:_", condition, if_true, if_false):
+                return self._choose(condition, if_true, if_false)
+            case ("has", ("field", parent, name)):
+                return self._has(parent, name)
+            case ("@in", operand, ("list", *elements)) if elements and all(item[0] == "const" for item in elements):
+                return self._logical([("_==_", operand, element) for element in elements], decisive=True)
+            case (function, left, right) if function in _COMPARISONS:
+                return self._compare(function, left, right)
+            case (function, _, ("var", _), _) if function in LOOPS:
+                return self._loop(term)
+            case ("list" | "size" | "_+_" as function, *operands):
+                return _apply(function, [self._evaluate(operand) for operand in operands])
+        return self._enumerate(term)
+
+    def _logical(self, operands: Iterable[Term], *, decisive: bool) -> Any:
+        """Evaluate ``||`` or ``&&``, in which a decisive operand hides the errors of the others."""
+        result: Any = not decisive
+        for value in map(self.truth, operands):
+            if value is decisive:
+                return decisive
+            if not isinstance(value, bool):
+                result = _ERROR
+        return result
+
+    def _choose(self, condition: Term, if_true: Term, if_false: Term) -> Any:
+        value = self.truth(condition)
+        if not isinstance(value, bool):
+            return _ERROR
+        return self._evaluate(if_true if value else if_false)
+
+    def _resolve(self, term: Term) -> Node | _Result:
+        """Return the schema node of a field reference, or `_ERROR` if the field is not set."""
+        if term[0] == "field" and (is_set := self._has(*term[1:])) is not True:
+            return _UNKNOWN if is_set is _UNKNOWN else _ERROR
+        node = self._declared(term)
+        return _UNKNOWN if node is None or node.schema.nullable else node
+
+    def _declared(self, term: Term) -> Node | None:
+        if term[0] in ("field", "item") and (parent := self._declared(term[1])):
+            return parent.child(term[2]) if term[0] == "field" else parent.items
+        return self._root if term in (SELF, OLD_SELF) else None
+
+    def _has(self, operand: Term, name: str) -> Any:
+        parent = self._resolve(operand)
+        if not isinstance(parent, Node):
+            return parent
+        child = parent.child(name)
+        if parent.schema.type != "object" or (child and child.schema.nullable):
+            return _UNKNOWN
+        if child is None:
+            return False
+        # The status subresource removes the status from a create after defaulting.
+        defaulted = name in parent.properties and child.schema.has_default and name != "status"
+        return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
+
+    def _enumerate(self, term: Term) -> Any:
+        """Assume a value for a boolean or enum field."""
+        node = self._resolve(term)
+        if not isinstance(node, Node):
+            return node
+        options = node.finite_values
+        return self._assume(term, options) if options and not node.schema.format else _UNKNOWN
+
+    def _compare(self, function: str, left: Term, right: Term) -> Any:
+        values = []
+        for operand, other in ((left, right), (right, left)):
+            value = self._evaluate(operand)
+            values.append(self._represent(operand, function) if value is _UNKNOWN and other[0] == "const" else value)
+        if _ERROR in values:
+            return _ERROR
+        if {type(value) for value in values} in ({bool}, {int}, {str}):
+            return _COMPARISONS[function](*values)
+        return _UNKNOWN
+
+    def _represent(self, term: Term, function: str) -> Any:
+        """Assume a value that stands for all those that compare in the same way with each literal."""
+        is_size = term[0] == "size"
+        node = self._resolve(term[1] if is_size else term)
+        if not isinstance(node, Node):
+            return node
+        schema, key = node.schema, ("representative", term)
+        if schema.type == "string" and not schema.format and not is_size and function in _EQUALITY:
+            strings = sorted({literal for literal in self._literals if type(literal) is str})
+            return self._assume(key, [*strings, "".join(strings) + "?"])
+        bounds = {
+            (False, "integer"): (schema.minimum, schema.maximum),
+            (True, "array"): (schema.min_items or 0, schema.max_items),
+            (True, "object"): (schema.min_properties or 0, schema.max_properties),
+            (True, "string"): (0, None) if schema.format else (schema.min_length or 0, schema.max_length),
+        }.get((is_size, schema.type))
+        return self._assume(key, _integers(self._literals, *bounds)) if bounds else _UNKNOWN
+
+    def _loop(self, term: Term) -> Any:
+        function, collection, variable, predicate = term
+        items = self._evaluate(collection)
+        if items is _UNKNOWN and isinstance(self._resolve(collection), Node):
+            # If no item can affect the result, the loop behaves as it does on an empty list.
+            condition = _for_any_item(term)
+            if _is_implied(condition if function == "all" else ("!_", condition), (), self._root, self._budget):
+                items = []
+        if not isinstance(items, list) or any(isinstance(item, list) for item in items):
+            return _ERROR if items is _ERROR else _UNKNOWN
+        # An item is not a literal of the rules, so it must not be compared with a representative value.
+        if any(type(item) is not bool and item not in self._literals for item in items):
+            return _UNKNOWN
+        conditions = [substitute(predicate, variable, constant(item)) for item in items]
+        if function in ("all", "exists"):
+            return self._logical(conditions, decisive=function == "exists")
+        results = [self.truth(condition) for condition in conditions]
+        selected = [item for item, result in zip(items, results, strict=True) if result is True]
+        return _ERROR if _ERROR in results else selected if function == "filter" else len(selected) == 1
+
+
+def _apply(function: str, values: list[Any]) -> Any:
+    if _ERROR in values or _UNKNOWN in values:
+        return _ERROR if _ERROR in values else _UNKNOWN
+    match function, values:
+        case "list", _:
+            return values
+        case "size", [list(items)]:
+            return len(items)
+        case "_+_", [int(left), int(right)] if abs(left + right) < 2**63:
+            return left + right
+    return _UNKNOWN
+
+
+def _integers(literals: list[Any], minimum: float | None, maximum: float | None) -> list[int]:
+    """Return an integer from each interval into which the literals divide a range."""
+    low, high = -(2**63) if minimum is None else int(minimum), 2**63 if maximum is None else int(maximum)
+    near = {literal + offset for literal in literals if type(literal) is int for offset in (-1, 0, 1)}
+    return sorted({low, *(number for number in near if low <= number <= high)})

@@ -1,0 +1,146 @@
+"""Decides whether one pattern matches every string that another does, by running both as automata."""
+
+from __future__ import annotations
+
+import importlib
+import re
+import string
+import warnings
+from collections import deque
+from typing import Any, Final, NamedTuple
+
+_PARSER: Final = importlib.import_module("re._parser")  # has no type stubs
+_MAX_STATES: Final = 5000
+_MAX_STEPS: Final = 200_000
+_ALPHABET: Final = tuple(dict.fromkeys(string.ascii_letters + string.printable + "é" + "".join(map(chr, range(128)))))
+"""Readable characters first. Patterns are limited to ASCII, so one character stands for all the others."""
+_ALL: Final = frozenset(_ALPHABET)
+_CATEGORIES: Final = {"DIGIT": string.digits, "SPACE": "\t\n\f\r ", "WORD": string.ascii_letters + string.digits + "_"}
+_DIFFERS_IN_RE2: Final = re.compile(r"\[:\^?[a-z]{4,6}:\]|\{,|[{,]0\d|\(\?[^:P]|\\\d")
+_ANCHORS: Final = {"AT_BEGINNING": "^", "AT_BEGINNING_STRING": "^", "AT_END": "$"}
+_MATCH: Final = 0
+
+
+class Inclusion(NamedTuple):
+    """Whether inclusion was proven, or a shortest string that refutes it. Neither if the patterns are too complex."""
+
+    proven: bool
+    counterexample: str | None = None
+
+
+class _Unsupported(Exception):
+    """A pattern is too large, or uses syntax that is not modelled."""
+
+
+def check_inclusion(old: str, new: str) -> Inclusion:
+    """Check whether the unanchored RE2 pattern ``new`` matches every string that ``old`` matches."""
+    try:
+        left, right = _Automaton(old), _Automaton(new)
+    except (_Unsupported, re.error, OverflowError, RecursionError):
+        return Inclusion(False)
+    classes = {characters for automaton in (left, right) for characters, _ in automaton.moves.values()}
+    representatives: dict[tuple[bool, ...], str] = {}
+    for character in _ALPHABET:
+        representatives.setdefault(tuple(character in members for members in classes), character)
+    pending = deque([("", left.initial, right.initial)])
+    seen, steps = set(), 0
+    while pending and steps < _MAX_STEPS:
+        prefix, old_states, new_states = pending.popleft()
+        steps += len(old_states) + len(new_states)
+        anchors = "$" if prefix else "^$"
+        if _MATCH in left.close(old_states, anchors) and _MATCH not in right.close(new_states, anchors):
+            return Inclusion(False, prefix)
+        for character in representatives.values():
+            states = left.advance(old_states, character), right.advance(new_states, character)
+            if states not in seen and _MATCH not in states[1]:
+                seen.add(states)
+                pending.append((prefix + character, *states))
+    return Inclusion(not pending)
+
+
+class _Automaton:
+    """A nondeterministic automaton (Thompson's construction) that searches for a pattern."""
+
+    def __init__(self, pattern: str) -> None:
+        if _DIFFERS_IN_RE2.search(pattern):
+            raise _Unsupported
+        self.moves: dict[int, tuple[frozenset[str], int]] = {_MATCH: (_ALL, _MATCH)}
+        self._jumps: list[tuple[str, list[int]]] = [("", [])]
+        with warnings.catch_warnings(action="ignore", category=FutureWarning):
+            self._start = self._sequence(_PARSER.parse(pattern), _MATCH)
+        self.initial = self.close(frozenset({self._start}), "^")
+
+    def advance(self, states: frozenset[int], character: str) -> frozenset[int]:
+        """Return the states after one more character."""
+        moves = (self.moves[state] for state in states if state in self.moves)
+        targets = {target for characters, target in moves if character in characters}
+        return self.close(frozenset({_MATCH} if _MATCH in targets else {self._start, *targets}), "")
+
+    def close(self, states: frozenset[int], anchors: str) -> frozenset[int]:
+        """Add the states that can be reached without input at a position where ``anchors`` hold."""
+        reached, pending = set(states), list(states)
+        while pending:
+            anchor, targets = self._jumps[pending.pop()]
+            if anchor in anchors:
+                pending += (target for target in targets if target not in reached)
+                reached.update(targets)
+        return frozenset(reached)
+
+    def _state(self, targets: list[int], anchor: str = "") -> int:
+        if len(self._jumps) > _MAX_STATES:
+            raise _Unsupported
+        self._jumps.append((anchor, targets))
+        return len(self._jumps) - 1
+
+    def _sequence(self, elements: Any, following: int) -> int:
+        """Add states for parsed elements that continue at ``following``, and return the first."""
+        for operator, argument in reversed(elements):
+            following = self._element(operator.name, argument, following)
+        return following
+
+    def _element(self, operator: str, argument: Any, following: int) -> int:
+        match operator:
+            case "AT" if argument.name in _ANCHORS:
+                return self._state([following], _ANCHORS[argument.name])
+            case "SUBPATTERN":
+                return self._sequence(argument[-1], following)
+            case "BRANCH":
+                return self._state([self._sequence(branch, following) for branch in argument[1]])
+            case "MAX_REPEAT" | "MIN_REPEAT":
+                return self._repeat(following, *argument)
+        state = self._state([])
+        self.moves[state] = _characters(operator, argument), following
+        return state
+
+    def _repeat(self, following: int, minimum: int, maximum: int, body: Any) -> int:
+        targets = [following]
+        first = self._state(targets)
+        if maximum == _PARSER.MAXREPEAT:
+            targets.append(self._sequence(body, first))
+        else:
+            for _ in range(maximum - minimum):
+                first = self._state([following, self._sequence(body, first)])
+        for _ in range(minimum):
+            first = self._sequence(body, first)
+        return first
+
+
+def _characters(operator: str, argument: Any) -> frozenset[str]:
+    """Return the characters that a parsed element matches."""
+    match operator:
+        case "ANY":
+            return _ALL - {"\n"}
+        case "LITERAL":
+            return _characters("RANGE", (argument, argument))
+        case "NOT_LITERAL":
+            return _ALL - _characters("LITERAL", argument)
+        case "RANGE" if argument[1] < 128:
+            return frozenset(map(chr, range(argument[0], argument[1] + 1)))
+        case "CATEGORY":
+            members = frozenset(_CATEGORIES[argument.name.rpartition("_")[2]])
+            return _ALL - members if "_NOT_" in argument.name else members
+        case "IN" if argument[0][0].name == "NEGATE":
+            return _ALL - _characters("IN", argument[1:])
+        case "IN":
+            return frozenset().union(*(_characters(member.name, value) for member, value in argument))
+    raise _Unsupported

@@ -1,0 +1,82 @@
+"""Searches for a write that the old CRD accepts and the new one rejects or prunes, and runs it against both."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import chain, islice, product
+from typing import Final
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.offline.diff.changes import Probe, Proof
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.samples.nodes import Node, format_path, value_at
+from crdkit.offline.samples.sampler import Sampler
+from crdkit.schema.structural import ABSENT
+
+_MAX_VALUES: Final = 500
+_MAX_TRANSITION_VALUES: Final = 25
+_MAX_WRITES: Final = 6
+
+
+def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
+    """Return a verified proof that the change behind a probe is breaking, or None if the search finds none."""
+    node = old.root.find(probe.path)
+    if node is None or not (old.version.served and new.version.served):
+        return None
+    for value, old_value in islice(_suspects(probe, node, old), _MAX_WRITES):
+        example = old.embed(probe.path, value)
+        previous = None if old_value is None else old.embed(probe.path, old_value)
+        for old_object, subresource in _writes(old, example, previous):
+            before = old.write(example, old_object, subresource)
+            if before.object is None or before.unknown_fields:
+                continue
+            after = new.write(example, old_object, subresource if new.version.has_status else "")
+            if outcome := _outcome(probe, new, before.object, after):
+                return Proof(example, outcome, old_object, subresource)
+    return None
+
+
+def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
+    """Yield pairs of a value and its predecessor (None on create) that the old node accepts and the change may not."""
+    sized = () if probe.size is None else (old.generator.sized(node, probe.size),)
+    candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
+    valid = []
+    for candidate in islice(candidates, _MAX_VALUES):
+        # The parent drops a null that the node does not accept.
+        if candidate is None or node.accepts(candidate):
+            valid.append(candidate)
+            if probe.violates is None or probe.violates(candidate, None):
+                yield candidate, None
+    if probe.transition and probe.violates:
+        for previous, value in product(valid[:_MAX_TRANSITION_VALUES], repeat=2):
+            if probe.violates(value, previous) and not node.count_errors(value, previous):
+                yield value, previous
+
+
+def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:
+    """Yield the existing object and the subresource for each way to write an example."""
+    if previous is not None and not (old.root.accepts(previous) and old.write(previous).accepted):
+        return
+    if old.version.has_status and "status" in example:
+        created = {name: value for name, value in example.items() if name != "status"}
+        if old.write(created).accepted:
+            yield previous or created, "status"
+    else:
+        yield previous, ""
+
+
+def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationResult) -> str:
+    """Describe how the new CRD breaks a write that the old one ``stored``; return "" if it does not."""
+    # The example may also run into other changes; their errors would only distract.
+    prefix = format_path(probe.path).replace("[*]", "[0]")
+    errors = [error for error in after.errors if error.path.startswith(prefix)] or after.errors
+    rejection = "" if after.accepted else f"rejected: {'; '.join(map(str, errors))}"
+    if probe.violates:
+        return rejection
+    if new.root.find(probe.path) is None:
+        return f"pruned: {', '.join(after.unknown_fields)}" if after.unknown_fields else rejection
+    old_value, new_value = value_at(stored, probe.path), value_at(after.object, probe.path)
+    if old_value is None and new_value is not None:
+        return rejection or f"pruned: the null in {format_path(probe.path)}"
+    is_lost = after.accepted and old_value is not ABSENT and new_value is ABSENT
+    return f"pruned: {format_path(probe.path)}" if is_lost else ""

@@ -1,0 +1,72 @@
+"""Compares the CEL rules of a schema node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from crdkit.meta.types import JsonObject
+from crdkit.offline.diff.changes import Difference, Probe, Verdict, compatible_if
+from crdkit.offline.diff.implication import is_implied
+from crdkit.offline.diff.terms import OLD_SELF, Term, parse_term, subterms
+from crdkit.offline.samples.hints import Hints
+from crdkit.offline.samples.nodes import Node, SchemaPath
+
+
+class _Rule(NamedTuple):
+    """The parts of a rule that decide which values pass."""
+
+    term: Term
+    optional_old_self: bool
+
+    @property
+    def is_transition(self) -> bool:
+        return OLD_SELF in subterms(self.term)
+
+
+def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> Iterator[Difference]:
+    """Yield the differences between two nodes' own rules.
+
+    ``altered`` names the fields below that may reach a rule with another value than before, such as a new default.
+    """
+    if old.schema.validations == new.schema.validations:
+        return
+    before, after = _rules(old), _rules(new)
+    for rule, spec in after.items():
+        if rule in before:
+            if spec | {"rule": ""} != before[rule] | {"rule": ""}:
+                yield Difference(path, Verdict.COMPATIBLE, f"error details changed for rule {_source(spec)}")
+        elif spec not in old.schema.validations:
+            probe = _probe(old, new, path, rule, spec)
+            # A transition rule does not run on create, so it cannot justify a rule that does.
+            premises = [
+                known.term
+                for known in before
+                if not known.optional_old_self and (rule.is_transition or not known.is_transition)
+            ]
+            safe = not (rule.optional_old_self or altered & probe.hints.fields) and is_implied(rule.term, premises, old)
+            yield Difference(path, compatible_if(safe), f"rule added: {_source(spec)}", probe)
+    for rule, spec in before.items():
+        if rule not in after and spec not in new.schema.validations:
+            yield Difference(path, Verdict.COMPATIBLE, f"rule removed: {_source(spec)}")
+
+
+def _rules(node: Node) -> dict[_Rule, JsonObject]:
+    return {
+        _Rule(parse_term(spec["rule"]), bool(spec.get("optionalOldSelf"))): spec for spec in node.schema.validations
+    }
+
+
+def _source(spec: JsonObject) -> str:
+    return " ".join(spec["rule"].split())
+
+
+def _probe(old: Node, new: Node, path: SchemaPath, rule: _Rule, spec: JsonObject) -> Probe:
+    with_rule, without_rule = new.replace(validations=(spec,)), new.replace(validations=())
+    replaced = tuple(known for known in old.schema.validations if known not in new.schema.validations)
+    return Probe(
+        path,
+        lambda value, previous: with_rule.count_errors(value, previous) > without_rule.count_errors(value, previous),
+        Hints.of(old.replace(validations=(spec, *replaced)).schema),
+        transition=rule.is_transition,
+    )

@@ -1,0 +1,65 @@
+"""CEL expressions as nested tuples, which are equal regardless of spacing, quoting and loop variable names.
+
+A term is ``("const", type, value)``, ``("var", name)``, ``("field", operand, name)``, ``("list", *elements)``, or a
+call ``(function, *operands)``. Macros are not expanded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, Final, TypeAlias
+
+from crdkit.cel import ast
+from crdkit.cel.openapi.escaping import unescape
+from crdkit.cel.parser.parser import parse
+
+Term: TypeAlias = tuple[Any, ...]
+
+SELF: Final = ("var", "self")
+OLD_SELF: Final = ("var", "oldSelf")
+LOOPS: Final = ("all", "exists", "exists_one", "filter")
+
+
+def parse_term(rule: str) -> Term:
+    """Parse a syntactically valid CEL expression."""
+    return _convert(parse(rule, {}).root, 0)
+
+
+def constant(value: object) -> Term:
+    """Return the term for a literal."""
+    return "const", type(value), value
+
+
+def subterms(term: Term) -> Iterator[Term]:
+    """Yield a term and all terms within it."""
+    yield term
+    for part in term:
+        if isinstance(part, tuple):
+            yield from subterms(part)
+
+
+def substitute(term: Term, variable: Term, replacement: Term) -> Term:
+    """Replace every occurrence of a variable."""
+    if term == variable:
+        return replacement
+    return tuple(substitute(part, variable, replacement) if isinstance(part, tuple) else part for part in term)
+
+
+def _convert(node: ast.Node, depth: int) -> Term:
+    match node:
+        case ast.Literal():
+            return constant(node.value)
+        case ast.Ident():
+            return "var", node.name.removeprefix(".")
+        case ast.Select():
+            return "field", _convert(node.operand, depth), unescape(node.field) or node.field
+        case ast.Call(arguments=[ast.Ident(name=name), body]) if node.target and node.function in LOOPS:
+            variable = "var", depth
+            predicate = substitute(_convert(body, depth + 1), ("var", name), variable)
+            return node.function, _convert(node.target, depth), variable, predicate
+    operands = [_convert(child, depth) for child in ast.children(node)]
+    if isinstance(node, ast.Call):
+        return node.function, *operands
+    if isinstance(node, ast.ListLiteral) and not node.optional:
+        return "list", *operands
+    return node, *operands  # nodes compare by identity, so this equals no other term
