@@ -90,6 +90,7 @@ class Feature(enum.Enum):
 
     # Nodes and their policies
     RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
+    QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
     NODE_DECLARED_FEATURES = "1.36", "A node has status.declaredFeatures."
 
     # Workloads and autoscalers

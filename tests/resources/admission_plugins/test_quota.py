@@ -76,3 +76,8 @@ async def test_limit_range_defaults_are_bounded(objects):
     bounds = {f"example.com/r{number}": "1" for number in range(100)}
     await objects.create("LimitRange", spec={"limits": [{"type": "Container", "max": bounds}]})
     assert "too many containers" in (await objects.dry_run("Pod", spec={"containers": [{}] * 100})).message
+
+
+async def test_requests_above_limits_cause_a_warning(objects):
+    response = await objects.dry_run("ResourceQuota", spec={"hard": {"cpu": "2", "limits.cpu": "1"}})
+    assert response.warnings == ["ResourceQuota cpu (2) should be less than limits.cpu (1)"]

@@ -11,20 +11,24 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, STATUS
 from crdkit.resources.builtin.resource_lists import (
+    COMPUTE_RESOURCES,
     ResourceList,
     is_standard,
+    milli_value,
     name_value,
     round_up,
     validate_resource_name,
     validate_resource_quantity,
 )
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.pod.compute import CPU_AND_MEMORY
 from crdkit.resources.core.quota.scopes import SCOPE_RESOURCES
 from crdkit.scheme.error_values import error_value
 
@@ -83,6 +87,15 @@ class ResourceQuotaStrategy(BuiltinStrategy):
             if "/" not in name and not _is_standard_for_quota(name):
                 yield errors.invalid(path.key(name), name_value(name), "must be a standard resource for quota")
             yield from validate_resource_quantity(name, value, path.key(name))
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        hard = new["spec"].get("hard", {}) if old is None and self.kube.has(Feature.QUOTA_LIMIT_WARNINGS) else {}
+        for name in COMPUTE_RESOURCES:
+            limit = f"limits.{name}"
+            request = name if name in CPU_AND_MEMORY and f"requests.{name}" not in hard else f"requests.{name}"
+            if request in hard and limit in hard and milli_value(hard[request]) > milli_value(hard[limit]):
+                yield f"ResourceQuota {request} ({hard[request]}) should be less than {limit} ({hard[limit]})"
 
     @override
     def table(self) -> Table:
