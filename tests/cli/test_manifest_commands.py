@@ -71,7 +71,7 @@ def test_directory_input_and_against(tmp_path: Path, crds: Path, bad: Path) -> N
 
 
 def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
-    unknown = write(tmp_path / "unknown.yaml", [crontab(color=1), {"apiVersion": "v1", "kind": "Pod"}])
+    unknown = write(tmp_path / "unknown.yaml", [crontab(color=1), {"apiVersion": "other.io/v1", "kind": "Kite"}])
     assert crdkit("validate", crds, unknown).exit_code == 1
     assert crdkit("validate", crds, unknown, "--field-validation", "warn").exit_code == 0
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore").stdout == ""

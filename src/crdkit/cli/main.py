@@ -23,7 +23,7 @@ COMMANDS: Final = {
     "sample": "Generate a valid custom resource from a CRD.",
     "serve": "Run the API server.",
     "upgrade": "Upgrade v1beta1 CRDs to v1.",
-    "validate": "Validate CRDs and custom resources in files.",
+    "validate": "Validate manifests as the API server would.",
     "versions": "Show which clients use each version of a CRD.",
 }
 """The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""

@@ -125,3 +125,21 @@ def test_rejects_missing_paths_and_empty_directories(directory: Path) -> None:
     (directory / "empty").mkdir()
     with pytest.raises(NoInput, match=r"no YAML or JSON files in .*empty"):
         documents.expand_paths([f"{directory}/empty"])
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("text", ["---\r\nkind: é\r\n---\r\nkind: B\r\n", '\n{"kind": "é"}\n\n {"kind": "B"}\n'])
+def test_byte_order_mark_selects_the_encoding(text: str, encoding: str) -> None:
+    scanned = documents.scan_bytes(f"\ufeff{text}".encode(encoding), "a")
+    assert [(document.value["kind"], document.line()) for document in scanned] == [("é", 2), ("B", 4)]
+
+
+def test_content_after_a_separator_is_not_dropped_silently() -> None:
+    (error,) = documents.scan_bytes(b"kind: A\n--- {kind: B}\n", "a")
+    assert (str(error), error.line) == ("invalid Yaml document separator: {kind: B}", 2)
+
+
+def test_exclude_patterns_match_whole_components() -> None:
+    matching = ["b", "./a/b/", "*.yaml", "**/a", "a/b/**/crd.yaml", "a/**"]
+    patterns = [*matching, "crd", "*.json", "b/a"]
+    assert [pattern for pattern in patterns if documents.is_excluded("a/b/crd.yaml", [pattern])] == matching

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 from typing import Any
 
+import pytest
+
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Settings, validate
-from tests.offline.crontabs import crontab, make_crd, version
+from crdkit.offline.validate.validator import Settings, validate, validate_text
+from tests.offline.crontabs import crontab, make_crd, schema, version
 
 
 def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:
@@ -57,20 +59,93 @@ def test_field_validation_sets_the_severity_of_unknown_fields() -> None:
         assert messages(report) == ([(severity, 'spec.color: unknown field "spec.color"')] if severity else [])
 
 
-def test_duplicate_field_is_an_error() -> None:
+def test_duplicate_field_is_a_warning() -> None:
     text = OBJECT.replace("  replicas: 0\n  color: red\n", '  schedule: "*"\n')
     report = validate(inputs(make_crd(), text), Settings())
-    assert messages(report) == [("error", 'key "schedule" already set in map')]
+    assert messages(report) == [("warning", 'key "schedule" already set in map')]
 
 
 def test_unknown_kinds_are_skipped_and_counted() -> None:
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}}
-    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "a"}}
-    report = validate(inputs(make_crd(), pod, job, job), Settings())
+    report = validate(inputs(crontab("a"), crontab("b")), Settings())
+    assert (report.findings, report.skipped) == ([], {"no CRD for CronTab.example.com": 2})
+    report = validate(inputs(crontab()), Settings(strict_kinds=True))
+    assert messages(report) == [("error", 'apiVersion: no matches for kind "CronTab" in version "example.com/v1"')]
+
+
+@pytest.mark.parametrize(
+    ("api_version", "kind", "severity", "suggestion"),
+    [
+        ("example.com/v1", "CornTab", "error", "CronTab"),
+        ("example.com/v1", "crontab", "error", "CronTab"),
+        ("example.com/v2", "CronTab", "error", "example.com/v1"),
+        ("exmaple.com/v1", "CronTab", "warning", "the group example.com"),
+        ("v1", "Configmap", "error", "ConfigMap"),
+        ("v1", "Deployment", "error", "apps/v1"),
+        ("extensions/v1beta1", "Ingress", "error", "networking.k8s.io/v1"),
+        ("batch/v1beta1", "CronJob", "error", "batch/v1"),
+    ],
+)
+def test_misspelled_type_gets_a_suggestion(api_version: str, kind: str, severity: str, suggestion: str) -> None:
+    (finding,) = validate(inputs(make_crd(), {"apiVersion": api_version, "kind": kind}), Settings()).findings
+    assert finding.severity == severity
+    assert finding.message.endswith(f"(did you mean {suggestion}?)")
+
+
+@pytest.mark.parametrize("name", ["CronTab", "CronTab.example.com"])
+def test_skip_kinds(name: str) -> None:
+    report = validate(inputs(make_crd(), crontab(replicas=0)), Settings(skip_kinds=(name,)))
+    assert (report.findings, report.skipped) == ([], {"--skip-kind CronTab.example.com": 1})
+
+
+def test_null_is_rejected_only_by_server_side_apply() -> None:
+    manifests = inputs(make_crd(), crontab(tags=None))
+    assert validate(manifests, Settings()).findings == []
+    assert [finding.field for finding in validate(manifests, Settings(server_side=True)).findings] == ["spec.tags"]
+
+
+def test_overriding_a_merged_key_is_not_a_duplicate() -> None:
+    text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, labels: &l {a: p, b: q}}\ndata: {<<: *l, b: r}\n"
+    report = validate_text(text, Settings())
     assert report.findings == []
-    assert report.skipped == {"no CRD for Pod": 1, "no CRD for Job.batch": 2}
-    report = validate(inputs(pod), Settings(strict_kinds=True))
-    assert messages(report) == [("error", 'apiVersion: no matches for kind "Pod" in version "v1"')]
+    assert [obj["data"] for obj in report.objects.values()] == [{"a": "p", "b": "r"}]
+
+
+def test_text_in_memory_yields_lines_and_the_stored_object() -> None:
+    report = validate_text(OBJECT.replace("  replicas: 0\n", ""), Settings(), crds=[make_crd()])
+    assert [(finding.line, finding.field) for finding in report.findings] == [(6, "spec.color")]
+    assert [obj["spec"] for obj in report.objects.values()] == [{"schedule": "* *", "replicas": 1}]
+
+
+def test_redefinitions_name_both_places() -> None:
+    first = [*inputs(make_crd(), file="crd.yaml"), *inputs(crontab())]
+    report = validate([*first, *inputs(make_crd(names={"shortNames": ["c"]}), crontab(), file="b.yaml")], Settings())
+    assert [(finding.file, finding.message) for finding in report.findings] == [
+        ("b.yaml", "also defined at crd.yaml:1; the last definition is used"),
+        ("b.yaml", "also defined at a.yaml:1"),
+    ]
+    assert validate(inputs(make_crd(), make_crd()), Settings()).findings == []
+
+
+def test_crd_with_conflicting_names_is_an_error() -> None:
+    other = make_crd(names={"plural": "others"}) | {"metadata": {"name": "others.example.com"}}
+    assert messages(validate(inputs(make_crd(), other), Settings())) == [
+        ("error", 'the CRD would not be served: "CronTabList" is already in use')
+    ]
+
+
+def test_unchecked_rules_are_a_note_after_their_cause() -> None:
+    crd = make_crd(version(openapi=schema(**{"x-kubernetes-validations": [{"rule": "true"}]})))
+    cause, note = messages(validate(inputs(crd, crontab() | {"spec": {}}), Settings()))
+    assert (cause, note[0]) == (("error", "spec.schedule: Required value"), "note")
+
+
+def test_conversion_webhook_is_not_needed_within_one_version() -> None:
+    hook = {"clientConfig": {"url": "https://localhost:1", "caBundle": "Cg=="}, "conversionReviewVersions": ["v1"]}
+    versions = version(storage=False), version("v2", {"type": "object"})
+    crd = make_crd(*versions, conversion={"strategy": "Webhook", "webhook": hook})
+    report = validate(inputs(crd, crontab(replicas=0, schedule="*")), Settings(), against=inputs(crontab(replicas=0)))
+    assert report.findings == []
+    assert report.objects[report.checked[1]]["spec"] == {"replicas": 0, "schedule": "*"}
 
 
 def test_an_object_without_kind_or_version_is_an_error() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import field
 
 from crdkit.meta.records import record
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 
 
@@ -45,3 +46,12 @@ class ValidationResult:
     def accepted(self) -> bool:
         """Whether the server would accept the write."""
         return self.object is not None
+
+
+def status_errors(error: StatusError) -> list[ValidationError]:
+    """Return the distinct field errors of a rejected request, or its message if it has none."""
+    causes = error.status.get("details", {}).get("causes") or () if error.code == 422 else ()
+    errors = dict.fromkeys(
+        ValidationError(cause.get("field", ""), cause["message"], cause.get("reason", "")) for cause in causes
+    )
+    return list(errors) or [ValidationError("", error.status["message"], error.status.get("reason", ""))]

@@ -11,7 +11,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.offline.dry_run import conversion
-from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
 from crdkit.offline.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain
@@ -111,11 +111,7 @@ class DryRunWrite:
             raise bodies.wrong_version(api_version, codec.api_version)
 
     def _causes(self, error: StatusError) -> list[ValidationError]:
-        if causes := error.status.get("details", {}).get("causes") if error.code == 422 else None:
-            return list(
-                dict.fromkeys(ValidationError(cause["field"], cause["message"], cause["reason"]) for cause in causes)
-            )
         reason = error.status.get("reason", "")
         if self.validation is FieldValidation.STRICT and self.unknown_fields:
             return [ValidationError(path, f'unknown field "{path}"', reason) for path in self.unknown_fields]
-        return [ValidationError("", error.status["message"], reason)]
+        return status_errors(error)

@@ -124,7 +124,9 @@ def _expand_path(path: str) -> list[str]:
         manifests = sorted(
             str(entry)
             for entry in Path(path).rglob("*")
-            if entry.suffix in SUFFIXES and entry.is_file() and not _is_hidden(entry, Path(path))
+            if (entry.suffix in SUFFIXES or entry.name == "Kustomization")
+            and entry.is_file()
+            and not _is_hidden(entry, Path(path))
         )
         if not manifests:
             msg = f"no YAML or JSON files in {path}"

@@ -1,0 +1,196 @@
+"""An API server without a network or a disk, which takes manifests the way kubectl sends them."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from ipaddress import ip_network
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.auth.user import AUTHENTICATED, MASTERS, User
+from crdkit.controllers.manager import CRDControllers
+from crdkit.conversion.converter import Converter
+from crdkit.conversion.factory import ConverterFactory
+from crdkit.conversion.none import NoneConverter
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError
+from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
+from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.result import ValidationResult, status_errors
+from crdkit.offline.manifests.identity import object_key, string_at
+from crdkit.registry import metadata
+from crdkit.registry.cluster_options import ClusterOptions
+from crdkit.registry.encoding.codec import ObjectDecodeError
+from crdkit.registry.encoding.patch_types import APPLY_PATCH
+from crdkit.registry.request import Query, Request, Response
+from crdkit.registry.resource import Resource
+from crdkit.resources.bootstrap.seeding import seed
+from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import NAMESPACE
+from crdkit.storage.cache import Cache
+from crdkit.storage.memory import MemoryDriver
+from crdkit.storage.types import ABSENT, Entry
+
+_ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
+_OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0"), ip_network("::/0")))
+"""Service networks differ between clusters, so every address of both families is allowed."""
+_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+_UNKNOWN_FIELD: Final = 'unknown field "'
+
+
+class _WithoutWebhooks(ConverterFactory):
+    @override
+    def converter(self, crd_name: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
+        return NoneConverter()
+
+
+@asynccontextmanager
+async def start_cluster(kube: KubeVersion, *, server_side: bool = False) -> AsyncIterator[Cluster]:
+    """Provide a new cluster. With ``server_side``, it receives all manifests through server-side apply."""
+    cache = Cache(MemoryDriver())
+    await cache.start()
+    registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
+    try:
+        await registry.start(CRDControllers(registry))
+        yield Cluster(registry, server_side=server_side)
+    finally:
+        await registry.stop()
+        await cache.close()
+
+
+class Cluster:
+    """Writes manifests to a registry. Namespaces appear when they are first used. Manifests are not modified."""
+
+    def __init__(self, registry: Registry, *, server_side: bool) -> None:
+        self._registry = registry
+        self._server_side = server_side
+        self._last_applied: dict[str, JsonObject] = {}
+        """The manifest of each stored object, by storage key."""
+
+    def find(self, manifest: JsonObject) -> Resource | None:
+        """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
+        try:
+            return self._registry.find_kind(string_at(manifest, "apiVersion"), string_at(manifest, "kind"))
+        except StatusError:  # The CRD is not established; `crd_problems` has the reason.
+            return None
+
+    def crd_problems(self, name: str) -> list[str]:
+        """Return the messages of the conditions that keep a stored CRD from being served."""
+        crd = self._registry.crds.get(name)
+        conditions = crd.raw["status"].get("conditions") or () if crd and not crd.established else ()
+        return [condition["message"] for condition in conditions if condition["status"] == "False"]
+
+    def uses_conversion_webhook(self, resource: Resource) -> bool:
+        """Return whether a real server would call a webhook to convert the resource's objects."""
+        crd = self._registry.crds.get(str(resource.info.group_resource))
+        return crd is not None and crd.conversion.get("strategy") == "Webhook"
+
+    async def apply(self, resource: Resource, manifest: JsonObject, *, dry_run: bool) -> ValidationResult:
+        """Create an object, or update it if it exists, with fieldValidation=Warn."""
+        request = await self._request(resource, manifest, dry_run=dry_run)
+        await self._ensure_namespace(request.namespace)
+        try:
+            response = await self._registry.handle(request)
+        except StatusError as error:
+            errors = status_errors(error)
+            return ValidationResult(error.code, None, errors, request.warnings, _unknown_fields(request), str(error))
+        assert isinstance(response, Response)
+        if not dry_run:
+            self._last_applied[_storage_key(resource, manifest)] = manifest
+        obj = json.decode(response.body if isinstance(response.body, bytes) else response.body.joined())
+        if self.uses_conversion_webhook(resource) and resource.info.api_version != resource.info.stored_api_version:
+            obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
+        obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
+        return ValidationResult(response.code, obj, [], request.warnings, _unknown_fields(request))
+
+    async def restore(self, resource: Resource, manifest: JsonObject) -> None:
+        """Store an object as it is, since it may predate the current validation. Raises `ObjectDecodeError`."""
+        obj = without_metadata(_decoded(resource, manifest), "resourceVersion")
+        meta, key = metadata.metadata_of(obj), _storage_key(resource, manifest)
+        metadata.ensure_namespace(meta, resource.info, object_key(obj).namespace)
+        if not meta.get("uid"):
+            metadata.fill_system_fields(meta)
+        meta.setdefault("generation", 1)
+        data = (await resource.encode(obj)).data if resource.info.typed else json.encode(obj, sort=True)
+        entry = self._stored(resource, manifest)
+        await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
+        with suppress(json.JsonError):  # Objects that kubectl did not create lack the annotation.
+            if isinstance(applied := json.decode(string_at(meta, "annotations", _LAST_APPLIED).encode()), dict):
+                self._last_applied[key] = applied
+
+    def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
+        return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None
+
+    async def _request(self, resource: Resource, manifest: JsonObject, *, dry_run: bool) -> Request:
+        info = resource.info
+        key = object_key(manifest, namespaced=info.namespaced)
+        query = Query.parse("fieldManager=kubectl&fieldValidation=Warn" + ("&dryRun=All" if dry_run else ""))
+        request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query, user=_ADMIN)
+        request.content_type = "application/json"
+        body = without_metadata(manifest, "resourceVersion")
+        if self._server_side:
+            request.verb, request.name, request.content_type = "patch", key.name, APPLY_PATCH
+            request.query = Query(query, force=["true"])
+        elif entry := self._stored(resource, manifest):
+            request.verb, request.name = "update", key.name
+            body = await self._updated(resource, entry, without_metadata(body, "uid"))
+        request.body = json.encode(body, sort=True)
+        return request
+
+    async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject) -> JsonObject:
+        """Return the body of an update. Like kubectl apply, keep what the server added to a built-in object."""
+        if resource.info.typed:
+            applied = self._last_applied.get(entry.key, {})
+            with suppress(ObjectDecodeError):  # Where possible, let old defaults count as applied, to recompute them.
+                applied = applied and _decoded(resource, applied)
+            manifest = _three_way_merge(await resource.main.read(entry), applied, manifest)
+        return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
+
+    async def _ensure_namespace(self, name: str) -> None:
+        if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
+            return
+        namespace = {
+            "kind": "Namespace",
+            "apiVersion": "v1",
+            "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}},
+            "spec": {"finalizers": ["kubernetes"]},
+            "status": {"phase": "Active"},
+        }
+        await seed(self._registry.cache, self._registry.builtin(), [namespace])
+
+
+def without_metadata(obj: JsonObject, *fields: str) -> JsonObject:
+    """Return a shallow copy of an object without some metadata fields."""
+    if not isinstance(meta := obj.get("metadata"), dict):
+        return obj
+    return obj | {"metadata": {name: value for name, value in meta.items() if name not in fields}}
+
+
+def _storage_key(resource: Resource, manifest: JsonObject) -> str:
+    key = object_key(manifest, namespaced=resource.info.namespaced)
+    return resource.info.key(key.namespace, key.name)
+
+
+def _decoded(resource: Resource, manifest: JsonObject) -> JsonObject:
+    obj: JsonObject = deep_copy(manifest)
+    resource.main.codec.decode_object(obj)
+    return obj
+
+
+def _unknown_fields(request: Request) -> list[str]:
+    return [warning[len(_UNKNOWN_FIELD) : -1] for warning in request.warnings if warning.startswith(_UNKNOWN_FIELD)]
+
+
+def _three_way_merge(live: JsonObject, applied: JsonObject, new: JsonObject) -> JsonObject:
+    """Return ``new`` with the fields of ``live`` that the previous manifest did not set. Lists are replaced."""
+    merged = {name: value for name, value in live.items() if name not in applied} | new
+    for name, value in live.items():
+        before = applied.get(name) or {}
+        after = new.get(name, {} if name == "metadata" else None)  # Templates get generated labels.
+        if isinstance(value, dict) and isinstance(before, dict) and isinstance(after, dict):
+            merged[name] = _three_way_merge(value, before, after)
+    return merged

@@ -1,0 +1,157 @@
+"""Renders kustomizations and Helm charts with the user's own tools, and traces the objects back to their files."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.meta.types import Json
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests import documents, sources
+from crdkit.offline.manifests.documents import Document, DocumentError, Input, Source
+from crdkit.offline.manifests.identity import ObjectKey, object_key
+
+_CHART: Final = "Chart.yaml"
+_KUSTOMIZATIONS: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+_HELM_SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
+_TIMEOUT_SECONDS: Final = 300
+
+
+class Layout(NamedTuple):
+    """Input files by their role. Files that a chart or kustomization uses are left out."""
+
+    manifests: list[str]
+    roots: list[Path]
+    """The Chart.yaml of each top-level chart, and each kustomization file that no other one includes."""
+    unused: list[str]
+    """Files under a kustomization that none refers to, such as disabled patches."""
+
+
+def classify(files: Sequence[str], named: Sequence[str] = ()) -> Layout:
+    """Sort files by their role. Those that the user ``named`` are never considered unused. Raises `NoInput`."""
+    paths = {file: Path(file).resolve() for file in files}
+    charts = {path.parent for path in paths.values() if path.name == _CHART}
+    kustomizations = [path for path in paths.values() if _is_kustomization(path) and charts.isdisjoint(path.parents)]
+    directories = {path.parent for path in kustomizations}
+    used = _referenced_files(kustomizations)
+    layout = Layout([], [], [])
+    for file, path in paths.items():
+        if file == documents.STDIN or sources.is_remote(file):
+            layout.manifests.append(file)
+        elif path.name == _CHART and charts.isdisjoint(path.parent.parents):
+            layout.roots.append(Path(file))
+        elif path in used or not charts.isdisjoint(path.parents):
+            continue
+        elif path in kustomizations and all(item.value.get("kind") != "Component" for item in _objects(path)):
+            layout.roots.append(Path(file))
+        elif file in named or directories.isdisjoint(path.parents):
+            layout.manifests.append(file)
+        else:
+            layout.unused.append(file)
+    # Kustomizations that include each other have no root. Rendering one of them reports the cycle.
+    roots = [root.resolve() for root in layout.roots if root.name != _CHART]
+    cyclic = used.intersection(kustomizations) - _referenced_files(roots)
+    layout.roots.extend(sorted(cyclic)[:1])
+    return layout
+
+
+def render(root: Path, kube: KubeVersion) -> list[Input]:
+    """Return the objects of one of `Layout.roots`, or a single error that says why it could not be rendered."""
+    directory = str(root.parent.absolute())
+    try:
+        if root.name == _CHART:
+            command = ["helm", "template", directory, "--include-crds", "--kube-version", f"{kube}.0"]
+            return [_trace_template(item, root) for item in _run(command, root)]
+        command = ["kustomize", "build"] if shutil.which("kustomize") else ["kubectl", "kustomize"]
+        return list(_trace_resources(_run([*command, directory], root), root))
+    except DocumentError as error:
+        return [Input(str(root), error)]
+
+
+def _run(command: list[str], root: Path) -> list[Document]:
+    """Return the objects that a command prints. Raises `DocumentError`."""
+    name, hint = " ".join(command[:2]), "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
+    if shutil.which(command[0]) is None:
+        raise DocumentError(f"{root.parent} must be rendered with '{name}': install {command[0]}, {hint}", 1)
+    try:
+        process = subprocess.run(  # noqa: S603 (a fixed program and an absolute path)
+            command, stdin=subprocess.DEVNULL, capture_output=True, timeout=_TIMEOUT_SECONDS, check=False
+        )
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise DocumentError(f"'{name}' failed: {error}", 1) from error
+    if process.returncode:
+        reason = " ".join(process.stderr.decode(errors="replace").split())
+        raise DocumentError(f"'{name}' failed: {reason} (if it needs options, {hint})", 1)
+    rendered = []
+    for document in documents.scan_bytes(process.stdout, str(root)):
+        if isinstance(document, DocumentError):
+            raise DocumentError(f"line {document.line} of the output of '{name}': {document}", 1)
+        rendered.append(replace(document, rendered_from=str(root.parent)))
+    return rendered
+
+
+def _trace_template(document: Document, chart: Path) -> Input:
+    match = _HELM_SOURCE.search(document.source.data)
+    return _at_start_of(chart.parent / os.fsdecode(match[1]) if match else chart, document)
+
+
+def _trace_resources(rendered: list[Document], kustomization: Path) -> Iterator[Input]:
+    """Locate each object in the only file that has its kind and name, or else in the kustomization."""
+    originals: dict[ObjectKey, list[Document]] = {}
+    for path in _referenced_files([kustomization]):
+        for original in _objects(path) if path.suffix in documents.SUFFIXES else ():
+            originals.setdefault(object_key(original.value, namespaced=False), []).append(original)
+    for document in rendered:
+        match originals.get(object_key(document.value, namespaced=False)):
+            case [original]:
+                file = original.file if kustomization.is_absolute() else os.path.relpath(original.file)
+                yield Input(file, replace(document, file=file, source=original.source, list_path=original.list_path))
+            case _:
+                yield _at_start_of(kustomization, document)
+
+
+def _at_start_of(file: Path, document: Document) -> Input:
+    duplicates = tuple(replace(duplicate, line=1) for duplicate in document.duplicates)
+    return Input(str(file), replace(document, file=str(file), source=Source(b"", 1), duplicates=duplicates))
+
+
+def _is_kustomization(path: Path) -> bool:
+    """Return whether a file is kustomize's. Flux's Kustomization objects are often in files of the same name."""
+    return path.name in _KUSTOMIZATIONS and path.is_file() and not any("spec" in item.value for item in _objects(path))
+
+
+def _referenced_files(kustomizations: Sequence[Path]) -> set[Path]:
+    """Return the local files that kustomizations name in any field, directly or through other kustomizations."""
+    found: set[Path] = set()
+    pending = list(kustomizations)
+    while pending:
+        kustomization = pending.pop()
+        for string in _strings([item.value for item in _objects(kustomization)]):
+            target = kustomization.parent / string.rpartition("=")[2]  # Generators take KEY=FILE.
+            for path in (target, *(target / name for name in _KUSTOMIZATIONS if target != kustomization.parent)):
+                if os.path.isfile(path) and path.resolve() not in found:  # noqa: PTH113 (is_file raises for long names)
+                    found.add(path.resolve())
+                    pending += [path] if path.name in _KUSTOMIZATIONS else []
+    return found
+
+
+def _strings(value: Json) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, list):
+        for item in value:
+            yield from _strings(item)
+    elif isinstance(value, dict):
+        # A namespace or label may happen to equal the name of a directory.
+        yield from _strings([item for name, item in value.items() if name == "path" or not isinstance(item, str)])
+
+
+def _objects(path: Path) -> list[Document]:
+    """Return the objects in a file. Syntax errors are left for kustomize to report."""
+    return [document for _, document in sources.read_source(str(path)) if isinstance(document, Document)]

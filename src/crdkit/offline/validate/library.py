@@ -1,0 +1,58 @@
+"""A collection of CRDs that are parsed only when an object needs them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from crdkit.offline.dry_run.crd import KIND, is_crd
+from crdkit.offline.manifests import documents, sources
+from crdkit.offline.manifests.documents import Document, Input, NoInput
+from crdkit.offline.manifests.identity import GroupKind, defined_kind
+
+
+class CRDLibrary:
+    """Finds CRDs in files, given as names and contents. Searching bytes is hundreds of times faster than parsing."""
+
+    def __init__(self, files: Iterable[tuple[str, bytes]] = ()) -> None:
+        self._files = dict(files)
+        self._parsed: dict[tuple[str, int], list[Input]] = {}
+
+    @classmethod
+    def read(cls, locations: Iterable[str]) -> CRDLibrary:
+        """Read files, directories, URLs and clusters. Raises `NoInput` if one is unreadable or has no CRDs."""
+        files = []
+        for source in locations:
+            contents = ((name, documents.to_utf8(data)) for name, data in sources.fetch(source))
+            found = [(name, data) for name, data in contents if KIND.encode() in data]
+            if not found and not source.startswith(sources.CLUSTER):
+                raise NoInput(f"no CRDs in {source}")
+            files += found
+        return cls(files)
+
+    def find(self, wanted: GroupKind) -> list[Input]:
+        """Return the CRDs for a kind. If there are none, return the other CRDs and the parse errors of its group."""
+        likely = re.compile(rb"""kind["']?: *["']?%b\b""" % re.escape(wanted.kind.encode()))
+        found = [item for item in self._search(wanted.group, likely) if _defines(item) == wanted]
+        return found or list(self._search(wanted.group, re.compile(KIND.encode())))
+
+    def _search(self, group: str, pattern: re.Pattern[bytes]) -> Iterator[Input]:
+        name_suffix = f".{group}".encode()
+        for file, data in self._files.items():
+            for part, line in documents.split(data) if name_suffix in data else ():
+                if name_suffix in part and pattern.search(part):
+                    yield from (item for item in self._parse(file, part, line) if _may_define_group(item, group))
+
+    def _parse(self, file: str, part: bytes, line: int) -> list[Input]:
+        if (file, line) not in self._parsed:
+            self._parsed[file, line] = documents.parse(b"\n" * (line - 1) + part, file)
+        return self._parsed[file, line]
+
+
+def _defines(item: Input) -> GroupKind | None:
+    return defined_kind(item.document.value) if isinstance(item.document, Document) else None
+
+
+def _may_define_group(item: Input, group: str) -> bool:
+    document = item.document
+    return not isinstance(document, Document) or (is_crd(document.value) and defined_kind(document.value)[0] == group)

@@ -1,0 +1,158 @@
+"""Decides in which order manifests are applied, so that the result does not depend on the order of the files."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.manifests.documents import Document, Input
+from crdkit.offline.manifests.identity import (
+    GroupKind,
+    ObjectKey,
+    defined_kind,
+    display_name,
+    group_kind,
+    object_key,
+    string_at,
+)
+from crdkit.offline.report.findings import Finding, Subject
+from crdkit.offline.validate.library import CRDLibrary
+from crdkit.offline.validate.results import parse_finding
+from crdkit.scheme.kinds import all_kinds
+
+
+class Stage(enum.IntEnum):
+    """The order of manifests. Those of all stages but the last are stored, because they affect other objects."""
+
+    PARAM_DEPENDENCY = enum.auto()
+    PARAM = enum.auto()
+    POLICY = enum.auto()
+    BINDING = enum.auto()
+    CRD_OR_NAMESPACE = enum.auto()
+    PLUGIN_CONFIGURATION = enum.auto()
+    DRY_RUN = enum.auto()
+
+
+_ADMISSION: Final = "admissionregistration.k8s.io"
+_NAMESPACE: Final = GroupKind("", "Namespace")
+_STAGES: Final = {
+    GroupKind(_ADMISSION, "MutatingAdmissionPolicy"): Stage.POLICY,
+    GroupKind(_ADMISSION, "ValidatingAdmissionPolicy"): Stage.POLICY,
+    GroupKind(_ADMISSION, "MutatingAdmissionPolicyBinding"): Stage.BINDING,
+    GroupKind(_ADMISSION, "ValidatingAdmissionPolicyBinding"): Stage.BINDING,
+    GroupKind("apiextensions.k8s.io", "CustomResourceDefinition"): Stage.CRD_OR_NAMESPACE,
+    _NAMESPACE: Stage.CRD_OR_NAMESPACE,
+    GroupKind("", "LimitRange"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("networking.k8s.io", "IngressClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("node.k8s.io", "RuntimeClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("scheduling.k8s.io", "PriorityClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("storage.k8s.io", "StorageClass"): Stage.PLUGIN_CONFIGURATION,
+}
+
+
+class Step(NamedTuple):
+    """A manifest to apply. An ``existing`` one describes the cluster, and is not itself being checked."""
+
+    stage: Stage
+    existing: bool
+    key: ObjectKey
+    subject: Subject
+    document: Document
+
+
+class Plan:
+    """The steps of one validation run, the kinds that it knows, and the documents that could not be parsed."""
+
+    def __init__(
+        self, inputs: Sequence[Input], against: Sequence[Input], library: CRDLibrary, kube: KubeVersion
+    ) -> None:
+        self.steps: list[Step] = []
+        self.parse_errors: list[Finding] = []
+        self.kinds: dict[GroupKind, list[str]] = {}
+        """The apiVersions of each built-in kind and of each kind that a CRD defines."""
+        self._namespaced: dict[GroupKind, bool] = {}
+        for kind in all_kinds(kube):
+            self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
+            self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
+        self._learn_kinds([*against, *inputs])
+        items = [*inputs, *against]
+        items += self._library_crds(library, items)
+        for number, (file, document) in enumerate(items):
+            if isinstance(document, Document):
+                self._add_step(document, Subject(file, number), existing=number >= len(inputs))
+            else:
+                self.parse_errors.append(parse_finding(Subject(file, number), document))
+        self.steps = sorted(_params_first(self.steps), key=lambda step: (step.stage, not step.existing))
+
+    def _learn_kinds(self, items: Sequence[Input]) -> None:
+        for crd in filter(is_crd, _values(items)):
+            kind = defined_kind(crd)
+            if kind.kind and isinstance(versions := crd["spec"].get("versions", []), list):
+                served = [version for version in versions if isinstance(version, dict) and version.get("served")]
+                self.kinds[kind] = [f"{kind.group}/{version.get('name')}" for version in served]
+                self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
+
+    def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[Input]:
+        """Return the CRDs that the manifests use but do not contain, and the parse errors met in looking for them."""
+        used = {group_kind(value, *path) for value in _values(items) for path in ((), ("spec", "paramKind"))}
+        missing = sorted(kind for kind in used - self.kinds.keys() if "." in kind.group)
+        found = list({id(item): item for kind in missing for item in library.find(kind)}.values())
+        given_kinds, given_scopes = dict(self.kinds), dict(self._namespaced)
+        self._learn_kinds(found)
+        self.kinds |= given_kinds
+        self._namespaced |= given_scopes
+        return [item for item in found if all(defined_kind(crd) in missing for crd in _values([item]))]
+
+    def _add_step(self, document: Document, subject: Subject, *, existing: bool) -> None:
+        kind = group_kind(document.value)
+        name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
+        if document.rendered_from:
+            name += f" (rendered from {document.rendered_from})"
+        key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
+        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), existing, key, replace(subject, name=name), document))
+
+
+def _values(items: Sequence[Input]) -> Iterator[JsonObject]:
+    return (document.value for _, document in items if isinstance(document, Document))
+
+
+def _params_first(steps: list[Step]) -> Iterator[Step]:
+    """Move the parameters of policies, with their CRDs and namespaces, ahead of the policies."""
+    references = list(_param_references(steps))
+    params = {step.key for step in steps if any(_is_param(step, kind, ref) for kind, ref in references)}
+    kinds, namespaces = {kind for kind, _ in references}, {ObjectKey(_NAMESPACE, "", key.namespace) for key in params}
+    for step in steps:
+        if step.key in namespaces or (is_crd(step.document.value) and defined_kind(step.document.value) in kinds):
+            yield step._replace(stage=Stage.PARAM_DEPENDENCY)
+        else:
+            yield step._replace(stage=Stage.PARAM) if step.key in params else step
+
+
+def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject]]:
+    """Yield the paramKind and paramRef of each policy binding that has them."""
+    policies = [step for step in steps if step.stage is Stage.POLICY]
+    for binding in (step.document.value for step in steps if step.stage is Stage.BINDING):
+        name = string_at(binding, "spec", "policyName")
+        for policy in policies:
+            if name and policy.key.name == name and isinstance(ref := binding["spec"].get("paramRef"), dict):
+                yield group_kind(policy.document.value, "spec", "paramKind"), ref
+
+
+def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
+    """Return whether a paramRef may select an object. A selector's matchExpressions are left to the server."""
+    selector = ref.get("selector")
+    labels = selector.get("matchLabels") if isinstance(selector, dict) else None
+    return (
+        step.key.group_kind == kind
+        and string_at(ref, "name") in ("", step.key.name)
+        and string_at(ref, "namespace") in ("", step.key.namespace)
+        and all(
+            string_at(step.document.value, "metadata", "labels", name) == value
+            for name, value in (labels.items() if isinstance(labels, dict) else ())
+        )
+    )

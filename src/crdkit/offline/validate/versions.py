@@ -1,0 +1,25 @@
+"""Combines the reports for several Kubernetes versions."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.report.findings import Finding, Report
+
+
+def combine(reports: Mapping[KubeVersion, Report]) -> Report:
+    """Return one report for the same input, in which a finding names its versions unless it applies to all."""
+    combined = Report()
+    versions_of: dict[Finding, list[str]] = {}
+    for kube, report in reports.items():
+        combined.skip_reasons |= report.skip_reasons
+        for finding in dict.fromkeys(report.findings):
+            versions_of.setdefault(finding, []).append(str(kube))
+    for finding, versions in versions_of.items():
+        suffix = "" if len(versions) == len(reports) else f" (Kubernetes {', '.join(versions)})"
+        combined.findings.append(replace(finding, message=finding.message + suffix))
+    checked = {subject.number: subject for report in reports.values() for subject in report.checked}
+    combined.checked = [checked[number] for number in sorted(checked)]
+    return combined

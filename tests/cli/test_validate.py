@@ -1,0 +1,148 @@
+"""The inputs of the validate command: CRD sources, kustomizations, charts and the configuration file."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import threading
+from collections.abc import Iterator
+from http.server import HTTPServer, SimpleHTTPRequestHandler
+from pathlib import Path
+
+import pytest
+
+from crdkit.offline.manifests import sources
+from crdkit.testing import Server
+from tests.cli.test_manifest_commands import TOO_LOW, crdkit
+from tests.offline.crontabs import crontab, make_crd
+
+BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
+KUSTOMIZE = {
+    "app/base/kustomization.yaml": {"resources": ["a.yaml", "b.yaml"]},
+    "app/base/a.yaml": crontab(replicas=0),
+    "app/base/b.yaml": crontab("b", replicas=0),
+    "app/prod/kustomization.yaml": {
+        "resources": ["../base"],
+        "patches": [{"path": "more.yaml"}, {"path": "ops.yaml", "target": {"name": "a"}}],
+    },
+    "app/prod/more.yaml": crontab() | {"spec": {"tags": []}},
+    "app/prod/ops.yaml": [{"op": "replace", "path": "/spec/replicas", "value": 2}],
+    "app/prod/disabled.yaml": [],
+}
+CHART = {
+    "app/Chart.yaml": {"apiVersion": "v2", "name": "tabs", "version": "1.0.0"},
+    "app/values.yaml": {"replicas": 0},
+    "app/crds/crd.yaml": make_crd(),
+    "app/templates/a.yaml": json.dumps(crontab(replicas=7), indent=1).replace("7", "{{ .Values.replicas }}"),
+}
+
+
+def write(files: dict[str, object]) -> None:
+    for name, content in files.items():
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_text(content if isinstance(content, str) else json.dumps(content, indent=1))
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    write({"crds/crd.yaml": make_crd(), "bad.yaml": crontab(replicas=0)})
+
+
+@pytest.fixture
+def url() -> Iterator[str]:
+    with HTTPServer(("127.0.0.1", 0), SimpleHTTPRequestHandler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_checking_nothing_fails() -> None:
+    assert crdkit("validate", "-", stdin="").exit_code == 2
+    result = crdkit("validate", "bad.yaml")
+    assert (result.exit_code, "--crds" in result.stderr) == (2, True)
+
+
+def test_only_used_crds_are_read() -> None:
+    write(
+        {"crds/invalid.yaml": make_crd(names={"kind": "Other"}, scope="?"), "crds/x.yaml": "[CustomResourceDefinition"}
+    )
+    assert crdkit("validate", "bad.yaml", "--crds", "crds").stdout == BAD
+    for kind, expected in (("Other", "crds/invalid.yaml:9: error"), ("CronTabs", "did you mean CronTab?")):
+        assert (
+            expected in crdkit("validate", "-", "--crds", "crds", stdin=json.dumps(crontab() | {"kind": kind})).stdout
+        )
+    assert crdkit("validate", "bad.yaml", "--crds", "bad.yaml").stderr == "crdkit: no CRDs in bad.yaml\n"
+
+
+def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert crdkit("validate", "bad.yaml", "--crds", f"{url}/crds/crd.yaml").stdout == BAD
+    assert f"cannot read {url}/gone: HTTP 404" in crdkit("validate", f"{url}/gone").stderr
+    monkeypatch.setattr(sources, "MAX_DOWNLOAD_BYTES", 9)
+    assert "larger than 9 bytes" in crdkit("validate", f"{url}/bad.yaml").stderr
+
+
+def test_crds_from_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
+    with Server() as server:
+        server.apply(make_crd())
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig))
+        assert crdkit("validate", "bad.yaml", "--crds", "cluster:", "--server-side").stdout == BAD
+        assert "no context named 'x'" in crdkit("validate", "bad.yaml", "--crds", "cluster:x").stderr
+
+
+def test_findings_name_their_versions_unless_they_apply_to_all() -> None:
+    write({"new.yaml": {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceClass", "metadata": {"name": "a"}}})
+    result = crdkit("validate", ".", "--kube-version", "v1.33.4", "--kube-version", "1.34")
+    assert result.stdout.startswith(BAD)
+    assert result.stdout.endswith('in version "resource.k8s.io/v1" (Kubernetes 1.33)\n')
+
+
+@pytest.mark.skipif(not (shutil.which("kubectl") or shutil.which("kustomize")), reason="needs kubectl or kustomize")
+def test_only_top_level_kustomizations_are_rendered() -> None:
+    write(KUSTOMIZE)
+    result = crdkit("validate", "app", "--crds", "crds")
+    assert result.stdout == f"app/base/b.yaml:9: error: CronTab default/b (rendered from app/prod): {TOO_LOW}\n"
+    assert result.stderr == "2 objects checked, 1 error, 0 warnings, 1 skipped (file that no kustomization uses: 1)\n"
+    write({"app/base/kustomization.yaml": {"resources": ["../prod"]}})
+    assert "cycle detected" in crdkit("validate", "app").stdout
+
+
+@pytest.mark.skipif(not shutil.which("helm"), reason="needs helm")
+def test_chart_is_rendered() -> None:
+    write(CHART)
+    expected = f"app/templates/a.yaml:1: error: CronTab default/a (rendered from app): {TOO_LOW}\n"
+    assert crdkit("validate", "app").stdout == expected
+
+
+@pytest.mark.parametrize("files", [KUSTOMIZE, CHART])
+def test_missing_tool_gives_one_hint(files: dict[str, object], monkeypatch: pytest.MonkeyPatch) -> None:
+    write(files)
+    monkeypatch.setenv("PATH", "")
+    result = crdkit("validate", "app")
+    (line,) = result.stdout.splitlines()
+    assert (result.exit_code, "must be rendered with" in line) == (1, True)
+    assert crdkit("validate", ".", "--exclude", "app").stdout == BAD
+    assert "Object 'Kind' is missing" in crdkit("validate", "app", "--no-render").stdout
+
+
+def test_options_override_the_configuration_file() -> None:
+    write({".crdkit.yaml": "validate: {paths: [bad.yaml], crds: crds, kube-version: 1.34, output: json}"})
+    assert json.loads(crdkit("validate").stdout)["checked"] == 1
+    assert crdkit("validate", "-o", "text").stdout == BAD
+
+
+@pytest.mark.parametrize(
+    ("content", "message"),
+    [
+        ("valdate: {}", "unknown command 'valdate'"),
+        ("validate: {crd: x}", "unknown option 'crd'"),
+        ("validate: {output: [json]}", "output must be a single value"),
+        ("validate: {server-side: maybe}", "not a valid boolean"),
+        ("[a]", "expected a mapping"),
+        ("[", "config.yaml: while parsing"),
+    ],
+)
+def test_bad_configuration_is_rejected(content: str, message: str) -> None:
+    write({"config.yaml": content})
+    result = crdkit("validate", "crds", "--config", "config.yaml")
+    assert (result.exit_code, message in result.stderr) == (2, True)
