@@ -22,6 +22,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "gateway": gateway.measure,
     "conversion": conversion.measure,
     "validate": tools.measure_validate,
+    "crds": tools.measure_crd_library,
     "testing": tools.measure_test_server,
     "reset": tools.measure_reset,
 }

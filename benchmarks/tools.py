@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import statistics
+import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from typing import Final
@@ -31,6 +34,22 @@ def measure_validate(seconds: float, *, objects: int = OBJECTS) -> Iterator[Row]
         assert (len(report.checked), report.findings) == (objects + 1, [])
 
     yield Row(f"validate {objects} objects", microseconds(run, seconds) / 1000, "ms")
+
+
+def measure_crd_library(_seconds: float) -> Iterator[Row]:
+    """Measure the CPU time of `crdkit validate`, including start-up, for two objects and hundreds of public CRDs."""
+    if not gateway.CRD_DIRECTORY.is_dir():
+        raise Skipped("the public CRDs are not available")
+    library = gateway.CRD_DIRECTORY.parents[1]
+    objects = [min((library / project / "objects").iterdir()) for project in ("cert-manager", "flux-source")]
+    command = [sys.executable, "-m", "crdkit", "validate", "--strict-kinds", "--crds", str(library), *map(str, objects)]
+    times = []
+    for _ in range(3):
+        before = os.times()
+        subprocess.run(command, capture_output=True, check=True)  # noqa: S603
+        after = os.times()
+        times.append(after.children_user + after.children_system - before.children_user - before.children_system)
+    yield Row("validate 2 objects with --crds", statistics.median(times), "s CPU", goal=2.6)
 
 
 def measure_test_server(seconds: float) -> Iterator[Row]:

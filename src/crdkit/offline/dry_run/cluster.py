@@ -131,7 +131,8 @@ class Cluster:
         query = Query.parse("fieldManager=kubectl&fieldValidation=Warn" + ("&dryRun=All" if dry_run else ""))
         request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query, user=_ADMIN)
         request.content_type = "application/json"
-        body = without_metadata(manifest, "resourceVersion")
+        is_exported = string_at(manifest, "metadata", "resourceVersion")
+        body = without_metadata(manifest, "resourceVersion") if is_exported else manifest
         if self._server_side:
             request.verb, request.name, request.content_type = "patch", key.name, APPLY_PATCH
             request.query = Query(query, force=["true"])

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.documents import Document, Input
 from crdkit.offline.manifests.identity import (
@@ -82,6 +82,9 @@ class Plan:
         self._learn_kinds([*against, *inputs])
         items = [*inputs, *against]
         items += self._library_crds(library, items)
+        for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
+            self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
+            self._namespaced.setdefault(GroupKind(kind.group, kind.kind), kind.namespaced)
         for number, (file, document) in enumerate(items):
             if isinstance(document, Document):
                 self._add_step(document, Subject(file, number), existing=number >= len(inputs))
