@@ -22,6 +22,7 @@ COMMANDS: Final = {
     "restore": "Restore objects from a backup.",
     "sample": "Generate a valid custom resource from a CRD.",
     "serve": "Run the API server.",
+    "test": "Run YAML test cases against CRDs.",
     "upgrade": "Upgrade v1beta1 CRDs to v1.",
     "validate": "Validate manifests as the API server would.",
     "versions": "Show which clients use each version of a CRD.",

@@ -12,7 +12,7 @@ from crdkit.offline.manifests import lines
 from crdkit.offline.manifests.documents import Document, DocumentError
 from crdkit.offline.report.findings import Finding, Severity, Subject
 
-_RULES_NOT_CHECKED: Final = "some validation rules were not checked"
+RULES_NOT_CHECKED: Final = "some validation rules were not checked"
 _SHARED_FIELD_PATHS: Final = {
     "spec.validation": "spec.versions[0].schema",
     "spec.subresources": "spec.versions[0].subresources",
@@ -48,7 +48,7 @@ def result_findings(
 def _errors(document: Document, subject: Subject, result: ValidationResult) -> Iterator[Finding]:
     last_line = 0
     for error in result.errors:
-        _, note, reason = error.message.partition(_RULES_NOT_CHECKED)
+        _, note, reason = error.message.partition(RULES_NOT_CHECKED)
         if note and last_line and error.path == "<nil>":
             yield Finding(subject, last_line, Severity.NOTE, "", note + reason)
             continue

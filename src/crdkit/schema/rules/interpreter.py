@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Callable
 from dataclasses import field
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.program import PER_CALL_LIMIT, Program
@@ -16,7 +17,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
-from crdkit.meta.types import Json
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.correlation import Correlated
 from crdkit.schema.error_limits import ErrorBudget
@@ -26,6 +27,9 @@ from crdkit.schema.rules.tree import Rule, RuleNode
 from crdkit.schema.structural import TYPE_FIELDS
 
 logger = logging.getLogger(__name__)
+
+RuleObserver: TypeAlias = Callable[[JsonObject, bool], None]
+"""Receives an entry of ``x-kubernetes-validations`` and whether it passed, after each evaluation without an error."""
 
 _MAX_MESSAGE_BYTES: Final = 5 * 1024
 _OUT_OF_BUDGET: Final = "failed due to running out of cost budget, no further validation rules will be run"
@@ -108,8 +112,11 @@ def _convert(node: RuleNode, value: Json) -> Value:
 class RuleRunner:
     """One run of all rules on an object. See `SchemaRules.validate` for ``inline_budget``."""
 
-    def __init__(self, kube: KubeVersion, budget: int, inline_budget: int | None = None) -> None:
+    def __init__(
+        self, kube: KubeVersion, budget: int, inline_budget: int | None = None, observer: RuleObserver | None = None
+    ) -> None:
         self._kube = kube
+        self._observer = observer
         self._results = RuleResults(budget)
         self._inline = inline_budget is not None
         self._reserve = 0 if inline_budget is None else budget - inline_budget
@@ -150,7 +157,7 @@ class RuleRunner:
             raise _Stop
         if self._inline and node.needs_compiling:
             raise BudgetExceeded
-        cost = node.run_generated(value, correlation.old)
+        cost = None if self._observer else node.run_generated(value, correlation.old)
         if cost is not None and cost <= self._results.budget - self._reserve:
             self._results.budget -= cost
             return
@@ -172,6 +179,8 @@ class RuleRunner:
             if isinstance(error, CostLimitExceeded | _OutOfBudget):
                 raise _Stop from error
         else:
+            if self._observer:
+                self._observer(rule.spec, result is True)
             if result is not True:
                 self._report_violation(rule, subject)
 

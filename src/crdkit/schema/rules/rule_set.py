@@ -9,7 +9,7 @@ from crdkit.meta.types import Json
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.correlation import Correlated
 from crdkit.schema.rules.cel_schema import is_visible
-from crdkit.schema.rules.interpreter import Correlation, RuleResults, RuleRunner
+from crdkit.schema.rules.interpreter import Correlation, RuleObserver, RuleResults, RuleRunner
 from crdkit.schema.rules.tree import RuleNode
 from crdkit.schema.structural import Structural
 
@@ -23,6 +23,8 @@ class SchemaRules:
     def __init__(self, root: RuleNode, kube: KubeVersion) -> None:
         self._root = root
         self._kube = kube
+        self.observer: RuleObserver | None = None
+        """Set this to measure rule coverage in `validate`."""
 
     @classmethod
     def of(cls, schema: Structural, kube: KubeVersion, *, is_root: bool = True) -> SchemaRules | None:
@@ -37,7 +39,7 @@ class SchemaRules:
         have to be compiled first, or report very many errors.
         """
         correlation = Correlation(self._correlate(new, old), ratchets=True)
-        return RuleRunner(self._kube, BUDGET, inline_budget).run(self._root, new, ROOT, correlation)
+        return RuleRunner(self._kube, BUDGET, inline_budget, self.observer).run(self._root, new, ROOT, correlation)
 
     def validate_value(self, value: Json, old: Json, at: FieldPath, *, budget: int = BUDGET) -> RuleResults:
         """Run the rules on the value at ``at``, without ratcheting."""

@@ -1,0 +1,48 @@
+"""Compares the result of a write with the ``expect`` section of a test case."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import Json, JsonObject
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.validate.results import RULES_NOT_CHECKED
+
+
+def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
+    """Yield a message for each way in which a result differs from what is expected."""
+    if result.accepted and expect.get("errors"):
+        yield f"expected an error containing {_show(expect['errors'][0])}, but the object was accepted"
+    else:
+        yield from _compare_messages("error", expect.get("errors", ()), [str(error) for error in result.errors])
+    if "warnings" in expect:
+        yield from _compare_messages("warning", expect["warnings"], result.warnings)
+    if result.accepted:
+        yield from _compare_values(expect.get("object", {}), result.object, ROOT)
+
+
+def _compare_messages(noun: str, fragments: Sequence[str], messages: Sequence[str]) -> Iterator[str]:
+    for fragment in fragments:
+        if not any(fragment in message for message in messages):
+            yield f"no {noun} contains {_show(fragment)}"
+    for message in messages:
+        if not any(fragment in message for fragment in (*fragments, RULES_NOT_CHECKED)):
+            yield f"unexpected {noun}: {message}"
+
+
+def _compare_values(expected: Json, actual: Json, path: FieldPath) -> Iterator[str]:
+    """Compare the fields that ``expected`` has, at any depth. Null matches a missing field."""
+    if isinstance(expected, dict) and isinstance(actual, dict):
+        for name, value in expected.items():
+            yield from _compare_values(value, actual.get(name), path / name)
+    elif isinstance(expected, list) and isinstance(actual, list) and len(expected) == len(actual):
+        for index, value in enumerate(expected):
+            yield from _compare_values(value, actual[index], path.index(index))
+    elif expected != actual or isinstance(expected, bool) != isinstance(actual, bool):
+        yield f"{path}: expected {_show(expected)}, got {_show(actual)}"
+
+
+def _show(value: Json) -> str:
+    return "no value" if value is None else json.dumps(value, ensure_ascii=False)

@@ -1,0 +1,59 @@
+"""The format of test files. It is checked strictly, since a misspelled expectation would otherwise pass."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import Json, JsonObject
+
+SUFFIXES: Final = (".test.yaml", ".test.yml")
+_SUITE_FIELDS: Final = {"crd": str, "base": dict, "cases": list}
+_CASE_FIELDS: Final = {"name": str, "old": dict, "object": dict, "subresource": str, "expect": dict}
+_EXPECT_FIELDS: Final = {"object": dict, "errors": list, "warnings": list}
+_TYPE_NAMES: Final[Mapping[type, str]] = {str: "a string", dict: "a mapping", list: "a list"}
+
+
+def validate_suite(suite: JsonObject) -> Iterator[tuple[FieldPath, str]]:
+    """Yield the path and message of each error in a test document, apart from those inside its cases."""
+    yield from _validate_fields(suite, ROOT, _SUITE_FIELDS, required=("crd", "cases"))
+    for name in ("crd", "cases"):
+        if suite.get(name) in ("", []):
+            yield ROOT / name, "must not be empty"
+
+
+def validate_case(case: Json, path: FieldPath) -> Iterator[tuple[FieldPath, str]]:
+    """Yield the path and message of each error in a test case."""
+    if errors := (
+        list(_validate_fields(case, path, _CASE_FIELDS, required=("name", "object")))
+        or list(_validate_fields(case.get("expect", {}), path / "expect", _EXPECT_FIELDS))
+    ):
+        yield from errors
+        return
+    if "subresource" in case and (case["subresource"] != "status" or "old" not in case):
+        yield path / "subresource", "must be status, and needs an old object"
+    expect = case.get("expect", {})
+    if expect.get("errors") and "object" in expect:
+        yield path / "expect", "object and errors are mutually exclusive"
+    for name in ("errors", "warnings"):
+        for index, message in enumerate(expect.get(name, ())):
+            if not (message and isinstance(message, str)):
+                yield (
+                    (path / "expect" / name).index(index),
+                    "must be a non-empty string; quote it if it contains a colon",
+                )
+
+
+def _validate_fields(
+    value: Json, path: FieldPath, fields: Mapping[str, type], required: Sequence[str] = ()
+) -> Iterator[tuple[FieldPath, str]]:
+    if not isinstance(value, dict):
+        yield path, "must be a mapping"
+        return
+    for name, item in value.items():
+        if name not in fields:
+            yield path / name, f"unknown field; expected one of {', '.join(fields)}"
+        elif not isinstance(item, fields[name]):
+            yield path / name, f"must be {_TYPE_NAMES[fields[name]]}"
+    yield from ((path / name, "is required") for name in required if name not in value)

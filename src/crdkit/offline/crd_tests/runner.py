@@ -1,0 +1,147 @@
+"""Loads the CRDs that test files name, and runs their cases through the write pipeline."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+
+from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.crd_tests import expectations, file_format
+from crdkit.offline.crd_tests.coverage import RuleCoverage, track_rules
+from crdkit.offline.dry_run.crd import CRD, NeedsWebhook
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.manifests import sources
+from crdkit.offline.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+from crdkit.offline.report.formats import counted
+from crdkit.offline.validate.crds import check_crds
+from crdkit.offline.validate.results import parse_finding
+from crdkit.patch import merge_patch
+
+
+class Runner:
+    """One run of test files. Each case is a checked subject in ``report``. ``advance`` is called after each."""
+
+    def __init__(self, kube: KubeVersion, advance: Callable[[], None]) -> None:
+        self.report = Report()
+        self._kube, self._advance = kube, advance
+        self._crds_by_file: dict[str, list[CRD]] = {}
+        self._rules: list[RuleCoverage] = []
+
+    def run(self, inputs: Iterable[Input], min_coverage: int) -> None:
+        """Run all cases. Uncovered rules are errors if fewer than ``min_coverage`` percent are covered."""
+        for file, document in inputs:
+            if isinstance(document, DocumentError):
+                self.report.findings.append(parse_finding(Subject(file, -1), document))
+            else:
+                self._run_suite(document)
+        severity = Severity.ERROR if self.coverage < min_coverage else Severity.WARNING
+        self.report.findings += [rule.finding(severity) for rule in self._rules if not rule.covered]
+
+    @property
+    def coverage(self) -> int:
+        """The percentage of rules that have both passed and failed, rounded down."""
+        return 100 * sum(rule.covered for rule in self._rules) // len(self._rules) if self._rules else 100
+
+    def summary(self) -> str:
+        """Return one line with the numbers of passed and failed cases, and the rule coverage."""
+        cases = set(self.report.checked)
+        errors = [finding.subject for finding in self.report.findings if finding.severity is Severity.ERROR]
+        parts = [f"{len(cases.difference(errors))} passed", f"{len(cases.intersection(errors))} failed"]
+        if others := sum(subject not in cases for subject in errors):
+            parts.append(counted(others, "error"))
+        if self._rules:
+            parts.append(f"{self.coverage}% of {counted(len(self._rules), 'rule')} covered")
+        return ", ".join(parts)
+
+    def _run_suite(self, document: Document) -> None:
+        subject = Subject(document.file, -1)
+        for duplicate in document.duplicates:
+            self.report.findings.append(Finding(subject, duplicate.line, Severity.ERROR, "", duplicate.message))
+        if errors := list(file_format.validate_suite(document.value)):
+            self._add_errors(document, subject, errors)
+            return
+        try:
+            crds = self._load_crds(document)
+        except NoInput as error:
+            self._add_errors(document, subject, [(ROOT / "crd", str(error))])
+            return
+        for index, case in enumerate(document.value["cases"]):
+            self._run_case(document, crds, case, (ROOT / "cases").index(index))
+            self._advance()
+
+    def _load_crds(self, document: Document) -> list[CRD]:
+        """Return the CRDs of a test document. Documents that name the same file share its coverage."""
+        source = document.value["crd"]
+        if not sources.is_remote(source):
+            source = str(Path(document.file).parent / source)
+        crds = []
+        for file in sources.expand([source]):
+            key = os.path.realpath(file)
+            if key not in self._crds_by_file:
+                report, valid = check_crds(sources.read_source(file), self._kube)
+                self.report.findings += report.findings
+                self._rules += [rule for crd in valid for rule in track_rules(crd)]
+                self._crds_by_file[key] = [CRD(crd.stored, []) for crd in valid]
+            crds += self._crds_by_file[key]
+        if not crds:
+            raise NoInput(f"{source} contains no valid CRD")
+        return crds
+
+    def _run_case(self, document: Document, crds: Sequence[CRD], case: Json, path: FieldPath) -> None:
+        name = case.get("name") if isinstance(case, dict) else None
+        subject = Subject(document.file, len(self.report.checked), str(name or path))
+        self.report.checked.append(subject)
+        if errors := list(file_format.validate_case(case, path)):
+            self._add_errors(document, subject, errors)
+            return
+        try:
+            messages = list(
+                expectations.failures(case.get("expect", {}), _write(crds, case, document.value.get("base")))
+            )
+        except (ValueError, NeedsWebhook) as error:
+            messages = [f"cannot run this case: {error}"]
+        for message in messages:
+            self.report.findings.append(Finding(subject, document.line(str(path)), Severity.ERROR, "", message))
+
+    def _add_errors(self, document: Document, subject: Subject, errors: Iterable[tuple[FieldPath, str]]) -> None:
+        for path, message in errors:
+            self.report.findings.append(Finding(subject, document.line(str(path)), Severity.ERROR, str(path), message))
+
+
+def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:
+    """Perform the create or update of a case. Raises `ValueError` or `NeedsWebhook`."""
+    objects = {
+        name: merge_patch.apply_patch(base, case[name]) if base else case[name]
+        for name in ("object", "old")
+        if name in case
+    }
+    crd = _select_crd(crds, objects["object"])
+    obj, old = _with_identity(objects["object"], crd, crd.stored.storage_version.api_version), None
+    if "old" in objects:
+        old = _with_identity(objects["old"], crd, obj["apiVersion"])
+        if crd.prune(old) != old:
+            raise ValueError("the old object has unknown fields")
+    return crd.admit(obj, old, subresource=case.get("subresource", ""), field_validation=FieldValidation.STRICT)
+
+
+def _select_crd(crds: Sequence[CRD], obj: JsonObject) -> CRD:
+    group = str(obj.get("apiVersion", "")).partition("/")[0]
+    matching = [crd for crd in crds if obj.get("kind", crd.kind) == crd.kind and group in ("", crd.group)]
+    if len(matching) != 1:
+        raise ValueError(
+            f"kind and apiVersion must select one of {', '.join(f'{crd.kind}.{crd.group}' for crd in crds)}"
+        )
+    return matching[0]
+
+
+def _with_identity(obj: JsonObject, crd: CRD, api_version: str) -> JsonObject:
+    """Return an object with an apiVersion, kind and name, which a test case may leave out."""
+    metadata = obj.get("metadata", {})
+    if isinstance(metadata, dict) and "generateName" not in metadata:
+        metadata = {"name": "test", **metadata}
+    return {"apiVersion": api_version, "kind": crd.kind, **obj, "metadata": metadata}

@@ -1,0 +1,122 @@
+"""``crdkit test``: expectations, malformed test files, rule coverage and reports."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+import pytest
+from click.testing import CliRunner, Result
+
+from crdkit.cli.main import main
+from tests.registry.conftest import kiln_crd
+
+ROOT = Path(__file__).parents[2]
+EXAMPLE = ROOT / "examples" / "crd-tests"
+HEADER = "crd: backups.yaml\nbase: {spec: {database: orders}}\ncases:\n"
+
+
+@pytest.fixture(autouse=True)
+def directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    shutil.copy(EXAMPLE / "backups.yaml", tmp_path)
+    monkeypatch.chdir(tmp_path)
+
+
+def run(content: str, *arguments: str) -> Result:
+    Path("a.test.yaml").write_text(content)
+    return CliRunner().invoke(main, ["test", *arguments], catch_exceptions=False)
+
+
+@pytest.mark.parametrize("version", ["1.33", "1.36"])
+def test_the_example_passes_with_full_coverage(version: str) -> None:
+    result = run("", str(EXAMPLE), "--min-coverage", "100", "--kube-version", version)
+    assert (result.exit_code, result.output) == (0, "6 passed, 0 failed, 100% of 2 rules covered\n")
+
+
+def test_the_documented_output() -> None:
+    content, console = re.findall(r"```(?:yaml|console)\n(.*?)```", (ROOT / "docs/crd-tests.md").read_text(), re.DOTALL)
+    result = run(content)
+    assert (result.exit_code, f"$ crdkit test\n{result.output}") == (0, console)
+    assert run(content, "--min-coverage", "1").exit_code == 1
+
+
+@pytest.mark.parametrize(
+    ("case", "message"),
+    [
+        ("object: {spec: {minCopies: 9}}", "unexpected error: spec: Invalid value"),
+        ("object: {spec: {typo: 1}}", 'unknown field "spec.typo"'),
+        ("object: {}, expect: {errors: [x]}", "but the object was accepted"),
+        ("object: {spec: {minCopies: 9}}, expect: {errors: [exceed, other]}", 'no error contains "other"'),
+        (
+            "object: {spec: {minCopies: 0, maxCopies: -1}}, expect: {errors: [exceed]}",
+            "unexpected error: spec.minCopies",
+        ),
+        ("object: {}, expect: {warnings: [x]}", 'no warning contains "x"'),
+        ("object: {}, expect: {object: {spec: {minCopies: true}}}", "spec.minCopies: expected true, got 1"),
+        ("object: {}, expect: {object: {spec: {minCopies: null}}}", "expected no value, got 1"),
+        ("object: {metadata: {finalizers: [a/b]}}, expect: {object: {metadata: {finalizers: []}}}", "expected []"),
+        ("object: {}, expect: {error: [x]}", "cases[0].expect.error: unknown field"),
+        ("object: {}, expect: {errors: [spec: x]}", "quote it"),
+        ("object: {}, expect: {errors: [x], object: {}}", "mutually exclusive"),
+        ("object: {}, subresource: status", "needs an old object"),
+        ("object: {}, old: {spec: {typo: 1}}", "the old object has unknown fields"),
+        ("object: {kind: Other}", "must select one of Backup.example.com"),
+        ("object: {apiVersion: example.com/v9}", "no matches for kind"),
+        ("object: {metadata: 1}, old: {metadata: []}", "error"),
+        ("old: {}", "cases[0].object: is required"),
+    ],
+)
+def test_a_case_fails(case: str, message: str) -> None:
+    result = run(f"{HEADER}- {{name: first, {case}}}\n- {{name: second, object: {{}}}}")
+    assert result.exit_code == 1
+    assert result.stdout.startswith("a.test.yaml:4: error: first: ")
+    assert message in result.stdout
+    assert result.stderr.startswith("1 passed, 1 failed")
+
+
+@pytest.mark.parametrize(
+    ("content", "code", "message"),
+    [
+        ("", 2, "no test cases found"),
+        ("crd: [", 1, "a.test.yaml:"),
+        (HEADER + "  []", 1, "cases: must not be empty"),
+        (HEADER + "- 1", 1, "cases[0]: must be a mapping"),
+        (HEADER + "- {name: a, object: {}, object: {}}", 1, "already set"),
+        ("crd: missing.yaml\ncases: [1]", 1, "does not exist"),
+        ("crd: a.test.yaml\ncases: [1]", 1, "contains no valid CRD"),
+    ],
+)
+def test_a_malformed_file_is_an_error(content: str, code: int, message: str) -> None:
+    result = run(content)
+    assert result.exit_code == code
+    assert message in result.output
+
+
+def test_a_directory_without_test_files_is_an_error() -> None:
+    Path("empty").mkdir()
+    assert run(HEADER + "- {name: a, object: {}}", ".", "empty").exit_code == 2
+
+
+def test_junit_has_each_case() -> None:
+    result = run(HEADER + "- {name: good, object: {}}\n- {name: bad, object: {spec: null}}", "-o", "junit")
+    cases = ET.fromstring(result.stdout).find("testsuite")
+    assert {case.get("name"): case.find("failure") is None for case in cases} == {"good": True, "bad": False}
+
+
+@pytest.mark.parametrize("repeats", [1, 600], ids=["interpreted", "past the code generation threshold"])
+def test_coverage_is_per_field_and_combined_across_files(repeats: int) -> None:
+    number = {"type": "integer", "x-kubernetes-validations": [{"rule": "10 / self > 0"}]}
+    fields = {
+        "list": {"type": "array", "maxItems": 1000, "items": number},
+        "map": {"type": "object", "maxProperties": 9, "additionalProperties": number},
+    }
+    Path("kilns.json").write_text(json.dumps(kiln_crd(schema={"type": "object", "properties": fields})))
+    Path("b").mkdir()
+    Path("b/b.test.yaml").write_text("crd: ../kilns.json\ncases: [{name: b, object: {list: [1], map: {a: 1}}}]")
+    case = {"name": "a", "object": {"list": [-1] * repeats, "map": {"a": 0}}, "expect": {"errors": ["self > 0"]}}
+    result = run(json.dumps({"crd": "kilns.json", "cases": [case]}))
+    assert result.stdout.endswith("map[*]: rule never failed in v1: 10 / self > 0\n")
+    assert result.stderr == "2 passed, 0 failed, 50% of 2 rules covered\n"
