@@ -71,6 +71,19 @@ async def test_a_failed_rollout_is_rolled_back(cluster: Cluster, strategy: str, 
     assert len(await cluster.all("ReplicaSet")) == 1
 
 
+async def test_a_relabeled_pod_is_not_replaced(cluster: Cluster) -> None:
+    await cluster.create("ReplicaSet", workload())
+    (pod,) = await cluster.all("Pod")
+    await cluster.patch("Pod", pod["metadata"]["name"], metadata={"labels": None})
+    assert len(await cluster.all("Pod")) == 1
+
+
+async def test_a_replica_set_keeps_the_annotations_for_a_rollback(cluster: Cluster) -> None:
+    await cluster.create("Deployment", workload(), annotations={"team": "shop", "crdkit/simulate": "fail"})
+    (replica_set,) = await cluster.all("ReplicaSet")
+    assert replica_set["metadata"]["annotations"] == {"team": "shop", "deployment.kubernetes.io/revision": "1"}
+
+
 async def test_a_paused_deployment_scales_but_does_not_roll_out(cluster: Cluster) -> None:
     await cluster.create("Deployment", workload())
     await cluster.patch("Deployment", spec={"paused": True, "replicas": 2, "template": template("web:2")})

@@ -52,9 +52,16 @@ class _WrapperCommand(click.Command):
     help="Kubernetes version to emulate, such as 1.34 or v1.34.3.",
 )
 @click.option("--controllers", is_flag=True, help="Run garbage collection and namespace deletion, which envtest lacks.")
+@click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready. Implies --controllers.")
 @click.argument("server_options", nargs=-1, type=click.UNPROCESSED, metavar="[-- COMMAND...]")
 def envtest(
-    *, print_path: bool, kube_version: str, controllers: bool, server_options: Sequence[str], command: Sequence[str]
+    *,
+    print_path: bool,
+    kube_version: str,
+    controllers: bool,
+    simulate: bool,
+    server_options: Sequence[str],
+    command: Sequence[str],
 ) -> None:
     """Run envtest or fabric8 kube-api-test suites with crdkit in place of kube-apiserver and etcd.
 
@@ -66,8 +73,10 @@ def envtest(
 
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
+    if simulate:
+        server_options = ["--simulate", *server_options]
     parsed = _parse_server_options([f"--kube-version={kube_version}", *server_options])
-    controller_option = "--controllers" if controllers or parsed.params["simulate"] else "--no-controllers"
+    controller_option = "--controllers" if controllers or simulate else "--no-controllers"
     stand_ins = assets.Assets(kube_version, [controller_option, *_with_absolute_paths(server_options, parsed)])
     try:
         if print_path:

@@ -17,12 +17,14 @@ from crdkit.controllers.simulation.objects import (
     owned_metadata,
     with_labels,
 )
+from crdkit.controllers.simulation.simulator import ANNOTATION
 from crdkit.controllers.simulation.workloads import MAX_PODS, WorkloadSimulator, count_ready, new_pod
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import find_condition, has_condition, is_finished, set_condition
 
 _HASH: Final = "pod-template-hash"
 _REVISION: Final = "deployment.kubernetes.io/revision"
+_NOT_COPIED: Final = (ANNOTATION, "kubectl.kubernetes.io/last-applied-configuration")
 
 
 class ReplicaSetSimulator(WorkloadSimulator):
@@ -62,8 +64,7 @@ class DeploymentSimulator(WorkloadSimulator):
         if not obj["spec"].get("paused"):
             current = current or await self.create(REPLICA_SET, _new_replica_set(obj, template_hash))
             revision = max(_revision(current), max(map(_revision, old), default=0) + 1)
-            for holder in (current, obj):
-                holder["metadata"].setdefault("annotations", {})[_REVISION] = str(revision)
+            _record_revision(obj, current, revision)
             replica_sets = [current, *old]
         if replica_sets:
             await self._scale(obj["spec"], *replica_sets)
@@ -95,6 +96,14 @@ def _annotated_template(deployment: JsonObject) -> JsonObject:
 def _revision(replica_set: JsonObject) -> int:
     value = annotation(replica_set, _REVISION)
     return int(value) if value.isdecimal() and len(value) < 19 else 0
+
+
+def _record_revision(deployment: JsonObject, replica_set: JsonObject, revision: int) -> None:
+    """Set the revision, and copy the Deployment's annotations to where ``kubectl rollout undo`` restores them from."""
+    annotations = deployment["metadata"].setdefault("annotations", {})
+    annotations[_REVISION] = str(revision)
+    copied = {name: value for name, value in annotations.items() if name not in _NOT_COPIED}
+    replica_set["metadata"].setdefault("annotations", {}).update(copied)
 
 
 def _new_replica_set(deployment: JsonObject, template_hash: str) -> JsonObject:

@@ -14,7 +14,6 @@ from crdkit.controllers.simulation.objects import (
     POD,
     SERVICE,
     digest,
-    is_deleted,
     key_of,
     owned_metadata,
     reference,
@@ -38,18 +37,23 @@ class ServiceSimulator(Simulator):
     async def simulate(self, obj: JsonObject) -> None:
         spec = obj["spec"]
         if spec.get("selector") and spec["type"] != "ExternalName":
-            selected = await self.select(key_of(POD, obj), {"matchLabels": spec["selector"]})
-            pods = [
-                pod for pod in selected if "podIP" in pod["status"] and not is_finished(pod) and not is_deleted(pod)
-            ]
-            await self._publish(ENDPOINTS, _endpoints(obj, pods[:_MAX_ENDPOINTS]))
-            await self._publish(ENDPOINT_SLICE, _endpoint_slice(obj, pods[:_MAX_ENDPOINTS]))
+            pods = (await self._select_pods(obj))[:_MAX_ENDPOINTS]
+            await self._publish(ENDPOINTS, _endpoints(obj, pods))
+            await self._publish(ENDPOINT_SLICE, _endpoint_slice(obj, pods))
         needs_address = (
             spec["type"] == "LoadBalancer" and "loadBalancerClass" not in spec and not obj["status"].get("loadBalancer")
         )
         if needs_address and await self.outcome(obj) not in ("pending", "fail"):
             index = int(obj["metadata"]["resourceVersion"]) % _LOAD_BALANCER_NETWORK.num_addresses
             obj["status"]["loadBalancer"] = {"ingress": [{"ip": str(_LOAD_BALANCER_NETWORK[index])}]}
+
+    async def _select_pods(self, service: JsonObject) -> list[JsonObject]:
+        selector = service["spec"]["selector"]
+        pods = await self.scan(
+            key_of(POD, service), lambda value: all(item.encode() in value for item in selector.values())
+        )
+        selected = [pod for pod in pods if selector.items() <= pod["metadata"].get("labels", {}).items()]
+        return [pod for pod in selected if "podIP" in pod["status"] and not is_finished(pod)]
 
     async def _publish(self, kind: BuiltinKind, desired: JsonObject) -> None:
         stored = await self.ensure(kind, desired)

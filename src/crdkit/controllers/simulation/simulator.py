@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import ClassVar, Final
 
 from typing_extensions import override
@@ -22,7 +22,6 @@ from crdkit.controllers.simulation.objects import (
 )
 from crdkit.gocompat import json
 from crdkit.meta import time
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -109,15 +108,12 @@ class Simulator(Controller):
         obj["metadata"]["resourceVersion"] = str(entry.revision)
         return obj
 
-    async def select(self, prefix: str, selector: JsonObject) -> list[JsonObject]:
-        """Return the objects under a storage prefix that match a label selector."""
-        values = [json.encode(value) for value in selector.get("matchLabels", {}).values()]
+    async def scan(self, prefix: str, is_candidate: Callable[[bytes], bool]) -> list[JsonObject]:
+        """Return the live objects under a storage prefix. Only values that pass ``is_candidate`` are decoded."""
         return [
             obj
             async for entry in time_sliced(self.cache.list(prefix).entries)
-            if all(value in entry.value for value in values)  # avoids decoding most other objects
-            and (obj := self.get(entry.key))
-            and structured_selectors.matches(selector, obj["metadata"].get("labels", {}))
+            if is_candidate(entry.value) and (obj := self.get(entry.key)) and not is_deleted(obj)
         ]
 
     async def create(self, kind: BuiltinKind, obj: JsonObject) -> JsonObject:

@@ -10,12 +10,12 @@ from typing_extensions import override
 from crdkit.controllers.simulation.objects import (
     POD,
     controller_key,
-    is_deleted,
     key_of,
     owned_metadata,
     with_labels,
 )
 from crdkit.controllers.simulation.simulator import Simulator
+from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import StatusError, failure
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -38,16 +38,22 @@ class WorkloadSimulator(Simulator):
         return super().affected_keys(dependency)
 
     async def dependents(self, kind: BuiltinKind, owner: JsonObject) -> list[JsonObject]:
-        """Return the live objects that a workload selects and controls, oldest first. Orphans are adopted."""
-        selected = [
-            obj for obj in await self.select(key_of(kind, owner), owner["spec"]["selector"]) if not is_deleted(obj)
-        ]
-        async for obj in time_sliced(selected):
-            if _controller_uid(obj) is None:
+        """Return the live objects that a workload controls, oldest first, after adopting the orphans it selects.
+
+        Objects that stop matching are kept. Otherwise a webhook that changes labels would cause endless creation.
+        """
+        uid, selector = owner["metadata"]["uid"], owner["spec"]["selector"]
+        candidates = await self.scan(
+            key_of(kind, owner), lambda value: uid.encode() in value or b'"controller":true' not in value
+        )
+        async for obj in time_sliced(candidates):
+            if _controller_uid(obj) is None and structured_selectors.matches(
+                selector, obj["metadata"].get("labels", {})
+            ):
                 self._require_current(owner)
                 obj["metadata"].setdefault("ownerReferences", []).extend(owned_metadata(owner)["ownerReferences"])
                 await self.update(kind, obj)
-        owned = [obj for obj in selected if _controller_uid(obj) == owner["metadata"]["uid"]]
+        owned = [obj for obj in candidates if _controller_uid(obj) == uid]
         return sorted(owned, key=lambda obj: obj["metadata"]["creationTimestamp"])
 
     async def create_pods(self, owner: JsonObject, pods: Sequence[JsonObject], desired: int = 0) -> str | None:
