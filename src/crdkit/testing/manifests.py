@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
@@ -13,7 +13,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.offline.manifests import documents
 from crdkit.testing.errors import ManifestError
 
-Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Iterable[Manifest]"
+Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"
 _APPLY_ORDER: Final = {"CustomResourceDefinition": 0, "Namespace": 1}
 _KUSTOMIZE_FILES: Final = ("kustomization", "kustomizeconfig")
 

@@ -21,7 +21,12 @@ from crdkit.server.test_hooks.roles import minimal_roles
 PREFIX: Final = "/crdkit/"
 _MAX_BODY_BYTES: Final = 4096
 _MATCHER_TYPES: Final = {field.name: (str,) for field in fields(RequestMatcher)}
-_FAULT_TYPES: Final = {"times": (int, type(None)), "delay": (float, int), "code": (int,), "drop": (bool,)}
+_FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
+    "times": (int, type(None)),
+    "delay": (float, int),
+    "code": (int,),
+    "drop": (bool,),
+}
 
 
 class HooksHandler:
