@@ -36,6 +36,12 @@ def test_the_example_passes_with_full_coverage(version: str) -> None:
     assert (result.exit_code, result.output) == (0, "6 passed, 0 failed, 100% of 2 rules covered\n")
 
 
+def test_validate_skips_test_files() -> None:
+    result = CliRunner().invoke(main, ["validate", str(EXAMPLE)])
+    assert result.exit_code == 0
+    assert "1 skipped (cases for crdkit test: 1)" in result.stderr
+
+
 def test_the_documented_output() -> None:
     content, console = re.findall(r"```(?:yaml|console)\n(.*?)```", (ROOT / "docs/crd-tests.md").read_text(), re.DOTALL)
     result = run(content)

@@ -115,6 +115,8 @@ class _Validator:
             self._report.objects[step.subject] = result.object
 
     def _skip_reason(self, step: Step) -> str | None:
+        if step.document.value.keys() - {"base"} == {"crd", "cases"}:
+            return "cases for crdkit test"
         kind = step.key.group_kind
         if problem := self._unusable_crds.get(kind):
             return f"the CRD for {kind} {problem}"
