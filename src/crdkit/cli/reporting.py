@@ -76,7 +76,7 @@ def progress() -> Iterator[Progress]:
 
 
 def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> list[Input]:
-    """Read all documents in files, directories, glob patterns and URLs. Exits if there are none or one is unreadable."""
+    """Read all documents in files, directories, glob patterns and URLs. Exits if a path is missing or unreadable."""
     if not paths:
         fail("no files given")
     gc.disable()  # the documents live until exit, so scanning them for cycles is wasted time

@@ -84,7 +84,7 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, or - for standard input.
     CRDs and admission policies in the input apply to the other objects, in any order.
 
-    Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if validation could not run or checked nothing.
+    Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     try:
         with reporting.progress() as progress:
