@@ -15,6 +15,7 @@ COMMANDS: Final = {
     "cel": "Evaluate a CEL expression.",
     "convert": "Convert custom resources in files to another version.",
     "cost": "Estimate the cost of the CEL rules in CRDs.",
+    "diff": "Find breaking changes between two sets of CRDs.",
     "envtest": "Run a Go or Java operator's tests on crdkit.",
     "lint": "Check CRDs for errors and likely mistakes.",
     "migrate": "Migrate custom resources to their storage version.",

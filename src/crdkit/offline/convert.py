@@ -29,6 +29,17 @@ async def convert_all(
     services: ServiceResolver,
 ) -> list[JsonObject | str]:
     """Return each custom resource in ``version``, or an error message in its place. Raises `InvalidInput`."""
+    crds, objects = split_inputs(inputs, kube)
+    caller = HttpCaller(services)
+    try:
+        factory = ConverterFactory(caller)
+        return [await _convert_document(document, crds, version, function, factory) for document in objects]
+    finally:
+        await caller.close()
+
+
+def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
+    """Return the CRDs by group and kind, and the other objects. Raises `InvalidInput`."""
     crds: dict[tuple[str, str], CRD] = {}
     objects: list[Document] = []
     for file, document in inputs:
@@ -42,12 +53,19 @@ async def convert_all(
         except InvalidCRD as error:
             raise InvalidInput(f"{file}:{document.line()}: {error}") from error
         crds[crd.group, crd.kind] = crd
-    caller = HttpCaller(services)
-    try:
-        factory = ConverterFactory(caller)
-        return [await _convert_document(document, crds, version, function, factory) for document in objects]
-    finally:
-        await caller.close()
+    return crds, objects
+
+
+def group_kind(obj: JsonObject) -> tuple[str, str]:
+    """Return an object's API group and kind, which are empty if missing."""
+    return str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")
+
+
+def converter_for(crd: CRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:
+    """Return a converter that calls ``function`` if given, and otherwise follows the CRD's strategy."""
+    if function is not None:
+        return FunctionConverter(function, kube=crd.kube_version)
+    return factory.converter(crd.name, crd.stored.conversion, crd.kube_version)
 
 
 async def _convert_document(
@@ -58,17 +76,11 @@ async def _convert_document(
     factory: ConverterFactory,
 ) -> JsonObject | str:
     obj = document.value
-    group, kind = str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")
+    group, kind = group_kind(obj)
     crd = crds.get((group, kind))
     if crd is None:
         return f"{document.file}:{document.line()}: no CRD for {kind}.{group} in the input"
-    stored = crd.stored
-    converter: Converter = (
-        factory.converter(stored.name, stored.conversion, stored.kube)
-        if function is None
-        else FunctionConverter(function, kube=stored.kube)
-    )
     try:
-        return await conversion.convert(stored, obj, version, converter)
+        return await conversion.convert(crd.stored, obj, version, converter_for(crd, function, factory))
     except (ConversionFailed, ValueError) as error:
         return f"{document.file}:{document.line()}: {error}"

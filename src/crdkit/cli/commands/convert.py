@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import importlib
 import sys
+from typing import NoReturn
 
 import click
 
@@ -13,20 +14,29 @@ from crdkit.conversion.function import ConversionFunction, describe_exception
 from crdkit.gocompat import yaml_writer
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.convert import InvalidInput, convert_all
+from crdkit.offline.round_trip import RoundTrip, run_round_trips
 from crdkit.webhooks.services import ServiceResolver
 
 
 @click.command(
     epilog=options.examples(
-        "convert crd.yaml objects.yaml --to v2", "convert crd.yaml objects.yaml --to v2 --using hooks:convert"
+        "convert crd.yaml objects.yaml --to v2",
+        "convert crd.yaml objects.yaml --to v2 --using hooks:convert",
+        "convert crd.yaml --round-trip",
     )
 )
 @options.inputs
-@click.option("--to", "version", required=True, metavar="VERSION", help="Target version, such as v1 or example.com/v1.")
+@click.option("--to", "version", metavar="VERSION", help="Target version, such as v1 or example.com/v1.")
 @click.option(
     "--using",
     metavar="MODULE:FUNCTION",
     help="Python function to call instead of the webhook, with the object and the target apiVersion.",
+)
+@click.option(
+    "--round-trip",
+    is_flag=True,
+    help="Convert to --to, or to every other version, and back, and list the lost fields. Without objects in the"
+    " input, objects that set every field are generated.",
 )
 @options.services
 @options.kube_version
@@ -34,7 +44,8 @@ def convert(
     *,
     paths: tuple[str, ...],
     filenames: tuple[str, ...],
-    version: str,
+    version: str | None,
+    round_trip: bool,
     using: str | None,
     services: tuple[str, ...],
     kube_version: KubeVersion,
@@ -44,13 +55,19 @@ def convert(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
     Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
 
-    Exits with 0 on success, 1 if an object could not be converted, and 2 if the input could not be read.
+    Exits with 0 on success, 1 if an object could not be converted or a round trip loses data, and 2 if the input
+    could not be read.
     """
+    if version is None and not round_trip:
+        raise click.UsageError("Missing option '--to' or '--round-trip'.")
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
     with reporting.progress() as progress:
         inputs = reporting.read([*paths, *filenames], progress)
     try:
         function = _import_function(using) if using else None
+        if round_trip or version is None:
+            trips = run_round_trips(inputs, version, kube=kube_version, function=function, services=resolver)
+            _report_round_trips(asyncio.run(trips))
         results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
     except InvalidInput as error:
         reporting.fail(str(error))
@@ -64,6 +81,14 @@ def convert(
             click.echo(separator + yaml_writer.encode(result).decode(), nl=False)
             separator = "---\n"
     sys.exit(1 if any(isinstance(result, str) for result in results) else 0)
+
+
+def _report_round_trips(trips: list[RoundTrip]) -> NoReturn:
+    for trip in trips:
+        click.echo(f"{trip.subject} {trip.source} -> {trip.target} -> {trip.source}:{'' if trip.problems else ' ok'}")
+        for line in (*trip.problems, *(f"{path}: not tested, no valid value found" for path in trip.untested)):
+            click.echo(f"  {line}")
+    sys.exit(1 if any(trip.problems for trip in trips) else 0)
 
 
 def _import_function(reference: str) -> ConversionFunction:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -14,6 +14,7 @@ from crdkit.offline.diff.changes import Difference, Probe, compatible_if
 from crdkit.offline.diff.patterns import check_inclusion
 from crdkit.offline.samples.hints import Hints
 from crdkit.offline.samples.nodes import Node, SchemaPath
+from crdkit.offline.samples.scalars import MAX_STRING_LENGTH, resized
 from crdkit.schema.formats.recognized import is_recognized
 from crdkit.schema.structural import ABSENT, Structural
 
@@ -58,7 +59,7 @@ class Constraints:
             yield from compare(self._old.schema, self._new.schema)
 
     def _difference(
-        self, message: str, *attributes: str, safe: bool, value: Json = None, size: int | None = None
+        self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
     ) -> Difference:
         """Return a difference with a probe for values that the new ``attributes`` alone reject."""
         old, new = self._old, self._new
@@ -70,7 +71,7 @@ class Constraints:
             self._path,
             lambda candidate, _: not changed.accepts(candidate) and not new.accepts(candidate),
             Hints.of(changed.schema, old.schema),
-            values=() if value is None else (value,),
+            values=values,
             size=size,
         )
         # A looser numeric bound can still reject everything, if it does not fit the format.
@@ -133,7 +134,10 @@ class Constraints:
             proven, counterexample = check_inclusion(old.pattern, new.pattern)
             safe = proven or not new.pattern or old.type not in ("string", "")
             message = describe("pattern", old.pattern or None, new.pattern or None)
-            yield self._difference(message, "pattern", safe=safe, value=counterexample)
+            values = [] if counterexample is None else [counterexample]
+            if counterexample and len(counterexample) < (length := old.min_length or 0) <= MAX_STRING_LENGTH:
+                values += resized(counterexample, length)
+            yield self._difference(message, "pattern", safe=safe, values=values)
 
     def _format(self, old: Structural, new: Structural) -> Iterator[Difference]:
         if old.format != new.format:

@@ -10,8 +10,10 @@ from __future__ import annotations
 import enum
 import operator
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import permutations
 from typing import Any, Final
 
+from crdkit.offline.diff.patterns import check_inclusion
 from crdkit.offline.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, substitute, subterms
 from crdkit.offline.samples.nodes import Node
 
@@ -56,6 +58,8 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
             return True
         assumptions = pending.pop()
         case = _Case(node, literals, assumptions, budget)
+        if not case.is_possible():
+            continue
         try:
             if case.truth(rule) is not True and all(case.truth(premise) is True for premise in related_first):
                 return False
@@ -83,6 +87,18 @@ class _Case:
         """Return True, False or `_ERROR` for a condition. Raises `_Undecided`."""
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
+
+    def is_possible(self) -> bool:
+        """Return False if a string is assumed to match one pattern, but not another that includes it."""
+        calls = [
+            (term[1], term[2][2], value)
+            for term, value in self._assumptions.items()
+            if term[0] == "matches" and term[2][0] == "const"
+        ]
+        return not any(
+            string == other and matches is True and also_matches is not True and check_inclusion(narrow, wide).proven
+            for (string, narrow, matches), (other, wide, also_matches) in permutations(calls, 2)
+        )
 
     def _assume(self, term: Term, options: Sequence[Any]) -> Any:
         if term not in self._assumptions:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
 import re
 import string
@@ -32,6 +33,7 @@ class _Unsupported(Exception):
     """A pattern is too large, or uses syntax that is not modelled."""
 
 
+@functools.lru_cache(maxsize=128)
 def check_inclusion(old: str, new: str) -> Inclusion:
     """Check whether the unanchored RE2 pattern ``new`` matches every string that ``old`` matches."""
     try:

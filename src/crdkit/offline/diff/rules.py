@@ -64,9 +64,12 @@ def _source(spec: JsonObject) -> str:
 def _probe(old: Node, new: Node, path: SchemaPath, rule: _Rule, spec: JsonObject) -> Probe:
     with_rule, without_rule = new.replace(validations=(spec,)), new.replace(validations=())
     replaced = tuple(known for known in old.schema.validations if known not in new.schema.validations)
+    hints = Hints.of(old.replace(validations=(spec, *replaced)).schema)
+    if not hints.fields:  # the rule compares whole values, as self == oldSelf does
+        hints.fields.update((old.items or old).properties)
     return Probe(
         path,
         lambda value, previous: with_rule.count_errors(value, previous) > without_rule.count_errors(value, previous),
-        Hints.of(old.replace(validations=(spec, *replaced)).schema),
+        hints,
         transition=rule.is_transition,
     )

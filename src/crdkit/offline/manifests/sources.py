@@ -38,7 +38,9 @@ def fetch(source: str) -> Iterator[tuple[str, bytes]]:
     A source is a file, a directory, a glob pattern, ``-``, an HTTP(S) URL or ``cluster:[CONTEXT]``.
     """
     if source.startswith(CLUSTER):
-        yield from _cluster_crds(source)
+        yield from fetch_objects(
+            source, "apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions"
+        )
     elif is_remote(source):
         yield source, _download(source)
     else:
@@ -66,16 +68,17 @@ def _download(url: str) -> bytes:
     return bytes(content)
 
 
-def _cluster_crds(source: str) -> Iterator[tuple[str, bytes]]:
+def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iterator[tuple[str, bytes]]:
+    """Yield a name and the JSON for each object of a resource in ``cluster:[CONTEXT]``. Raises `NoInput`."""
     from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
 
     from crdkit.remote import client, kubeconfig  # noqa: PLC0415
 
-    type_meta = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    type_meta = {"apiVersion": api_version, "kind": kind}
     try:
         config = kubeconfig.load_context(kubeconfig.default_paths(), source.removeprefix(CLUSTER))
         with contextlib.closing(client.Client(config)) as cluster:
-            for crd in cluster.list("/apis/apiextensions.k8s.io/v1/customresourcedefinitions"):
-                yield f"{source}/{crd['metadata']['name']}", json.encode(type_meta | crd)
+            for obj in cluster.list(f"/apis/{api_version}/{plural}"):
+                yield f"{source}/{obj['metadata']['name']}", json.encode(type_meta | obj)
     except (ConfigError, client.ApiError, client.Unreachable) as error:
-        raise NoInput(f"cannot list the cluster's CRDs: {error}") from error
+        raise NoInput(f"cannot list the cluster's {plural}: {error}") from error

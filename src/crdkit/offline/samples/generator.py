@@ -149,8 +149,7 @@ class Generator:
     def _map_edits(self, node: Node, fields: JsonObject, hints: Hints) -> Iterator[JsonObject]:
         if node.schema.values:
             keys = [*(list(fields)[:1] or [_MAP_KEY]), *hints.strings, *sorted(hints.fields), "Not valid!"]
-            for key in keys:
-                yield {key: value for value in islice(fields.values(), 1)}
+            yield from ({key: value} for value in islice(fields.values(), 1) for key in keys)
             yield from _interleave(self._field_edits(node, fields, key, hints) for key in keys)
             for size in hints.sizes(_MAX_ELEMENTS):
                 yield self._grow_object(node, fields, size)

@@ -96,10 +96,10 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
     matches = compile_pattern(schema.pattern).matches
     seeds = [seed for seed in seeds if seed and matches(seed)][:4]
     for length in hints.sizes(MAX_STRING_LENGTH):
-        yield next((string for seed in seeds for string in _resized(seed, length) if matches(string)), "")
+        yield next((string for seed in seeds for string in resized(seed, length) if matches(string)), "")
 
 
-def _resized(seed: str, length: int) -> Iterator[str]:
+def resized(seed: str, length: int) -> Iterator[str]:
     """Yield strings of a given length that resemble the seed."""
     for separator in ("", "."):
         yield ((seed + separator) * (length // len(seed) + 1))[:length]

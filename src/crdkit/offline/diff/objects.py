@@ -1,0 +1,103 @@
+"""The effect of a CRD change on existing custom resources."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from crdkit.conversion.losses import find_losses
+from crdkit.meta.types import JsonObject
+from crdkit.offline.diff.revisions import Revision, compared_names, parsed
+from crdkit.offline.dry_run.crd import CRD
+from crdkit.offline.dry_run.result import ValidationResult
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.manifests import sources
+from crdkit.offline.manifests.documents import Document, NoInput, parse
+
+
+@dataclass(frozen=True)
+class AffectedObject:
+    """An object with ``errors`` or ``pruned`` fields that it did not have under the old CRD.
+
+    It is ``updatable`` if ratcheting (KEP-4008) allows updates that leave the invalid values unchanged.
+    """
+
+    source: str
+    kind: str
+    name: str
+    errors: list[str]
+    pruned: list[str]
+    updatable: bool
+
+
+@dataclass
+class ObjectReport:
+    """The affected objects. ``skipped`` counts those that the old CRDs do not serve."""
+
+    checked: int = 0
+    skipped: int = 0
+    affected: list[AffectedObject] = field(default_factory=list)
+
+
+def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
+    """Validate the custom resources in files or clusters against both revisions. Raises `NoInput`."""
+    crds = [old.load(name) for name in compared_names(old, new) if name in old.documents]
+    served = {(f"{crd.group}/{version}", crd.kind): crd for crd in crds for version in crd.versions}
+    report = ObjectReport()
+    for source in object_sources:
+        for document in _read(source, crds, new):
+            crd = served.get((str(document.value.get("apiVersion")), str(document.value.get("kind"))))
+            if crd is None:
+                report.skipped += 1
+                continue
+            report.checked += 1
+            if affected := _check(document, crd, new.load(crd.name) if crd.name in new.documents else None):
+                report.affected.append(affected)
+    if not report.checked and not any(source.startswith(sources.CLUSTER) for source in object_sources):
+        raise NoInput(f"no custom resources of the old CRDs found in {', '.join(object_sources)}")
+    return report
+
+
+def _read(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
+    if not source.startswith(sources.CLUSTER):
+        yield from parsed(sources.read_source(source))
+        return
+    for crd in crds:
+        remaining = new.load(crd.name).versions if crd.name in new.documents else []
+        versions = sorted(crd.stored.served_versions, key=lambda version: version.name not in remaining)
+        for version in versions[:1]:
+            for name, data in sources.fetch_objects(source, version.api_version, crd.kind, crd.stored.names.plural):
+                yield from parsed(parse(data, name))
+
+
+def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | None:
+    source, metadata = f"{document.file}:{document.line()}", document.value.get("metadata")
+    if not isinstance(metadata, dict):
+        raise NoInput(f"{source}: the object has no metadata")
+    name = "/".join(str(metadata[key]) for key in ("namespace", "name") if key in metadata)
+    if new is None:
+        return AffectedObject(source, old.kind, name, ["its CRD is removed"], [], updatable=False)
+    identity = {key: metadata[key] for key in ("name", "generateName", "namespace") if key in metadata}
+    stored = old.default(old.prune(document.value | {"metadata": identity}))
+    if (decoded := old.admit(stored, field_validation=FieldValidation.WARN)).code == 400:
+        raise NoInput(f"{source}: {decoded.message}")
+    before, after = _write(old, stored, None), _write(new, stored, None)
+    relabeled = stored | {"metadata": identity | {"labels": {"updated": "true"}}}
+    updates = after if after[0].code == 400 else _write(new, relabeled, stored)
+    known = {error for result in before + _write(old, relabeled, stored) for error in result.errors}
+    errors = sorted({str(error) for result in after + updates for error in result.errors if error not in known})
+    updatable = all(result.accepted for result in updates)
+    # The storage version and nullable also drop values, without reporting them as unknown fields.
+    dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
+    pruned = sorted({*after[0].unknown_fields, *dropped})
+    return AffectedObject(source, old.kind, name, errors, pruned, updatable) if errors or pruned else None
+
+
+def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
+    """Create or update an object, and then write its status if that takes a separate request."""
+    results = [crd.admit(obj, existing, field_validation=FieldValidation.WARN)]
+    version = crd.stored.version(obj["apiVersion"].rpartition("/")[2])
+    if version and version.has_status and "status" in obj and results[0].code != 400:
+        existing = existing or {name: value for name, value in obj.items() if name != "status"}
+        results.append(crd.admit(obj, existing, subresource="status", field_validation=FieldValidation.WARN))
+    return results

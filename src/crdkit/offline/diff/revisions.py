@@ -1,0 +1,92 @@
+"""The two sets of CRDs that ``crdkit diff`` compares."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from crdkit.meta.values import deep_equal
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.diff.changes import Change, Verdict
+from crdkit.offline.diff.crds import diff_crds
+from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.offline.manifests import git, sources
+from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, Input, NoInput
+
+
+class Revision:
+    """The CRDs in one source, by name. Each is validated on first use. All methods may raise `NoInput`.
+
+    A git revision without a path stands for the local path ``other`` in that revision.
+    """
+
+    def __init__(self, source: str, other: str, kube: KubeVersion) -> None:
+        self.is_cluster = source.startswith(sources.CLUSTER)
+        self.documents: dict[str, Document] = {}
+        self._kube = kube
+        self._loaded: dict[str, CRD] = {}
+        for document in parsed(_read(source, other)):
+            if is_crd(document.value):
+                self._add(document)
+        if not self.documents and not self.is_cluster:
+            raise NoInput(f"no CRDs found in {source}")
+
+    def _add(self, document: Document) -> None:
+        match document.value:
+            case {"metadata": {"name": str(name)}}:
+                first = self.documents.setdefault(name, document)
+                if not deep_equal(first.value.get("spec"), document.value.get("spec")):
+                    raise NoInput(f"{first.file} and {document.file} define {name} differently")
+            case _:
+                raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
+
+    def load(self, name: str) -> CRD:
+        """Return the CRD with a name that is in ``documents``."""
+        if name not in self._loaded:
+            document = self.documents[name]
+            # An exported CRD has server-set metadata, which a create may not have.
+            metadata = {"name": name, "annotations": document.value["metadata"].get("annotations")}
+            try:
+                self._loaded[name] = CRD.from_manifest(document.value | {"metadata": metadata}, self._kube)
+            except InvalidCRD as error:
+                raise NoInput(f"{document.file}:{document.line()}: {error}") from error
+        return self._loaded[name]
+
+
+def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
+    """Yield the documents, and raise `NoInput` at the first that is malformed."""
+    for file, document in inputs:
+        if isinstance(document, DocumentError):
+            raise NoInput(f"{file}:{document.line}: {document}")
+        yield document
+
+
+def _read(source: str, other: str) -> list[Input]:
+    if sources.is_remote(source) or source == STDIN or Path(source).exists() or set(source) & set("*?["):
+        return sources.read_source(source)
+    if ":" in source:
+        return git.read_revision(source)
+    if Path(other).exists() and git.is_revision(source):
+        return git.read_revision(f"{source}:./{Path(os.path.relpath(other)).as_posix()}")
+    raise NoInput(f"the path {source} does not exist")
+
+
+def compared_names(old: Revision, new: Revision) -> list[str]:
+    """Return the CRDs to compare. When files are compared with a cluster, its other CRDs are left out."""
+    files = [revision for revision in (old, new) if not revision.is_cluster]
+    return sorted({name for revision in files or (old, new) for name in revision.documents})
+
+
+def diff_revisions(old: Revision, new: Revision, name: str) -> list[Change]:
+    """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
+    if name not in new.documents:
+        return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
+    crd = new.load(name)
+    if name not in old.documents:
+        return [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
+    manifest = old.documents[name].value
+    if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
+        return []
+    stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
+    return diff_crds(old.load(name), crd, stored_versions=stored_versions or ())

@@ -1,0 +1,114 @@
+"""Converts custom resources to another version and back, to find the fields that do not survive."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+
+from crdkit.conversion.converter import ConversionFailed, Converter
+from crdkit.conversion.factory import ConverterFactory
+from crdkit.conversion.function import ConversionFunction
+from crdkit.conversion.losses import find_losses
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.convert import InvalidInput, converter_for, group_kind, split_inputs
+from crdkit.offline.dry_run import conversion
+from crdkit.offline.dry_run.crd import CRD
+from crdkit.offline.manifests.documents import Document, Input
+from crdkit.offline.samples.nodes import format_path
+from crdkit.offline.samples.sampler import Sampler
+from crdkit.webhooks.client import HttpCaller
+from crdkit.webhooks.services import ServiceResolver
+
+
+@dataclass
+class RoundTrip:
+    """The conversion of ``objects`` from ``source`` to ``target`` and back. ``subject`` names their CRD or file."""
+
+    subject: str
+    crd: CRD
+    source: str
+    target: str
+    objects: list[JsonObject]
+    untested: list[str] = field(default_factory=list)
+    """The fields for which no valid object could be generated."""
+    problems: list[str] = field(default_factory=list)
+
+    async def run(self, converter: Converter) -> None:
+        """Convert each object, and add its lost fields or the conversion error to ``problems``."""
+        crd = self.crd.stored
+        for obj in self.objects:
+            original = deep_copy(obj)
+            try:
+                await conversion.convert(crd, original, self.source, converter)  # only prunes and defaults
+                converted = await conversion.convert(crd, deep_copy(original), self.target, converter)
+                restored = await conversion.convert(crd, converted, self.source, converter)
+            except (ConversionFailed, ValueError) as error:
+                self.problems.append(str(error))
+                return
+            losses = (
+                f"{path}: {'lost' if removed else 'changed'}" for path, removed in find_losses(original, restored)
+            )
+            self.problems += [loss for loss in losses if loss not in self.problems]
+
+
+async def run_round_trips(
+    inputs: Iterable[Input],
+    version: str | None,
+    *,
+    kube: KubeVersion,
+    function: ConversionFunction | None,
+    services: ServiceResolver,
+) -> list[RoundTrip]:
+    """Convert through ``version``, or through every other version in use. Raises `InvalidInput`.
+
+    If the input has only CRDs, objects that set every field are generated.
+    """
+    crds, documents = split_inputs(inputs, kube)
+    try:
+        if documents:
+            trips = [trip for document in documents for trip in _for_document(document, crds, version)]
+        else:
+            trips = [trip for crd in crds.values() for trip in _generated(crd, version)]
+    except ValueError as error:
+        raise InvalidInput(str(error)) from error
+    if not trips:
+        raise InvalidInput("nothing to convert: a round trip needs a CRD with two versions")
+    caller = HttpCaller(services)
+    try:
+        factory = ConverterFactory(caller)
+        for trip in trips:
+            await trip.run(converter_for(trip.crd, function, factory))
+    finally:
+        await caller.close()
+    return trips
+
+
+def _versions_in_use(crd: CRD) -> list[str]:
+    return [version.name for version in crd.stored.versions if version.served or version.storage]
+
+
+def _targets(crd: CRD, source: str, version: str | None) -> list[str]:
+    names = [conversion.version_of(crd.stored, version).name] if version else _versions_in_use(crd)
+    return [name for name in names if name != source]
+
+
+def _for_document(document: Document, crds: dict[tuple[str, str], CRD], version: str | None) -> Iterator[RoundTrip]:
+    subject = f"{document.file}:{document.line()}"
+    group, kind = group_kind(document.value)
+    if (crd := crds.get((group, kind))) is None:
+        raise InvalidInput(f"{subject}: no CRD for {kind}.{group} in the input")
+    source = conversion.version_of(crd.stored, document.value["apiVersion"]).name
+    for target in _targets(crd, source, version):
+        yield RoundTrip(subject, crd, source, target, [document.value])
+
+
+def _generated(crd: CRD, version: str | None) -> Iterator[RoundTrip]:
+    for source in _versions_in_use(crd):
+        if targets := _targets(crd, source, version):
+            objects, missing = Sampler(crd, source).covering_samples()
+            if not objects:
+                raise InvalidInput(f"cannot generate a valid {crd.kind} in {source}; add objects to the input")
+            for target in targets:
+                yield RoundTrip(crd.name, crd, source, target, objects, [format_path(path) for path in missing])

@@ -1,0 +1,136 @@
+"""The diff and sample commands, and convert --round-trip."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from crdkit.cli.main import main
+from crdkit.testing import Server
+from tests.offline.widgets import SET, array, integer, manifest, string, struct, version, widget
+
+OLD = manifest(version(struct({"size": integer(), "color": string(), "tags": array(string())})))
+NEW = manifest(version(struct({"size": integer(maximum=5), "tags": array(string(), **SET)})))
+RENAMED = manifest(version(struct({"size": integer()})), version(struct({"count": integer()}), "v2"))
+
+
+def run(command):
+    return CliRunner().invoke(main, command, catch_exceptions=False)
+
+
+def write(name, *objects):
+    Path(name).parent.mkdir(exist_ok=True)
+    Path(name).write_text("\n".join(map(json.dumps, objects)))
+
+
+@pytest.fixture(autouse=True)
+def files(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write("old.json", OLD)
+    write("new.json", NEW)
+    write("renamed.json", RENAMED)
+    write("object.json", widget({"size": 9}))
+
+
+def test_json_and_markdown():
+    result = run("diff old.json new.json -o json")
+    report = json.loads(result.stdout)
+    assert (result.exit_code, report["verdict"]) == (1, "breaking")
+    assert {change["path"]: change["example"]["spec"] for change in report["changes"]} == {
+        "spec.size": {"size": 6},
+        "spec.color": {"color": "example"},
+        "spec.tags": {"tags": ["example", "example"]},
+    }
+    assert "- **breaking** spec.size: maximum 5 added\n  <details>" in run("diff old.json new.json -o markdown").stdout
+
+
+@pytest.mark.parametrize(
+    ("command", "code", "message"),
+    [
+        ("diff old.json old.json", 0, "no changes"),
+        ("diff new.json old.json", 0, "1 review"),
+        ("diff new.json old.json --fail-on review", 1, "1 review"),
+        ("diff two.json old.json", 1, "CRD removed"),
+        ("diff old.json two.json", 0, "CRD added"),
+        ("diff missing.json new.json", 2, "does not exist"),
+        ("diff object.json new.json", 2, "no CRDs found"),
+        ("diff old.json invalid.json", 2, "is invalid"),
+        ("diff . new.json", 2, "differently"),
+        ("diff old.json new.json --objects old.json", 2, "no custom resources"),
+        ("sample two.json --kind gadget -o json", 0, '"kind": "Gadget"'),
+        ("sample old.json --version v9", 1, "serves v1, not 'v9'"),
+        ("sample invalid.json", 1, "is invalid"),
+        ("sample object.json", 2, "no CRDs found"),
+        ("convert renamed.json --round-trip", 1, "v2 -> v1 -> v2:\n  spec.count: lost"),
+        ("convert renamed.json object.json --round-trip", 1, "object.json:1 v1 -> v2 -> v1:\n  spec.size: lost"),
+        (f"convert renamed.json --round-trip --using {__name__}:rename", 0, "v1 -> v2 -> v1: ok"),
+        (f"convert renamed.json object.json --round-trip --using {__name__}:rename", 1, "spec.size: changed"),
+        ("convert renamed.json --round-trip --to v9", 2, "not 'v9'"),
+        ("convert old.json --round-trip", 2, "two versions"),
+    ],
+)
+def test_exit_codes(command, code, message):
+    write("two.json", OLD, manifest(plural="gadgets"))
+    write("invalid.json", manifest(scope="Nowhere"))
+    result = run(command)
+    assert message in result.output
+    assert result.exit_code == code
+
+
+def rename(obj, api_version):
+    """Convert between size and count, which is capped at 5."""
+    (value,) = obj["spec"].values()
+    return obj | {"apiVersion": api_version, "spec": {"count" if api_version.endswith("v2") else "size": min(value, 5)}}
+
+
+def affected(command):
+    objects = json.loads(run(f"{command} -o json").stdout)["objects"]["affected"]
+    return {obj["name"]: (len(obj["errors"]), obj["pruned"], obj["updatable"]) for obj in objects}
+
+
+def test_existing_objects():
+    write("objects.json", widget({"size": 1}, "fine"), widget({"size": 9}, "big"), widget({"color": "red"}, "red"))
+    assert affected("diff old.json new.json --objects objects.json") == {
+        "big": (1, [], True),
+        "red": (0, ["spec.color"], True),
+    }
+
+
+@pytest.mark.parametrize(
+    "root",
+    [
+        struct({"spec": struct({"size": integer("self < 5 || self < oldSelf")})}),
+        struct({"spec": struct({"size": integer()}), "other": string()}, required=["other"]),
+    ],
+)
+def test_errors_that_do_not_ratchet(root):
+    write("new.json", manifest(version(root=root)))
+    assert affected("diff old.json new.json --objects object.json") == {"one": (1, [], False)}
+
+
+def test_cluster(monkeypatch):
+    with Server() as server:
+        for obj in (OLD, manifest(plural="gadgets"), widget({"size": 9})):
+            server.apply(obj)
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig))
+        assert run("diff cluster: old.json").output == "1 CRD compared: no changes\n"
+        assert affected("diff cluster: new.json --objects cluster:") == {"default/one": (1, [], True)}
+
+
+@pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
+def test_git_revisions(monkeypatch):
+    write("crds/a widget.json", OLD)
+    for command in ("init -q", "add crds", "-c user.name=a -c user.email=a@example.com commit -qm old --no-gpg-sign"):
+        subprocess.run(["git", *command.split()], check=True)
+    write("crds/a widget.json", NEW)
+    expected = run("diff old.json new.json").output
+    assert run("diff HEAD crds").output == expected
+    assert run("diff 'HEAD:crds/a widget.json' crds").output == expected
+    assert run("diff HEAD:missing crds").exit_code == 2
+    monkeypatch.chdir("crds")
+    assert run("diff HEAD .").output == expected

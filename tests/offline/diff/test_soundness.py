@@ -1,0 +1,73 @@
+"""Checks the proofs of compatibility against RE2 and the CEL interpreter, on all small values."""
+
+from __future__ import annotations
+
+import random
+from itertools import product
+
+import pytest
+
+from crdkit.meta.version import DEFAULT
+from crdkit.offline.diff.implication import is_implied
+from crdkit.offline.diff.patterns import check_inclusion
+from crdkit.offline.diff.terms import parse_term
+from crdkit.offline.samples.nodes import Node
+from crdkit.schema.patterns import compile_pattern
+from crdkit.schema.structural import build
+from tests.offline.widgets import array, boolean, integer, string, struct
+
+PATTERN_ATOMS = ["a", "b", ".", "^", "$", "[^a]", r"\s", r"\W", "[a-b]", ""]
+PATTERN_FORMS = ["{}{}", "^{}{}$", "({}|{})", "({})*{}", "({})+", "({}){{1,2}}"]
+RULE_ATOMS = [
+    *("has(self.n)", "self.n > 0", "self.n == 2", "1 >= self.n", "self.n + 1 == 2", "has(self.b)", "self.b"),
+    *("has(self.s)", "self.s == 'a'", "self.s in ['a', '']", "size(self.s) > 0", "self.s.matches('a')"),
+    *("self.s.matches('^[ab]')", "has(self.l)", "self.l.all(x, x >= 0)", "self.l.exists(x, x == self.n)"),
+    *("self.l.exists(x, x > 0)", "self.l.filter(x, x < 0).size() == 0"),
+]
+RULE_FORMS = [
+    "({} && {})",
+    "({} || {})",
+    "(!({}) || {})",
+    "(({}) != ({}))",
+    "({} ? {} : true)",
+    "[{}, {}].exists_one(y, y)",
+]
+
+
+def expressions(atoms, forms, count):
+    choose = random.Random(0).choice
+
+    def expression(depth):
+        return choose(forms).format(expression(depth - 1), expression(depth - 1)) if depth else choose(atoms)
+
+    return [*atoms, *(expression(choose([1, 1, 2])) for _ in range(count))]
+
+
+def test_pattern_inclusion_agrees_with_re2():
+    strings = ["".join(letters) for length in range(4) for letters in product("ab\n\vü", repeat=length)]
+    matchers = {pattern: compile_pattern(pattern).matches for pattern in expressions(PATTERN_ATOMS, PATTERN_FORMS, 50)}
+    matched = {pattern: set(filter(matches, strings)) for pattern, matches in matchers.items()}
+    for old, new in product(matchers, repeat=2):
+        proven, counterexample = check_inclusion(old, new)
+        if proven:
+            assert matched[old] <= matched[new], (old, new)
+        else:
+            assert (matchers[old](counterexample), matchers[new](counterexample)) == (True, False), (old, new)
+
+
+@pytest.mark.parametrize("pattern", ["(?i)a", "[[:alpha:]]", r"\pL", r"a\b", "a{,2}", "é", "(a{1000}){1000}"])
+def test_unsupported_patterns_are_undecided(pattern):
+    assert check_inclusion(pattern, "a") == (False, None)
+
+
+def test_implied_rules_accept_all_that_their_premise_accepts():
+    fields = {"n": integer(), "s": string(), "b": boolean(nullable=True), "l": array(integer(minimum=0))}
+    rows = product([..., 0, 1, 2, 3], [..., "", "a", "b", "ca"], [..., None, True, False], [..., [], [0, 1]])
+    values = [{name: value for name, value in zip(fields, row, strict=True) if value is not ...} for row in rows]
+    node = Node(build(struct(fields)), DEFAULT)
+    accepted = {}
+    for rule in expressions(RULE_ATOMS, RULE_FORMS, 50):
+        accepted[parse_term(rule)] = set(map(repr, filter(node.replace(validations=({"rule": rule},)).accepts, values)))
+    implied = [(old, new) for old, new in product(accepted, repeat=2) if is_implied(new, [old], node)]
+    assert len(implied) > 2 * len(accepted)
+    assert [(old, new) for old, new in implied if not accepted[old] <= accepted[new]] == []
