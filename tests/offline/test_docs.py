@@ -1,4 +1,4 @@
-"""Runs the examples in docs/validate.md and docs/rules.md."""
+"""Runs the examples in docs/validate.md, docs/rules.md and docs/diff.md."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from crdkit.cli.main import main
 from crdkit.offline.lint.linter import RULES
 
 DOCS = Path(__file__).parents[2] / "docs"
-PAGES = (DOCS / "validate.md").read_text() + (DOCS / "rules.md").read_text()
+PAGES = "".join((DOCS / page).read_text() for page in ("validate.md", "rules.md", "diff.md"))
 FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGES, re.MULTILINE | re.DOTALL)
 
 

@@ -93,6 +93,7 @@ def schema_verdict(old, new):
         (string(), string("self == oldSelf")),
         (struct(A), struct(A, "self == oldSelf")),
         (struct(A), struct(A, "!has(oldSelf.a) || has(self.a)")),
+        (struct(AB, "has(self.a) == has(self.b)"), struct(AB, "has(self.a) == has(self.b)", "!has(self.a)")),
         (integer("self < 20"), integer("self < 10")),
         (string("self in ['a', 'b']"), string("self == 'a'")),
         (string("self.matches('^[a-c]+$')"), string("self.matches('^[ab]+$')")),

@@ -79,6 +79,7 @@ class Probe:
     values: Sequence[Json] = ()
     size: int | None = None
     transition: bool = False
+    attempts: int = 500
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ from typing import Final
 
 from crdkit.meta.types import Json
 from crdkit.meta.values import deep_equal
-from crdkit.offline.diff.changes import Difference, Probe, compatible_if
+from crdkit.offline.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.offline.diff.patterns import check_inclusion
 from crdkit.offline.samples.hints import Hints
 from crdkit.offline.samples.nodes import Node, SchemaPath
@@ -157,7 +157,7 @@ class Constraints:
         if removed and new.enum:
             yield self._difference(describe("enum values", removed, None), "enum", safe=False)
         if added and old.enum:
-            yield Difference(self._path, compatible_if(True), describe("enum values", None, added))
+            yield Difference(self._path, Verdict.COMPATIBLE, describe("enum values", None, added))
         if bool(old.enum) != bool(new.enum):
             yield self._difference(describe("enum", removed or None, added or None), "enum", safe=not new.enum)
 

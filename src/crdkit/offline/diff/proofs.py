@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import chain, islice, product
 from typing import Final
 
@@ -13,8 +13,8 @@ from crdkit.offline.samples.nodes import Node, format_path, value_at
 from crdkit.offline.samples.sampler import Sampler
 from crdkit.schema.structural import ABSENT
 
-_MAX_VALUES: Final = 500
 _MAX_TRANSITION_VALUES: Final = 25
+_MAX_REPAIRS: Final = 3
 _MAX_WRITES: Final = 6
 
 
@@ -40,17 +40,34 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
     """Yield pairs of a value and its predecessor (None on create) that the old node accepts and the change may not."""
     sized = () if probe.size is None else (old.generator.sized(node, probe.size),)
     candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
-    valid = []
-    for candidate in islice(candidates, _MAX_VALUES):
+    valid, invalid = [], []
+    for candidate in islice(candidates, probe.attempts):
         # The parent drops a null that the node does not accept.
         if candidate is None or node.accepts(candidate):
             valid.append(candidate)
             if probe.violates is None or probe.violates(candidate, None):
                 yield candidate, None
-    if probe.transition and probe.violates:
+        else:
+            invalid.append(candidate)
+    if probe.violates is None:
+        return
+    yield from ((value, None) for value in _repaired(invalid, probe.violates, node, old))
+    if probe.transition:
         for previous, value in product(valid[:_MAX_TRANSITION_VALUES], repeat=2):
             if probe.violates(value, previous) and not node.count_errors(value, previous):
                 yield value, previous
+
+
+def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
+    """Yield values that run into the change, after satisfying the other rules of the old node."""
+
+    def condition(value: Json) -> bool:
+        return violates(value, None)
+
+    for value in islice(filter(condition, values), _MAX_REPAIRS):
+        repaired = old.generator.repair(node, value, attempts=100, condition=condition)
+        if node.accepts(repaired):
+            yield repaired
 
 
 def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
 from crdkit.meta.types import JsonObject
@@ -45,6 +46,8 @@ def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> 
                 if not known.optional_old_self and (rule.is_transition or not known.is_transition)
             ]
             safe = not (rule.optional_old_self or altered & probe.hints.fields) and is_implied(rule.term, premises, old)
+            if safe:
+                probe = replace(probe, attempts=50)  # only a cross-check
             yield Difference(path, compatible_if(safe), f"rule added: {_source(spec)}", probe)
     for rule, spec in before.items():
         if rule not in after and spec not in new.schema.validations:

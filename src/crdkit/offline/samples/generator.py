@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import heapq
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from itertools import chain, cycle, islice, takewhile
 from typing import Final
 
@@ -18,6 +18,8 @@ from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS, TYPE_FIELDS
 _MAX_REPAIR_ATTEMPTS: Final = 600
 _MAX_ELEMENTS: Final = 10_001
 """The size of the largest generated list or map."""
+_MAX_EDITED_ELEMENTS: Final = 300
+"""The limit while searching, when a collection is validated many times."""
 _MAX_NESTED_VALUES: Final = 100_000
 """Stops nested minItems from multiplying into a huge object."""
 _MAP_KEY: Final = "key"
@@ -44,9 +46,9 @@ class Generator:
     def _build_minimal(self, node: Node) -> Json:
         schema = node.schema
         if schema.type == "array" and not schema.enum:
-            return self._repair(node, self._resize_list(node, [], schema.min_items or 0))
+            return self.repair(node, self._resize_list(node, [], schema.min_items or 0))
         if schema.type in ("object", "") and not (schema.int_or_string or schema.enum):
-            return self._repair(node, self._grow_object(node, self._required_fields(node), schema.min_properties or 0))
+            return self.repair(node, self._grow_object(node, self._required_fields(node), schema.min_properties or 0))
         documented = [value for value in (schema.example, schema.default) if value is not ABSENT and value]
         options = chain(documented, scalars.candidates(schema, node.hints))
         return next(filter(node.accepts, options), next(scalars.candidates(schema, node.hints), 0))
@@ -72,7 +74,7 @@ class Generator:
             return complete
         for step, child in usable.items():
             for option in (child, self.minimal(node.children[step])):
-                extended = self._repair(node, self._with_child(node, value, step, option), (step,), attempts=30)
+                extended = self.repair(node, self._with_child(node, value, step, option), (step,), attempts=30)
                 if _count_values(extended) >= _count_values(value) and node.accepts(extended):
                     value = extended
                     break
@@ -85,7 +87,7 @@ class Generator:
         child = node.child(path[0])
         assert child is not None
         parent = self._with_child(node, self.minimal(node), path[0], self.embed(child, path[1:], value))
-        return self._repair(node, parent, path)
+        return self.repair(node, parent, path)
 
     def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
         """Yield distinct values, valid or not, by increasing distance from the minimal one. May never end."""
@@ -107,8 +109,18 @@ class Generator:
             return {key: child} | fields | {key: child}  # `value_at` follows the first key
         return fields | {step: child}
 
-    def _repair(self, node: Node, value: Json, keep: SchemaPath = (), attempts: int = _MAX_REPAIR_ATTEMPTS) -> Json:
-        """Edit a value until it is valid, leaving the part at ``keep`` alone. Values with fewer errors go first."""
+    def repair(
+        self,
+        node: Node,
+        value: Json,
+        keep: SchemaPath = (),
+        attempts: int = _MAX_REPAIR_ATTEMPTS,
+        condition: Callable[[Json], bool] | None = None,
+    ) -> Json:
+        """Edit a value until it is valid, continuing from the edits with the fewest errors.
+
+        The part at ``keep`` is left alone, and ``condition`` stays true.
+        """
         if not node.relates_children or node.accepts(value):
             return value
         queue, seen, kept = [(0, 0, value)], {repr(value)}, value_at(value, keep)
@@ -116,7 +128,7 @@ class Generator:
             for edited in _unseen(self._edits(node, heapq.heappop(queue)[2], node.hints), seen):
                 if len(seen) > attempts:
                     return value
-                if keep and not deep_equal(value_at(edited, keep), kept):
+                if (keep and not deep_equal(value_at(edited, keep), kept)) or (condition and not condition(edited)):
                     continue
                 if not (errors := node.count_errors(edited)):
                     return edited
@@ -144,14 +156,14 @@ class Generator:
         elif name not in node.required and child is not self._root.find(("metadata", "name")):
             yield {key: value for key, value in fields.items() if key != name}
         for edited in self._edits(child, fields[name], hints):
-            yield fields | {name: self._repair(child, edited, attempts=20) if isinstance(edited, dict) else edited}
+            yield fields | {name: self.repair(child, edited, attempts=20) if isinstance(edited, dict) else edited}
 
     def _map_edits(self, node: Node, fields: JsonObject, hints: Hints) -> Iterator[JsonObject]:
         if node.schema.values:
-            keys = [*(list(fields)[:1] or [_MAP_KEY]), *hints.strings, *sorted(hints.fields), "Not valid!"]
+            keys = [*(list(fields)[:1] or [_MAP_KEY]), *hints.strings, *sorted(hints.fields), "Not valid!", ""]
             yield from ({key: value} for value in islice(fields.values(), 1) for key in keys)
             yield from _interleave(self._field_edits(node, fields, key, hints) for key in keys)
-            for size in hints.sizes(_MAX_ELEMENTS):
+            for size in hints.sizes(_MAX_EDITED_ELEMENTS):
                 yield self._grow_object(node, fields, size)
 
     def _list_edits(self, node: Node, items: list[Json], hints: Hints) -> Iterator[list[Json]]:
@@ -160,9 +172,9 @@ class Generator:
         items = items or [self.minimal(node.items)]
         yield from (items, items[:-1], [*items, items[-1]])
         for edited in self._edits(node.items, items[-1], hints):
-            item = self._repair(node.items, edited, attempts=20)
+            item = self.repair(node.items, edited, attempts=20)
             yield from ([*items[:-1], item], [*items, item], [*items[:-1], item, item])
-        for size in hints.sizes(min(node.schema.max_items or _MAX_ELEMENTS, _MAX_ELEMENTS)):
+        for size in hints.sizes(min(node.schema.max_items or _MAX_ELEMENTS, _MAX_EDITED_ELEMENTS)):
             yield self._resize_list(node, items, size)
 
     def sized(self, node: Node, size: int) -> Json:

@@ -8,6 +8,7 @@ import random
 import re
 import warnings
 from collections.abc import Iterator
+from itertools import permutations
 from typing import Any, Final
 
 from rstr.xeger import Xeger
@@ -46,7 +47,18 @@ _FORMAT_EXAMPLES: Final = {
     **{f"uuid{version}": _UUID.format(version) for version in (3, 4, 5)},
 }
 _COMMON_STRINGS: Final = (
-    *("other", "Example", "1", "1s", "/example", "example.com/name", "1.0.0", "2026-01-01T00:00:00Z"),
+    *(
+        "other",
+        "Example",
+        "1",
+        "1s",
+        "1500ms",
+        "b3RoZXI=",
+        "/example",
+        "example.com/name",
+        "1.0.0",
+        "2026-01-01T00:00:00Z",
+    ),
     *(_FORMAT_EXAMPLES[name] for name in ("duration", "hostname", "uri", "ipv4", "ipv6", "cidr")),
 )
 _UNUSUAL_STRINGS: Final = ("", "Not valid!")
@@ -93,6 +105,7 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
     yield from _UNUSUAL_STRINGS
     for affix in hints.strings:
         yield from (affix + usual, usual + affix)
+    yield from map(usual.join, permutations(hints.strings[:4], 2))
     matches = compile_pattern(schema.pattern).matches
     seeds = [seed for seed in seeds if seed and matches(seed)][:4]
     for length in hints.sizes(MAX_STRING_LENGTH):
