@@ -47,6 +47,10 @@ CHECKPOINT_SIZE: Final = 4 * 1024 * 1024
 ROW_OVERHEAD: Final = 8 * 1024
 """Approximate log bytes per row besides its value; the log holds whole pages."""
 
+GATHER_ITERATIONS: Final = 4
+GATHER_SECONDS: Final = 0.01
+"""A batch is committed after this many event loop iterations without a new write, or after this long."""
+
 COMPACTION_STEP: Final = 500
 """Revisions compacted per transaction, which bounds how long writes wait."""
 
@@ -79,6 +83,7 @@ class SqliteDriver(LocalDriver):
         self._revisions = {entry.key: entry.revision for entry in state.entries}
         self._committer = Committer(connection, path, self._on_done)
         self._committing = False
+        self._quiet_iterations = 0
         self._waiting: deque[Write | Job] = deque()
         self._revision = queries.newest(connection)
         self._readers = Readers(path)
@@ -220,17 +225,27 @@ class SqliteDriver(LocalDriver):
 
     def _enqueue(self, item: Write | Job) -> None:
         self._waiting.append(item)
-        if len(self._waiting) == 1 and not self._committing:
-            self._loop.call_soon(self._submit_next)
+        self._quiet_iterations = 0
+        self._schedule_next()
+
+    def _schedule_next(self) -> None:
+        if self._waiting and not self._committing:
+            self._committing, self._quiet_iterations = True, 0
+            self._loop.call_soon(self._gather, time.monotonic() + GATHER_SECONDS)
+
+    def _gather(self, deadline: float) -> None:
+        """Let the requests that have already arrived join the batch: a commit costs as much CPU as a request."""
+        self._quiet_iterations += 1
+        if self._quiet_iterations < GATHER_ITERATIONS and time.monotonic() < deadline:
+            self._loop.call_soon(self._gather, deadline)
+        else:
+            self._submit_next()
 
     def _submit_next(self) -> None:
         """Submit the next job, or as many waiting writes as fit in a batch.
 
         Only one batch is in flight, so each write is checked against the outcome of the previous batch.
         """
-        if self._committing or not self._waiting:
-            return
-        self._committing = True
         if isinstance(first := self._waiting[0], Job):
             self._waiting.popleft()
             self._committer.submit(first)
@@ -248,18 +263,16 @@ class SqliteDriver(LocalDriver):
             self._loop.call_soon_threadsafe(self._deliver, done, result)
 
     def _deliver(self, done: Batch | Job, result: object) -> None:
-        """Handle a result, submitting the next batch first so that the disk stays busy."""
+        """Handle the result of a batch or job on the event loop."""
         self._committing = False
         if isinstance(done, Job):
-            self._submit_next()
             _resolve(done.future, result)
         elif isinstance(result, Exception):
             done.fail(result)
-            self._submit_next()
         else:
             self._publish(done)
-            self._submit_next()
             done.resolve(cast("dict[Revision, bytes]", result))
+        self._schedule_next()
 
     def _publish(self, batch: Batch) -> None:
         """Report committed changes to the listener, and start a checkpoint if one is due."""
