@@ -12,7 +12,7 @@ INTEGRATION := tests/clients tests/compat tests/e2e tests/soak tests/test_benchm
 # The core packages, whose tests need no server process.
 QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-.PHONY: help run test check lint types coverage test-lowest fuzz soak compat compat-accept compat-sync bench lock clean
+.PHONY: help run test check lint types coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -57,7 +57,11 @@ compat-accept: $(STAMP) ## Add the cases that now pass to tests/compat/passing.t
 compat-sync: $(STAMP) ## Import recordings from $(SHARED)/compat
 	$(BIN)/python scripts/compat-sync $(SHARED)/compat
 
-bench: $(STAMP) ## Run the benchmarks
+bench: $(STAMP) ## Run the operator workload; compare with SERVER=url TOKEN=token, and draw the chart with PIDS="1 2"
+	$(BIN)/python -m benchmarks.compare $(if $(SERVER),--server $(SERVER) --token '$(TOKEN)') \
+		$(if $(PIDS),--pid $(PIDS) --chart docs/images/benchmark.svg)
+
+bench-parts: $(STAMP) ## Time start-up, single requests, pipeline stages and the offline tools
 	-$(PIP) --group bench
 	$(BIN)/python -m benchmarks
 

@@ -28,7 +28,6 @@ SERVE: Final = (
     "-c",
     "from crdkit.cli.main import main; main()",
     "serve",
-    "--memory",
     "--port",
     "0",
     "--json",
@@ -94,24 +93,29 @@ class ServerProcess:
 
     def __init__(self, address: Address, process: subprocess.Popen[str]) -> None:
         self.address = address
-        self._process = process
+        self.pid = process.pid
 
     def client(self) -> Client:
         """Return a new client for this server."""
         return Client(self.address)
 
     def memory_mib(self) -> float:
-        """Return the resident set size, or 0 on systems without ``/proc``."""
-        status = Path(f"/proc/{self._process.pid}/status")
-        match = _RESIDENT.search(status.read_text()) if status.exists() else None
-        return int(match[1]) / 1024 if match else 0.0
+        """Return the server's resident set size."""
+        return memory_mib(self.pid)
+
+
+def memory_mib(pid: int) -> float:
+    """Return the resident set size of a process, or 0 on systems without ``/proc``."""
+    status = Path(f"/proc/{pid}/status")
+    match = _RESIDENT.search(status.read_text()) if status.exists() else None
+    return int(match[1]) / 1024 if match else 0.0
 
 
 @contextmanager
-def server_process(directory: Path | None = None, *options: str) -> Iterator[ServerProcess]:
-    """Start an empty in-memory server on a free port. Certificates in ``directory`` are reused."""
+def server_process(directory: Path | None = None, *options: str, memory: bool = True) -> Iterator[ServerProcess]:
+    """Start a server on a free port, in memory or on SQLite. Certificates in ``directory`` are reused."""
     with tempfile.TemporaryDirectory() as scratch:
-        command = (*SERVE, "--data-dir", str(directory or scratch), *options)
+        command = (*SERVE, "--data-dir", str(directory or scratch), *(["--memory"] if memory else []), *options)
         process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=child_environment())  # noqa: S603
         try:
             assert process.stdout is not None

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 import shutil
+import xml.etree.ElementTree as ET
 
 import pytest
 
 from benchmarks import __main__ as command
 from benchmarks import conversion, expressions, gateway, load, requests, stages, startup, tools
+from benchmarks.compare import report
+from benchmarks.compare.__main__ import compare, parse_arguments
 
 SECONDS = 0.01
 
@@ -65,6 +69,18 @@ def test_request_benchmarks():
     rows = {row.name: row for row in requests.measure(0.1, seeds=8)}
     assert [*rows] == [*requests.SCENARIOS, "watch fan-out", "memory after load"]
     assert all(row.value > 0 for row in rows.values())
+
+
+@pytest.mark.parametrize(("workload", "last_row"), [("operator", "JSON patch"), ("growth", "OpenAPI v2, again")])
+def test_workload_runs_to_its_end(workload, last_row, capsys):
+    asyncio.run(compare(parse_arguments([workload, "--crds", "2", "--objects", "4"])))
+    assert f"| {last_row} |" in capsys.readouterr().out
+
+
+def test_chart_bars_are_proportional():
+    svg = ET.fromstring(report.chart({"get": 4.0, "create": 2.0}, "a & b"))
+    _, get, create = (bar.attrib["width"] for bar in svg.findall("{*}rect"))
+    assert int(get) == 2 * int(create)
 
 
 def test_conversion_benchmark():

@@ -1,0 +1,1 @@
+"""Runs the same workload on crdkit and on another API server: ``python -m benchmarks.compare``."""

@@ -1,0 +1,43 @@
+"""Runs a workload on several servers in short turns, so that changes in the machine's speed affect all of them alike."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from benchmarks.compare.target import Call, Samples, Target
+
+TURN: Final = 200
+"""Requests per turn."""
+
+
+@dataclass
+class Runner:
+    """Sends the requests of one server."""
+
+    target: Target
+    barrier: asyncio.Barrier
+    turn: asyncio.Lock
+
+    async def measure(self, row: str, calls: Iterable[Call]) -> list[bytes]:
+        """Send requests, record them under ``row`` and return the response bodies."""
+        samples, pending = self.target.results.setdefault(row, Samples()), list(calls)
+        bodies: list[bytes] = []
+        for start in range(0, len(pending), TURN):
+            await self.barrier.wait()
+            async with self.turn:
+                bodies += await self.target.send(pending[start : start + TURN], samples)
+        await self.barrier.wait()
+        return bodies
+
+    async def prepare(self, calls: Iterable[Call]) -> list[bytes]:
+        """Send requests without recording them, and return the response bodies."""
+        return await self.target.send(list(calls), Samples())
+
+
+async def run_in_turns(targets: Sequence[Target], workload: Callable[[Runner], Awaitable[None]]) -> None:
+    """Run a workload on every target, filling its ``results``."""
+    barrier, turn = asyncio.Barrier(len(targets)), asyncio.Lock()
+    await asyncio.gather(*(workload(Runner(target, barrier, turn)) for target in targets))
