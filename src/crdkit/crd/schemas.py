@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.meta.types import Json, JsonObject
+from crdkit.schema.structural import is_unconstrained_scalar
 
 _SCHEMA_KEYWORDS: Final = ("items", "not", "additionalProperties", "additionalItems", "allOf", "anyOf", "oneOf")
 _MAP_KEYWORDS: Final = ("properties", "patternProperties", "definitions", "dependencies")
@@ -30,6 +31,8 @@ def nodes(schema: Json) -> Iterator[JsonObject]:
             pending += reversed(node)
         elif isinstance(node, dict):
             yield node
+            if is_unconstrained_scalar(node):
+                continue
             children = [node[keyword] for keyword in _SCHEMA_KEYWORDS if keyword in node]
             children += [list(node[keyword].values()) for keyword in _MAP_KEYWORDS if node.get(keyword)]
             pending += reversed(children)

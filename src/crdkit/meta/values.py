@@ -2,22 +2,43 @@
 
 from __future__ import annotations
 
+import orjson
+
 from crdkit.meta.types import Json
 
 
 def deep_copy(value: Json) -> Json:
     """Return a copy that shares no dict or list with the value."""
     kind = type(value)
-    if kind is dict:
-        return {name: deep_copy(item) if type(item) in (dict, list) else item for name, item in value.items()}
-    if kind is list:
-        return [deep_copy(item) if type(item) in (dict, list) else item for item in value]
-    return value
+    if kind is not dict and kind is not list:
+        return value
+    copy = value.copy()
+    for key, item in value.items() if kind is dict else enumerate(value):
+        if type(item) is dict or type(item) is list:
+            copy[key] = deep_copy(item)
+    return copy
+
+
+def fingerprint(value: Json) -> bytes | None:
+    """Return bytes that only strictly equal values share, or None for a value too deep or malformed to encode."""
+    try:
+        return orjson.dumps(value, option=orjson.OPT_SORT_KEYS)
+    except orjson.JSONEncodeError:
+        return None
+
+
+def same_fingerprint(left: Json, right: Json) -> bool:
+    """Return whether two values have the same fingerprint, which is much faster than walking them."""
+    return (encoded := fingerprint(left)) is not None and encoded == fingerprint(right)
 
 
 def deep_equal(left: Json, right: Json) -> bool:
     """Compare two values as Go's reflect.DeepEqual does: ``1``, ``1.0`` and ``true`` all differ, at any depth."""
-    return left is right or (left == right and _same_types(left, right))
+    if left is right:
+        return True
+    if left != right:
+        return False
+    return (type(left) in (dict, list) and same_fingerprint(left, right)) or _same_types(left, right)
 
 
 def _same_types(left: Json, right: Json) -> bool:

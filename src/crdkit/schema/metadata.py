@@ -15,6 +15,8 @@ from crdkit.scheme.types import OBJECT_META
 
 _Predicate: TypeAlias = Callable[[Json], bool]
 _STRING_TYPE: Final = frozenset((str,))
+_UNSET_CREATION_TIME: Final = {"creationTimestamp": None}
+"""Go clients send this with every new object."""
 
 
 class Metadata(NamedTuple):
@@ -32,10 +34,14 @@ def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = F
     """
     if type(metadata) is not dict:
         return _decode(metadata, kube)
-    pending = {name: value for name, value in metadata.items() if not _CANONICAL.get(name, _never)(value)}
-    if not pending:
-        return Metadata(metadata, [])
-    canonical = {name: value for name, value in metadata.items() if name not in pending}
+    canonical, pending = {}, {}
+    for name, value in metadata.items():
+        if _CANONICAL.get(name, _never)(value):
+            canonical[name] = value
+        else:
+            pending[name] = value
+    if not pending or pending == _UNSET_CREATION_TIME:
+        return Metadata(canonical if pending else metadata, [])
     if drop_invalid:
         pending = {name: value for name, value in pending.items() if _is_decodable({name: value}, kube)}
     decoded, unknown = _decode(pending, kube)
@@ -75,10 +81,6 @@ def _is_string(value: Json) -> bool:
     return type(value) is str and value != ""
 
 
-def _is_bool(value: Json) -> bool:
-    return type(value) is bool
-
-
 def _is_string_map(value: Json) -> bool:
     return type(value) is dict and bool(value) and _STRING_TYPE.issuperset(map(type, value.values()))
 
@@ -99,32 +101,36 @@ def _list_of(is_item: _Predicate) -> _Predicate:
     return lambda value: type(value) is list and bool(value) and all(map(is_item, value))
 
 
-def _struct(required: Mapping[str, _Predicate], optional: Mapping[str, _Predicate]) -> _Predicate:
-    fields = {**required, **optional}
-    return lambda value: (
-        type(value) is dict
-        and required.keys() <= value.keys()
-        and all(fields.get(name, _never)(item) for name, item in value.items())
-    )
+def _is_owner_reference(value: Json) -> bool:
+    return _has_field_types(value, _OWNER_REFERENCE) and value.keys() >= _OWNER_IDENTITY
 
 
-_is_owner_reference: Final = _struct(
-    required=dict.fromkeys(("apiVersion", "kind", "name", "uid"), _is_string),
-    optional=dict.fromkeys(("controller", "blockOwnerDeletion"), _is_bool),
-)
-_is_managed_fields_entry: Final = _struct(
-    required={},
-    optional={
-        **dict.fromkeys(("manager", "operation", "apiVersion", "fieldsType", "subresource"), _is_string),
-        "time": _is_time,
-        "fieldsV1": lambda value: value is not None,
-    },
-)
+def _is_managed_fields_entry(value: Json) -> bool:
+    return _has_field_types(value, _MANAGED_FIELDS_ENTRY) and ("time" not in value or _is_canonical_time(value["time"]))
+
+
+def _has_field_types(value: Json, types: Mapping[str, type]) -> bool:
+    """Return whether a value is an object whose fields all have the given types and are not empty strings."""
+    if type(value) is not dict:
+        return False
+    return list(map(type, value.values())) == list(map(types.get, value)) and "" not in value.values()
+
+
+_OWNER_IDENTITY: Final = frozenset(("apiVersion", "kind", "name", "uid"))
+_OWNER_REFERENCE: Final[dict[str, type]] = {
+    **dict.fromkeys(_OWNER_IDENTITY, str),
+    **dict.fromkeys(("controller", "blockOwnerDeletion"), bool),
+}
+_MANAGED_FIELDS_ENTRY: Final[dict[str, type]] = {
+    **dict.fromkeys(("manager", "operation", "apiVersion", "time", "fieldsType", "subresource"), str),
+    "fieldsV1": dict,
+}
 _CANONICAL: Final[dict[str, _Predicate]] = {
     **dict.fromkeys(("name", "namespace", "generateName", "uid", "resourceVersion"), _is_string),
     "generation": lambda value: type(value) is int and 0 < value < 1 << 63,
     "creationTimestamp": _is_time,
     "deletionTimestamp": _is_time,
+    "deletionGracePeriodSeconds": lambda value: type(value) is int and 0 <= value < 1 << 63,
     "labels": _is_string_map,
     "annotations": _is_string_map,
     "finalizers": _list_of(_is_string),

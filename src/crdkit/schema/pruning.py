@@ -5,12 +5,15 @@ See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-r
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.schema.error_limits import format_paths
 from crdkit.schema.structural import RESOURCE_FIELDS, Structural
+
+_Location: TypeAlias = "tuple[_Location, str | int] | None"
+"""A parent and a step, which is much cheaper to build than a `FieldPath`."""
 
 _NO_SCHEMA: Final = Structural(nullable=True)
 """Applies to list items and map values without a schema: all their fields are unknown."""
@@ -22,25 +25,32 @@ def prune(schema: Structural, value: Json, *, is_resource: bool, nulls: bool = F
     If ``is_resource``, the value keeps its apiVersion, kind and metadata whatever the schema specifies.
     """
     pruner = _Pruner(unknown_fields=True, nulls=nulls)
-    pruner.visit(schema, value, ROOT, is_resource=is_resource)
-    return format_paths(pruner.removed)
+    pruner.visit(schema, value, None, is_resource=is_resource)
+    return format_paths(map(_field_path, pruner.removed)) if pruner.removed else []
 
 
 def drop_nulls(schema: Structural, value: Json) -> None:
     """Remove null fields that are not nullable and have no default, in place. Null list items stay."""
-    _Pruner(unknown_fields=False, nulls=True).visit(schema, value, ROOT)
+    _Pruner(unknown_fields=False, nulls=True).visit(schema, value, None)
+
+
+def _field_path(location: _Location) -> FieldPath:
+    if location is None:
+        return ROOT
+    parent, step = location
+    return _field_path(parent) / step if isinstance(step, str) else _field_path(parent).index(step)
 
 
 class _Pruner:
     """One pass over an object that removes unknown fields, disallowed nulls, or both."""
 
     def __init__(self, *, unknown_fields: bool, nulls: bool) -> None:
-        self.removed: list[FieldPath] = []
+        self.removed: list[_Location] = []
         self._preserve_all = not unknown_fields
         self._nulls = nulls
 
     def visit(
-        self, schema: Structural, value: Json, at: FieldPath, *, preserve: bool = False, is_resource: bool = False
+        self, schema: Structural, value: Json, at: _Location, *, preserve: bool = False, is_resource: bool = False
     ) -> None:
         # List items inherit x-kubernetes-preserve-unknown-fields; properties and map values do not.
         preserve = preserve or schema.preserve_unknown_fields or self._preserve_all
@@ -49,10 +59,10 @@ class _Pruner:
         elif type(value) is list and (schema.items is not None or not preserve):
             for index, item in enumerate(value):
                 if type(item) is dict or type(item) is list:
-                    self.visit(schema.items or _NO_SCHEMA, item, at.index(index), preserve=preserve)
+                    self.visit(schema.items or _NO_SCHEMA, item, (at, index), preserve=preserve)
 
     def _visit_object(
-        self, schema: Structural, obj: JsonObject, at: FieldPath, preserve: bool, is_resource: bool
+        self, schema: Structural, obj: JsonObject, at: _Location, preserve: bool, is_resource: bool
     ) -> None:
         properties = schema.properties
         additional = None if schema.additional_properties is None else schema.values or _NO_SCHEMA
@@ -63,10 +73,10 @@ class _Pruner:
             if child is None:
                 if not preserve and name not in implicit:
                     dropped.append(name)
-                    self.removed.append(at / name)
+                    self.removed.append((at, name))
             elif type(value) is dict or type(value) is list:
                 if name not in implicit:
-                    self.visit(child, value, at / name)
+                    self.visit(child, value, (at, name))
                 elif self._nulls and (child.properties or child.values):
                     drop_nulls(child, value)
             elif value is None and self._nulls and not child.nullable and not child.has_default:

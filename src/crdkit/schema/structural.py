@@ -78,6 +78,8 @@ class Structural:
 
     empty_keywords: frozenset[str] = frozenset()
     """Keywords set to an empty list or map, which kube-apiserver distinguishes from unset ones."""
+    unconstrained: bool = field(default=False, compare=False)
+    """Whether `build` found the node to satisfy `is_unconstrained_scalar`."""
 
     @property
     def has_default(self) -> bool:
@@ -128,6 +130,13 @@ _EMPTY_IS_SET: Final = ("required", "x-kubernetes-list-map-keys", "x-kubernetes-
 _JUNCTORS: Final = {"allOf": "all_of", "anyOf": "any_of", "oneOf": "one_of"}
 
 _UNSUPPORTED: Final = ("id", "$schema", "$ref", "patternProperties", "dependencies", "additionalItems", "definitions")
+_SCALAR_TYPES: Final = ("string", "integer", "number", "boolean")
+_DESCRIPTIVE: Final = frozenset(("type", "format", "description"))
+
+
+def is_unconstrained_scalar(schema: JsonObject) -> bool:
+    """Return whether a node only has a scalar type, format and description. Most do, and they are valid properties."""
+    return schema.get("type") in _SCALAR_TYPES and _DESCRIPTIVE.issuperset(schema)
 
 
 def build(schema: JsonObject) -> Structural:
@@ -136,7 +145,7 @@ def build(schema: JsonObject) -> Structural:
     Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied.
     """
     _reject_unsupported(schema)
-    fields: dict[str, Json] = {}
+    fields: dict[str, Json] = {"unconstrained": is_unconstrained_scalar(schema)}
     for keyword, value in schema.items():
         if value is None:
             continue

@@ -47,7 +47,8 @@ class _DefaultChecker:
         if node.items is not None:
             yield from self.visit(node.items, at / "items", (*steps, 0))
         for name, child in node.properties.items():
-            yield from self.visit(child, (at / "properties").key(name), (*steps, name))
+            if not child.unconstrained:
+                yield from self.visit(child, (at / "properties").key(name), (*steps, name))
 
     def _check_default(self, node: Structural, at: FieldPath, steps: Steps) -> Iterator[FieldError]:
         if steps and steps[0] in RESOURCE_FIELDS:

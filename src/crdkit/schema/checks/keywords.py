@@ -15,7 +15,7 @@ from crdkit.schema.checks.list_types import check_list_and_map_types
 from crdkit.schema.checks.rule_fields import check_rule_fields
 from crdkit.schema.checks.rule_sites import RuleSite, Step
 from crdkit.schema.error_limits import limit_errors
-from crdkit.schema.structural import RESOURCE_FIELDS, Structural
+from crdkit.schema.structural import RESOURCE_FIELDS, Structural, is_unconstrained_scalar
 
 _TYPES: Final = ("array", "boolean", "integer", "number", "object", "string")
 _UNSUPPORTED: Final = {
@@ -95,6 +95,8 @@ class KeywordChecks:
         if schema.get("x-kubernetes-map-type") not in (None, "granular", "atomic"):
             context = context.within_uncorrelatable(at)
         for name, child in (schema.get("properties") or {}).items():
+            if child and is_unconstrained_scalar(child):
+                continue
             inner = context
             if name in RESOURCE_FIELDS and (is_root or schema.get("x-kubernetes-embedded-resource")):
                 reason = f"in top-level {name}" if is_root else context.forbidden_defaults

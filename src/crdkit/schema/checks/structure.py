@@ -49,7 +49,8 @@ def _check_children(node: Structural, level: Level, at: FieldPath, kube: KubeVer
     elif node.type == "array":
         yield required(at / "items", "must be specified")
     for name, child in node.properties.items():
-        yield from _check_node(child, Level.FIELD, (at / "properties").key(name), kube)
+        if not child.unconstrained:
+            yield from _check_node(child, Level.FIELD, (at / "properties").key(name), kube)
     if node.additional_properties is not None and level is Level.ROOT:
         yield forbidden(at / "additionalProperties", "must not be used at the root")
     if node.values is not None:

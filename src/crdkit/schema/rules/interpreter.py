@@ -5,19 +5,22 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable
 from dataclasses import field
+from hashlib import blake2b
 from typing import Final, TypeAlias
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.program import PER_CALL_LIMIT, Program
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.gocompat import fmt
+from crdkit.gocompat.lru import LRUCache
 from crdkit.meta import errors
 from crdkit.meta.errors import OMITTED, FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import fingerprint
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.correlation import Correlated
 from crdkit.schema.error_limits import ErrorBudget
@@ -34,6 +37,9 @@ RuleObserver: TypeAlias = Callable[[JsonObject, bool], None]
 _MAX_MESSAGE_BYTES: Final = 5 * 1024
 _OUT_OF_BUDGET: Final = "failed due to running out of cost budget, no further validation rules will be run"
 _OVER_CALL_LIMIT: Final = "no further validation rules will be run due to call cost exceeds limit"
+
+_passed: Final[LRUCache[tuple[int, bytes], int]] = LRUCache(2 << 20)
+"""The cost of the rules that recent top-level fields passed, by schema node and digest of the rules' input."""
 
 
 class _Stop(Exception):
@@ -142,11 +148,28 @@ class RuleRunner:
             for index, item in enumerate(value):
                 self._visit(node.items, item, at.index(index), correlation.child(index))
         elif type(value) is dict and (node.properties or node.values):
+            visit = self._visit_cached if at is ROOT else self._visit
             for name, item in value.items():
                 if name in node.properties:
-                    self._visit(node.properties[name], item, at / name, correlation.child(name))
+                    visit(node.properties[name], item, at / name, correlation.child(name))
                 elif node.values is not None:
                     self._visit(node.values, item, at.key(name), correlation.child(name))
+
+    def _visit_cached(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
+        """Run the rules of a top-level field unless they recently passed on the same input.
+
+        Most updates leave the spec alone, but its rules still count against the budget and may produce warnings.
+        """
+        results = self._results
+        inputs = fingerprint([value, correlation.old if node.may_use_old_self else None])
+        key = (node.serial, blake2b(inputs, digest_size=20).digest()) if inputs else None
+        if key and (cost := _passed.get(key)) is not None and cost < results.budget:
+            results.budget -= cost
+            return
+        budget = results.budget
+        self._visit(node, value, at, correlation)
+        if key and not results.errors and not results.warnings:
+            _passed.put(key, budget - results.budget, 0)
 
     def _run_node(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
         if node.view is None:

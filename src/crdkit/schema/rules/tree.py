@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable
 from functools import cached_property
 from typing import Final, NamedTuple
@@ -13,12 +14,14 @@ from crdkit.meta import codegen
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.rules.cel_schema import as_resource, element_schema, is_visible, to_cel_schema
-from crdkit.schema.rules.compiler import CompiledRule, compile_rule, types_of
+from crdkit.schema.rules.compiler import OLD_SELF, CompiledRule, compile_rule, types_of
 from crdkit.schema.rules.generator import GeneratedRules, generate_rules
 from crdkit.schema.structural import Structural
 
 _GENERATE_AFTER: Final = 500
 """Lower than the threshold for a single CEL program, so that code for a rule is not generated twice."""
+
+_serials: Final = itertools.count()
 
 
 class Rule(NamedTuple):
@@ -40,6 +43,8 @@ class RuleNode:
     ) -> None:
         self.schema = schema
         self.view = view and as_resource(view, kube, is_root=is_root)
+        self.serial = next(_serials)
+        """Identifies this node in cache keys."""
         self._kube = kube
         self._is_root = is_root
         self._interpreted_runs_left = codegen.threshold(_GENERATE_AFTER) if schema.validations else 0
@@ -62,6 +67,14 @@ class RuleNode:
     def has_rules(self) -> bool:
         """Whether there are rules at or below this node."""
         return bool(self.schema.validations or self.properties or self.items or self.values)
+
+    @cached_property
+    def may_use_old_self(self) -> bool:
+        """Whether a rule at or below this node mentions oldSelf."""
+        children = filter(None, (*self.properties.values(), self.items, self.values))
+        return any(OLD_SELF in (rule.get("rule") or "") for rule in self.schema.validations) or any(
+            child.may_use_old_self for child in children
+        )
 
     @property
     def needs_compiling(self) -> bool:

@@ -35,6 +35,7 @@ class NodeValidator:
         self.required = tuple(dict.fromkeys(schema.required))
         self.has_junctors = bool(schema.any_of or schema.one_of or schema.all_of or schema.not_)
         self._base_score = 6 if self.types.names or self.types.format else 4
+        self._values = schema.values
         self._for_default = for_default
         self._children: dict[int, NodeValidator] = {}
 
@@ -133,13 +134,13 @@ class NodeValidator:
         report.score += 1
         report.count_visits(len(obj))
         self._validate_size(len(obj), schema.min_properties, schema.max_properties, "properties", location, report)
+        properties, values = schema.properties, self._values
         for name, value in obj.items():
-            old = None if correlated is None or (location is None and name in TYPE_FIELDS) else correlated.child(name)
-            if (child := schema.properties.get(name)) is not None:
-                self.child(child).validate(value, (location, name), old, report)
-            elif (child := schema.values) is not None:
+            if (child := properties.get(name, values)) is not None:
+                old = correlated.child(name) if correlated and (location or name not in TYPE_FIELDS) else None
                 # kube-openapi writes a dot before a map key even at the root.
-                self.child(child).validate(value, (location, name if location else f".{name}"), old, report)
+                step = name if location or name in properties else f".{name}"
+                (self._children.get(id(child)) or self.child(child)).validate(value, (location, step), old, report)
             elif schema.additional_properties is False:
                 report.add(location, partial(_forbidden_property, name))
         for name in self.required:
