@@ -54,7 +54,7 @@ class FieldManager:
     def create(self, obj: JsonObject, manager: str, now: str) -> None:
         """Replace the managedFields of a new, defaulted object with one entry that owns all its fields."""
         obj["metadata"].pop("managedFields", None)
-        if not find_errors(self._type, obj, duplicates=True):
+        if not find_errors(self._type, _content(obj, shared_with={}), duplicates=True):
             _set_managed_fields(obj, self._updater.create(self._empty, obj, self._updater_id(manager), now))
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
@@ -67,10 +67,9 @@ class FieldManager:
         if (not managed and live["metadata"].get("uid")) or not _is_same_group_kind(live, new):
             return
         old = self._typed(live)
-        replaced = {name: value for name, value in old.value.items() if value != new.get(name)}
         try:
-            validate(self._type, new, duplicates=True)
-            validate(self._type, replaced, duplicates=True)
+            validate(self._type, _content(new, shared_with=live), duplicates=True)
+            validate(self._type, _differing_content(old.value, new), duplicates=True)
             managed = await self._updater.update(old, new, managed, self._updater_id(manager), now)
         except (ConversionFailed, ValidationErrors):
             return
@@ -91,7 +90,8 @@ class FieldManager:
         if _has_managed_fields(config):
             raise bad_request("metadata.managedFields must be nil")
         self._validate(config, "failed to create typed patch object ({})", duplicates=False)
-        self._validate(old.value, "failed to create typed live object ({})", duplicates=True)
+        if find_errors(self._type, _differing_content(old.value, config), duplicates=True):
+            self._validate(old.value, "failed to create typed live object ({})", duplicates=True)
 
         applier = ManagerId(manager or UNKNOWN, APPLY, "", self.subresource)
         try:
@@ -156,6 +156,8 @@ def ignore_timestamp_changes(new: JsonObject, live: JsonObject) -> None:
     if (
         updated
         and stored
+        and len(updated) == len(stored)
+        and updated != stored
         and equals(without_managed_fields(new), without_managed_fields(live))
         and [{**entry, "time": ""} for entry in updated] == [{**entry, "time": ""} for entry in stored]
     ):
@@ -167,6 +169,16 @@ def without_managed_fields(obj: JsonObject) -> JsonObject:
     metadata = dict(obj.get("metadata") or ())  # an apply may have set it to null
     metadata.pop("managedFields", None)
     return {**obj, "metadata": metadata}
+
+
+def _content(obj: JsonObject, *, shared_with: JsonObject) -> JsonObject:
+    """Return the top-level fields that came from a request, except metadata, to which decoding gave the right types."""
+    return {name: value for name, value in obj.items() if name != "metadata" and value is not shared_with.get(name, ())}
+
+
+def _differing_content(obj: JsonObject, validated: JsonObject) -> JsonObject:
+    """Return the top-level fields of a stored object, except metadata, that differ in an already validated one."""
+    return {name: value for name, value in obj.items() if name != "metadata" and value != validated.get(name)}
 
 
 def _set_managed_fields(obj: JsonObject, managed: ManagedFields) -> None:

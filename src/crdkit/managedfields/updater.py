@@ -94,11 +94,13 @@ class Updater(NamedTuple):
         """Return the entries adjusted to the current schemas, without those of obsolete versions."""
         result: ManagedFields = {}
         by_version: dict[str, TypedObject | None] = {live.api_version: live}
-        for manager, (fields, api_version, time) in managed.items():
+        for manager, entry in managed.items():
+            api_version = entry.api_version
             if api_version not in by_version:
                 by_version[api_version] = await live.convert(api_version, self.versions)
             if converted := by_version[api_version]:
-                result[manager] = VersionedSet(reconcile(converted.type, fields), api_version, time)
+                fields = reconcile(converted.type, entry.fields)
+                result[manager] = entry if fields is entry.fields else entry._replace(fields=fields)
         return result
 
     async def _take_from_others(
@@ -127,9 +129,8 @@ class Updater(NamedTuple):
         return self._change(compare(before.type, before.value, after.value), api_version)
 
     def _change(self, comparison: Comparison, api_version: str) -> _Change:
-        return _Change(
-            self._without_reset(comparison.written, api_version), self._without_reset(comparison.removed, api_version)
-        )
+        removed = comparison.removed and self._without_reset(comparison.removed, api_version)
+        return _Change(self._without_reset(comparison.written, api_version), removed)
 
     def _without_reset(self, fields: FieldSet, api_version: str) -> FieldSet:
         return sets.difference(fields, self.reset.get(api_version, EMPTY), recursive=True)

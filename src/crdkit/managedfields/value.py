@@ -5,11 +5,12 @@ from __future__ import annotations
 from typing import Self
 
 from crdkit.meta.types import Json
+from crdkit.meta.values import same_fingerprint
 
 
 def equals(left: Json, right: Json) -> bool:
     """Compare two values numerically at any depth: ``1`` equals ``1.0``, but not ``true``."""
-    return left is right or (left == right and _same_booleans(left, right))
+    return left is right or (left == right and (same_fingerprint(left, right) or _same_booleans(left, right)))
 
 
 def _same_booleans(left: Json, right: Json) -> bool:

@@ -103,6 +103,8 @@ def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> F
 
 
 def _subtract_node(node: FieldSet, other: FieldSet, recursive: bool) -> FieldSet | None:
+    if not node and not other:
+        return None
     if is_member(other):
         return None if recursive else _children(difference(node, other)) or None
     remaining = difference(node, other, recursive=recursive)

@@ -11,6 +11,7 @@ from crdkit.managedfields.typed.list_items import item_element
 from crdkit.managedfields.typed.schema import UNTYPED_ATOMIC, Atom, ListType, MapType, Type
 from crdkit.managedfields.value import equals
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import same_fingerprint
 
 _Nodes: TypeAlias = tuple[FieldSet | None, ...]
 """The node of one element in the removed, modified and added sets; None where a set does not have it."""
@@ -38,11 +39,12 @@ class Comparison(NamedTuple):
 
 def compare(type_: Type, old: Json, new: Json) -> Comparison:
     """Compare two values that have been validated against the type."""
-    return Comparison(*[node or {} for node in _compare(type_, old, new)])
+    removed, modified, added = _compare(type_, old, new)
+    return Comparison(removed or {}, modified or {}, added or {})
 
 
 def _compare(type_: Type, old: Json, new: Json) -> _Nodes:
-    if old is new or (not type_.contains_untyped and old == new):
+    if old is new or (old == new and same_fingerprint(old, new)):  # `==` alone confuses 1 and true
         return _UNCHANGED
     old_atom, new_atom = type_.atom(old), type_.atom(new)
     nodes = _compare_as(old_atom, old, new)

@@ -8,6 +8,7 @@ from crdkit.managedfields.fieldpath.elements import Element
 from crdkit.managedfields.typed.list_items import item_element
 from crdkit.managedfields.typed.schema import ListType, MapType, Type
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import same_fingerprint
 
 
 def merge(type_: Type, live: Json, applied: Json) -> Json:
@@ -28,6 +29,8 @@ def _merge_maps(map_: MapType, live: JsonObject, applied: JsonObject) -> JsonObj
     changed: JsonObject = {}
     for name, value in applied.items():
         old = live.get(name)
+        if value == old and (type(value) is str or (name in live and same_fingerprint(old, value))):
+            continue
         if type(old) in (dict, list) and (type_ := map_.fields.get(name, map_.values)):
             if (merged := merge(type_, old, value)) is not old:
                 changed[name] = merged

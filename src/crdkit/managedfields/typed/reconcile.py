@@ -14,10 +14,8 @@ def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
     changed: FieldSet = {}
     map_, items = type_.map, type_.list.items if type_.list else None
     for element, node in fields.items():
-        if not node:
-            continue
-        child = map_.fields.get(element[2:], map_.values) if map_ else items
-        if child is not None and child.contains_atomic and not _is_schemaless(child):
+        child = node and (map_.fields.get(element[2:], map_.values) if map_ else items)
+        if child and (child.is_atomic or any(node.values())) and not _is_schemaless(child):
             reconciled = LEAF if child.is_atomic else reconcile(child, node)
             if reconciled is not node:
                 changed[element] = reconciled

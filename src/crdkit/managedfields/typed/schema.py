@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final, TypeAlias
@@ -71,28 +70,6 @@ class Type:
         if self.map is not None:
             return self.map.atomic
         return self.scalar is None and self.list is not None and self.list.atomic
-
-    @cached_property
-    def contains_atomic(self) -> bool:
-        """Whether this type or one inside it is an atomic map or list."""
-        return any(type_.is_atomic for type_ in self._walk())
-
-    @cached_property
-    def contains_untyped(self) -> bool:
-        """Whether some field allows both ``1`` and ``true``, which Python's ``==`` does not distinguish."""
-        return any(type_.scalar is Scalar.UNTYPED for type_ in self._walk())
-
-    def _walk(self) -> Iterator[Type]:
-        """Yield this type and every type inside it, once each."""
-        seen, pending = {self}, [self]
-        while pending:
-            type_ = pending.pop()
-            yield type_
-            children = [*type_.map.fields.values(), type_.map.values] if type_.map else []
-            for child in (*children, type_.list.items if type_.list else None):
-                if child is not None and child not in seen:
-                    seen.add(child)
-                    pending.append(child)
 
 
 UNTYPED_ATOMIC: Final = Type(scalar=Scalar.UNTYPED)

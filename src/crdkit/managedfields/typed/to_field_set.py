@@ -32,8 +32,11 @@ def _map_fields(map_: MapType, value: JsonObject) -> FieldSet:
             fields["f:" + name] = LEAF
         elif type_ := map_.fields.get(name, map_.values):
             atom = type_.atom(child)
-            member = name not in map_.fields or isinstance(atom, Scalar) or atom.atomic
-            if (node := sets.make_node(to_field_set(type_, child), member=member)) is not None:
+            if isinstance(atom, Scalar) or atom.atomic:
+                fields["f:" + name] = LEAF
+                continue
+            children = _map_fields(atom, child) if isinstance(atom, MapType) else _list_fields(atom, child)
+            if (node := sets.make_node(children, member=name not in map_.fields)) is not None:
                 fields["f:" + name] = node
     return fields
 

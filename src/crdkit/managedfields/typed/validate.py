@@ -49,8 +49,9 @@ def find_errors(type_: Type, value: Json, duplicates: bool) -> list[Mismatch]:
 
 def _map_errors(map_: MapType, value: JsonObject, duplicates: bool) -> list[Mismatch]:
     errors: list[Mismatch] = []
+    fields, undeclared = map_.fields, map_.values
     for name, child in value.items():
-        type_ = map_.fields.get(name, map_.values)
+        type_ = fields.get(name, undeclared)
         if type_ is None:
             return [*errors, Mismatch(f".{name}", "field not declared in schema")]
         if type(child) not in type_.scalar_classes and (nested := find_errors(type_, child, duplicates)):
@@ -72,7 +73,7 @@ def _list_errors(list_: ListType, value: list[Json], duplicates: bool) -> list[M
                 seen.add(element)
         except InvalidListItem as error:
             return [*errors, Mismatch("", f"element {index}: {error}")]
-        if nested := find_errors(list_.items, item, duplicates):
+        if type(item) not in list_.items.scalar_classes and (nested := find_errors(list_.items, item, duplicates)):
             errors += _with_prefix(_item_path(list_, index, item), nested)
     return errors
 
