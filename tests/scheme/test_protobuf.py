@@ -77,7 +77,7 @@ def test_status_matches_the_bytes_of_kube_apiserver() -> None:
 
 def test_watch_event_has_a_length_prefix() -> None:
     framed = envelope.encode_watch_event(
-        {"type": "ADDED", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}}}
+        "ADDED", envelope.encode({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}})
     )
     assert int.from_bytes(framed[:4], "big") == len(framed) - 4
     assert framed[4:11] == b"\n\x05ADDED"

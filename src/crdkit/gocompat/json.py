@@ -25,6 +25,7 @@ __all__ = [
 _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
 _MAX_MANTISSA_BYTES: Final = 24
 _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
+_ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
 _NON_GO_FLOAT: Final = re.compile(rb"[:\[,]-?\d++(?:\.0[,\]}]|(?:\.\d++)?e)")
 
 
@@ -55,8 +56,8 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
     try:
         value = _loads(data)
         # Dropping a duplicate field loses a colon, unless an escaped colon makes up for it.
-        unique = (
-            orjson.dumps(value).count(b":") == data.count(b":") and b"\\u003a" not in data and b"\\u003A" not in data
+        unique = orjson.dumps(value).count(b":") == data.count(b":") and not (
+            b"\\" in data and _ESCAPED_COLON.search(data)
         )
     except (orjson.JSONDecodeError, orjson.JSONEncodeError):
         value, unique = None, False

@@ -44,8 +44,8 @@ def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payl
     """
     offset, end = 0, len(data)
     while offset < end:
-        start = offset
-        tag, offset = _read_varint(data, offset)
+        start, tag = offset, data[offset]
+        tag, offset = (tag, offset + 1) if tag < 0x80 else _read_varint(data, offset)
         number, wire_type = tag >> 3 if tag < 1 << 34 else to_int32(tag >> 3), tag & 7
         if wire_type == GROUP_END:
             raise ProtobufError(f"proto: {message}: wiretype end group for non-group")

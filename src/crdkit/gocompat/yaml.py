@@ -24,8 +24,8 @@ _Parser: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
 _TOO_DEEP: Final = "yaml: exceeded max depth"
 _NODE_BYTES: Final = 4
 """The approximate JSON punctuation per value."""
-_DIFFERS_IN_YAML: Final = re.compile(rb"[^ -~]| :|\\u[dD][89a-fA-F]")
-"""Line breaks, non-ASCII bytes, spaces after a key and surrogates, for which YAML has other rules than JSON."""
+_PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
+_ESCAPED_SURROGATE: Final = re.compile(rb"\\u[dD][89a-fA-F]")
 _SAFE_KEY_LENGTH: Final = 160
 _SAFE_DEPTH: Final = 900
 """Within these bounds, JSON cannot hit libyaml's limits of 1,024 bytes per escaped key and 1,000 levels."""
@@ -53,7 +53,7 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
     This takes milliseconds per 10 kB, except for single-line JSON, which is what most clients send to apply.
     """
     line = data.rstrip(b"\n")
-    if line.startswith(b"{") and not _DIFFERS_IN_YAML.search(line):
+    if line.startswith(b"{") and not _differs_in_yaml(line):
         try:
             value, duplicates = json.decode_strict(line)
         except JsonError:
@@ -63,10 +63,15 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
     return read(data)[:2]
 
 
+def _differs_in_yaml(data: bytes) -> bool:
+    """Return whether JSON has line breaks, non-ASCII bytes, spaces after a key or surrogates, unlike simple YAML."""
+    return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
+
+
 def _normalize_json(container: Any, depth: int) -> bool:
     """Convert whole floats to integers in place. Returns False if the value may exceed a limit of libyaml."""
     is_map = type(container) is dict
-    if depth > _SAFE_DEPTH or (is_map and max(map(len, container), default=0) > _SAFE_KEY_LENGTH):
+    if depth > _SAFE_DEPTH or (is_map and container and max(map(len, container)) > _SAFE_KEY_LENGTH):
         return False
     for key, child in container.items() if is_map else enumerate(container):
         if type(child) is float:

@@ -3,8 +3,14 @@
 from __future__ import annotations
 
 import time
+from functools import lru_cache
 
 
 def now() -> str:
     """Return the current UTC time in whole seconds, such as ``2026-01-31T12:00:00Z``."""
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time()))
+    return _format_seconds(int(time.time()))
+
+
+@lru_cache(1)
+def _format_seconds(seconds: int) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))

@@ -22,10 +22,12 @@ RESERVED_NAMES: Final = frozenset((".", ".."))
 """Names that cannot be a URL path segment."""
 METADATA_PATH: Final = ROOT / "metadata"
 
-_SUFFIX_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
+_BYTE_TO_SUFFIX: Final = (b"bcdfghjklmnpqrstvwxz2456789" * 10)[:256]
 _SUFFIX_LENGTH: Final = 5
 _MAX_PREFIX_BYTES: Final = 58
 _SYSTEM_FIELDS: Final = ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
+_INDEPENDENT_FIELDS: Final = ("generateName", "labels", "annotations", "ownerReferences", "finalizers", "managedFields")
+"""Optional fields that are validated on their own, so that a stored value need not be validated again."""
 
 
 def metadata_of(obj: JsonObject) -> JsonObject:
@@ -78,7 +80,7 @@ def set_managed_fields(obj: JsonObject, entries: list[JsonObject] | None) -> Non
 
 def generate_name(prefix: str) -> str:
     """Return a name of at most 63 bytes made of ``prefix`` and a random suffix."""
-    suffix = "".join(_SUFFIX_ALPHABET[byte % len(_SUFFIX_ALPHABET)] for byte in uids.random_bytes()[:_SUFFIX_LENGTH])
+    suffix = uids.random_bytes()[:_SUFFIX_LENGTH].translate(_BYTE_TO_SUFFIX).decode()
     return prefix.encode()[:_MAX_PREFIX_BYTES].decode(errors="replace") + suffix
 
 
@@ -145,8 +147,12 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
 
 def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
     """Validate updated metadata by the rules common to all kinds. Many kinds report the same errors again."""
+    unchecked = new.copy()
+    for field in _INDEPENDENT_FIELDS:
+        if field in new and new[field] == old.get(field):
+            del unchecked[field]
     field_errors = objectmeta.check_create(
-        new, METADATA_PATH, namespaced=info.namespaced, name_check=names.path_segment, kube=info.kube
+        unchecked, METADATA_PATH, namespaced=info.namespaced, name_check=names.path_segment, kube=info.kube
     )
     if field_errors:
         return field_errors + objectmeta.check_update(new, old, METADATA_PATH, kube=info.kube)

@@ -36,6 +36,8 @@ class WriteOptions:
 def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -> WriteOptions:
     """Parse and validate the options of a write. Raises `StatusError` (422)."""
     query = request.query
+    if not query and not apply:
+        return WriteOptions()
     manager, validation = query.first("fieldManager") or "", query.first("fieldValidation") or ""
     field_errors = []
     if apply and not manager:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 from typing import Final
 
@@ -92,12 +91,9 @@ class Store:
         ``canonical`` promises that reading the object back would not change it, so responses can reuse its bytes.
         """
         limits.check_size(key, encoded.data, expected)
-        with resource.serializations.writing(key, encoded) if canonical else contextlib.nullcontext():
-            revision = await self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
-        entry = Entry(key, encoded.data, revision)
-        if canonical:
-            resource.serializations.add(entry, encoded)
-        return entry
+        write = self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
+        revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
+        return Entry(key, encoded.data, revision)
 
     async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> None:
         """Remove the object ``obj`` from storage if ``entry`` is still current. Raises `Conflict`."""

@@ -31,14 +31,18 @@ def check_name(name: str, path: FieldPath | str, kube: KubeVersion) -> Iterator[
         position += len(char.encode(errors="replace"))
 
 
+def _is_valid_name(name: str) -> bool:
+    return name.isprintable() and len(name.encode()) <= _MAX_NAME_BYTES
+
+
 def check_managed_fields(entries: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Yield the errors in managedFields entries. The field sets themselves are not checked."""
     for index, entry in enumerate(entries):
-        entry_path = path.index(index)
         if (operation := entry.get("operation") or "") not in ("Apply", "Update"):
-            yield errors.invalid(entry_path / "operation", operation, "must be `Apply` or `Update`")
+            yield errors.invalid(path.index(index) / "operation", operation, "must be `Apply` or `Update`")
         if (fields_type := entry.get("fieldsType") or "") not in ("", "FieldsV1"):
-            yield errors.invalid(entry_path / "fieldsType", fields_type, "must be `FieldsV1`")
-        yield from check_name(entry.get("manager") or "", entry_path / "manager", kube)
+            yield errors.invalid(path.index(index) / "fieldsType", fields_type, "must be `FieldsV1`")
+        if not _is_valid_name(name := entry.get("manager") or ""):
+            yield from check_name(name, path.index(index) / "manager", kube)
         if len((entry.get("subresource") or "").encode()) > _MAX_SUBRESOURCE_BYTES:
-            yield errors.too_long(entry_path / "subresource", _MAX_SUBRESOURCE_BYTES, kube)
+            yield errors.too_long(path.index(index) / "subresource", _MAX_SUBRESOURCE_BYTES, kube)

@@ -161,4 +161,6 @@ def path_segment(value: str) -> list[str]:
     """Validate that a name can be one segment of a URL path, the minimum requirement for any name."""
     if value in (".", ".."):
         return [f"may not be '{value}'"]
+    if "/" not in value and "%" not in value:
+        return []
     return [f"may not contain '{part}'" for part in ("/", "%") if part in value]

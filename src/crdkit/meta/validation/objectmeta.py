@@ -34,9 +34,10 @@ def check_create(
     """Return the errors in the metadata of a new object, after any name has been generated."""
     field_errors = list(_check_name(metadata, path, name_check))
     field_errors += _check_namespace(metadata.get("namespace") or "", path / "namespace", namespaced=namespaced)
-    field_errors += _check_not_negative(metadata.get("generation") or 0, path / "generation")
+    field_errors += _check_not_negative(metadata.get("generation") or 0, path)
     field_errors += _check_common(metadata, path, kube)
-    field_errors += check_finalizers(metadata.get("finalizers") or [], path / "finalizers", kube)
+    if finalizers := metadata.get("finalizers"):
+        field_errors += check_finalizers(finalizers, path / "finalizers", kube)
     field_errors += managers.check_managed_fields(metadata.get("managedFields") or [], path / "managedFields", kube)
     return field_errors
 
@@ -59,7 +60,7 @@ def check_transition(new: JsonObject, old: JsonObject, path: FieldPath) -> list[
         )
     if not new.get("resourceVersion"):
         field_errors.append(errors.invalid(path / "resourceVersion", "", "must be specified for an update"))
-    field_errors += _check_generation(new, old, path / "generation")
+    field_errors += _check_generation(new, old, path)
     for field in _IMMUTABLE:
         if new.get(field) != old.get(field):
             field_errors.append(errors.invalid(path / field, _immutable_value(new, field), "field is immutable"))
@@ -82,7 +83,9 @@ def _check_name(metadata: JsonObject, path: FieldPath, name_check: NameCheck) ->
             yield errors.invalid(path / "generateName", prefix, message)
     if not name:
         yield errors.required(path / "name", "name or generateName is required")
-    yield from (errors.invalid(path / "name", name, message) for message in name_check(name) if name)
+        return
+    for message in name_check(name):
+        yield errors.invalid(path / "name", name, message)
 
 
 def _check_namespace(namespace: str, path: FieldPath, *, namespaced: bool) -> Iterator[FieldError]:
@@ -98,14 +101,14 @@ def _check_namespace(namespace: str, path: FieldPath, *, namespaced: bool) -> It
 
 def _check_not_negative(generation: int, path: FieldPath) -> Iterator[FieldError]:
     if generation < 0:
-        yield errors.invalid(path, generation, "must be greater than or equal to 0")
+        yield errors.invalid(path / "generation", generation, "must be greater than or equal to 0")
 
 
 def _check_generation(new: JsonObject, old: JsonObject, path: FieldPath) -> Iterator[FieldError]:
     generation = new.get("generation") or 0
     yield from _check_not_negative(generation, path)
     if generation < (old.get("generation") or 0):
-        yield errors.invalid(path, generation, "must not be decremented")
+        yield errors.invalid(path / "generation", generation, "must not be decremented")
 
 
 def _check_common(metadata: JsonObject, path: FieldPath, kube: KubeVersion) -> list[FieldError]:

@@ -7,15 +7,14 @@ conversion, pruning or defaulting.
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.registry.info import ResourceInfo
-from crdkit.storage.types import Entry
+from crdkit.storage.types import Entry, Revision
 
 MAX_ENTRIES: Final = 200_000
 """The number of cached entries per resource. Each takes about 150 bytes."""
@@ -114,14 +113,15 @@ class SerializationCache:
                 self.forget(next(iter(self._entries)))
         return added
 
-    @contextlib.contextmanager
-    def writing(self, key: str, canonical: Encoded) -> Iterator[None]:
-        """Make a canonical value known while it is being stored, since watches see it before the writer resumes."""
+    async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
+        """Await the write of a canonical value and cache it. Watches may ask for it before the writer resumes."""
         self._in_flight[key] = canonical
         try:
-            yield
+            revision = await write
         finally:
             self._in_flight.pop(key, None)
+        self.add(Entry(key, canonical.data, revision), canonical)
+        return revision
 
     def cached_keys(self) -> list[str]:
         """Return the storage keys that have a cached entry."""
@@ -175,7 +175,7 @@ def _encode_struct_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
     before, after = _select(metadata, _BEFORE_RESOURCE_VERSION), _select(metadata, _AFTER_RESOURCE_VERSION)
     if entries := after.get("managedFields"):
         after["managedFields"] = in_struct_order(entries)
-    return json.encode(before)[1:-1], b"," + json.encode(after)[1:] if after else b"}"
+    return json.encode_without_floats(before)[1:-1], b"," + json.encode_without_floats(after)[1:] if after else b"}"
 
 
 def in_struct_order(managed_fields: list[JsonObject]) -> list[JsonObject]:

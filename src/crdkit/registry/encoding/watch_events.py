@@ -29,6 +29,12 @@ def event_line(event_type: str, obj: bytes) -> bytes:
     return b'{"type":"%s","object":%s}\n' % (event_type.encode(), obj)
 
 
+def split_event_line(line: bytes) -> tuple[str, bytes]:
+    """Return the arguments from which `event_line` built a line."""
+    event_type, _, obj = line.rstrip().removeprefix(b'{"type":"').removesuffix(b"}").partition(b'","object":')
+    return event_type.decode(), obj
+
+
 class EventEncoder:
     """Encodes the events of one watch. The constructor raises `StatusError` (400) for an invalid includeObject."""
 

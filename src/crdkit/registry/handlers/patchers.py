@@ -8,7 +8,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import fmt
+from crdkit.gocompat import fmt, json
 from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
@@ -122,7 +122,7 @@ class _JsonPatcher(Patcher):
         try:
             if any(operation.get("op") == "test" for operation in operations):
                 raw_json.check_tests(self._request.body, operations, deep_copy(original))
-            return json_patch.apply_patch(deep_copy(original), operations, self._kube)
+            return json_patch.apply_patch(json.decode(json.encode(original)), operations, self._kube)
         except PatchFailed as error:
             message = "the server rejected our request due to an error in our request"
             raise StatusError(failure(422, "Invalid", message, {})) from error

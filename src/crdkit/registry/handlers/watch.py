@@ -189,10 +189,11 @@ class _Watch:
                 yield self.encoder.bookmark(cache.revision)
 
     async def _encode_batch(self, batch: list[Event]) -> bytes:
-        if not self.selection and (cached := self.encoder.cached_batch(batch)) is not None:
+        shared = len(self.resource.watches) > 1 and not self.selection
+        if shared and (cached := self.encoder.cached_batch(batch)) is not None:
             return cached
         lines = b"".join([await self._with_retries(partial(self._encode, event)) async for event in time_sliced(batch)])
-        if not self.selection:
+        if shared:
             self.encoder.cache_batch(batch, lines)
         return lines
 
@@ -200,9 +201,10 @@ class _Watch:
         """Encode a storage event. An object that starts or stops matching the selectors is ADDED or DELETED."""
         new = Entry(event.key, event.value, event.revision) if event.kind is EventKind.PUT else None
         old = event.previous
-        if old is not None and not await self.selection.matches(old):
-            old = None
-        if new is not None and await self.selection.matches(new):
+        if self.selection:
+            old = old if old is not None and await self.selection.matches(old) else None
+            new = new if new is not None and await self.selection.matches(new) else None
+        if new is not None:
             return await self.encoder.encode_shared(ADDED if old is None else MODIFIED, new, event.revision)
         return b"" if old is None else await self.encoder.encode_shared(DELETED, old, event.revision)
 

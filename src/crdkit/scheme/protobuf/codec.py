@@ -76,9 +76,17 @@ def _decode_json(payload: Payload) -> Json:
         raise ProtobufError(str(error)) from error
 
 
-STRING: Final = Scalar(
-    LENGTH, lambda value: (value or "").encode("utf-8", "surrogatepass"), lambda data: str(data, "utf-8", "crdkit.go")
-)
+class _String(Codec):
+    @override
+    def encode(self, value: Json) -> bytes:
+        return str.encode(value or "", "utf-8", "surrogatepass")
+
+    @override
+    def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
+        return str(payload, "utf-8", "crdkit.go")
+
+
+STRING: Final = _String()
 BOOL: Final = Scalar(VARINT, lambda value: b"\x01" if value else b"\x00", bool)
 INT32: Final = Scalar(VARINT, lambda value: encode_varint(value or 0), to_int32)
 INT64: Final = Scalar(VARINT, lambda value: encode_varint(value or 0), to_int64)

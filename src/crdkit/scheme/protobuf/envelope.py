@@ -51,9 +51,9 @@ def encode(obj: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
     return MAGIC + _UNKNOWN.encode({"apiVersion": api_version, "kind": kind, "Raw": raw})
 
 
-def encode_watch_event(event: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
-    """Encode a watch event as a frame with a four-byte length prefix."""
-    content = _WATCH_EVENT.encode({"type": event["type"], "object": encode(event["object"], kube)})
+def encode_watch_event(event_type: str, obj: bytes) -> bytes:
+    """Wrap an encoded object in a watch event, as a frame with a four-byte length prefix."""
+    content = _WATCH_EVENT.encode({"type": event_type, "object": obj})
     return len(content).to_bytes(4, "big") + content
 
 

@@ -42,6 +42,8 @@ class Headers:
 
     def with_prefix(self, prefix: bytes) -> list[tuple[str, str]]:
         """Return the headers whose names start with ``prefix``, in the order they were sent."""
+        if prefix not in b" ".join(self._first):
+            return []
         return [(name.decode("latin-1"), _decode(value)) for name, value in self._fields if name.startswith(prefix)]
 
 

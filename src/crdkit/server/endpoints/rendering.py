@@ -9,8 +9,10 @@ from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.offload import run_by_size, run_in_thread
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.encoding.watch_events import split_event_line
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 
 # Larger documents take more than about 10 ms and are converted in a worker thread.
@@ -19,6 +21,9 @@ _MAX_INLINE_YAML_BYTES: Final = 4 * 1024
 
 _TOKEN: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++')
 _GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
+
+_recent_protobuf: Final[LRUCache[tuple[KubeVersion, bytes], bytes]] = LRUCache(2 << 20)
+"""Protobuf by JSON document, because the writer of an object and all its watchers receive the same one."""
 
 
 async def render(document: bytes, media_type: str, kube: KubeVersion, *, pretty: bool = False) -> bytes:
@@ -50,13 +55,18 @@ def _to_yaml(document: bytes) -> bytes:
 def _to_protobuf(kube: KubeVersion, document: bytes) -> bytes:
     from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
 
-    return envelope.encode(json.decode(document), kube)
+    encoded = _recent_protobuf.get((kube, document))
+    if encoded is None:
+        encoded = envelope.encode(json.decode(document), kube)
+        _recent_protobuf.put((kube, document), encoded, len(document) + len(encoded))
+    return encoded
 
 
 def _to_frames(kube: KubeVersion, lines: bytes) -> bytes:
     from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
 
-    return b"".join([envelope.encode_watch_event(json.decode(line), kube) for line in lines.splitlines()])
+    events = map(split_event_line, lines.splitlines())
+    return b"".join([envelope.encode_watch_event(event_type, _to_protobuf(kube, obj)) for event_type, obj in events])
 
 
 def indent(document: bytes) -> bytes:

@@ -6,6 +6,7 @@ import re
 from typing import Final
 from urllib.parse import unquote
 
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.registry.request import Query
 
 _INVALID_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
@@ -24,6 +25,8 @@ def split(target: bytes) -> tuple[str, Query]:
 def decode_path(raw: bytes) -> str:
     """Decode the percent escapes of a path. Raises `MalformedPathError`."""
     path = raw.decode("utf-8", "replace")
+    if "%" not in path:
+        return path
     if _INVALID_ESCAPE.search(path):
         raise MalformedPathError(path)
     return unquote(path)
@@ -31,7 +34,11 @@ def decode_path(raw: bytes) -> str:
 
 def parse_query(raw: bytes) -> Query:
     """Parse a query string, skipping parameters that contain a semicolon or an invalid escape."""
-    query = raw.decode("utf-8", "replace")
+    return _parse_query(raw.decode("utf-8", "replace"))
+
+
+@cache_short_strings
+def _parse_query(query: str) -> Query:
     if ";" in query or "%" in query:
         query = "&".join(pair for pair in query.split("&") if ";" not in pair and not _INVALID_ESCAPE.search(pair))
     return Query.parse(query)

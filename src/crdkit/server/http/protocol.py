@@ -117,7 +117,6 @@ class HttpProtocol(HttpToolsProtocol):
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
         self.app_state.clear()  # breaks a reference cycle
-        self._unset_keepalive_if_required()
         self._disconnect_requests()
         self._release_request()
 
@@ -239,8 +238,10 @@ class HttpProtocol(HttpToolsProtocol):
     @override
     def on_response_complete(self) -> None:
         self._pending.popleft().body = bytearray()
-        super().on_response_complete()
-        self._unset_keepalive_if_required()  # `timed_out` replaces this timer, which any stray byte cancels
+        if self.pipeline:
+            super().on_response_complete()
+        elif not self.transport.is_closing():
+            self.flow.resume_reading()  # `timed_out` replaces uvicorn's keep-alive timer, which any stray byte cancels
         self.last_active = monotonic()
         if not (self.busy or self._in_headers or self._in_body):
             self._release_request()
