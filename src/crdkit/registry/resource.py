@@ -60,7 +60,7 @@ class Resource(ABC):
     def _endpoints(self) -> dict[str, Endpoint]:
         return {endpoint.subresource: endpoint for endpoint in self.create_endpoints()}
 
-    @property
+    @cached_property
     def main(self) -> Endpoint:
         """The endpoint of the resource itself."""
         return self._endpoints[""]

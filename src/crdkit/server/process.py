@@ -15,10 +15,12 @@ from crdkit.server.warmup import warm_up
 
 GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
-MMAP_THRESHOLD_BYTES: Final = 192 * 1024
-"""Larger than the chunks of a list response, and smaller than the buffer of a TLS connection."""
+MMAP_THRESHOLD_BYTES: Final = 320 * 1024
+TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
+"""Both exceed the 256 KiB that a TLS read allocates, which would otherwise cost three system calls each time."""
 
 # Parameters of mallopt(3).
+_M_TRIM_THRESHOLD: Final = -1
 _M_MMAP_THRESHOLD: Final = -3
 _M_ARENA_MAX: Final = -8
 
@@ -86,4 +88,5 @@ def _tune_malloc() -> None:
     mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
     if mallopt is not None:
         mallopt(_M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES)
+        mallopt(_M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES)
         mallopt(_M_ARENA_MAX, 1)

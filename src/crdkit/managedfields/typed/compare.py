@@ -46,6 +46,8 @@ def compare(type_: Type, old: Json, new: Json) -> Comparison:
 def _compare(type_: Type, old: Json, new: Json) -> _Nodes:
     if old is new or (old == new and same_fingerprint(old, new)):  # `==` alone confuses 1 and true
         return _UNCHANGED
+    if type(old) is dict is type(new) and type_.map and not type_.map.atomic:
+        return _compare_maps(type_.map, old, new)
     old_atom, new_atom = type_.atom(old), type_.atom(new)
     nodes = _compare_as(old_atom, old, new)
     if old_atom is new_atom:

@@ -56,5 +56,7 @@ def _compare(applied: JsonObject, normalized: JsonObject, names: Iterable[str]) 
 
 
 def _restore(fields: JsonObject, differences: _Differences) -> JsonObject:
+    if not differences:
+        return fields
     restored = {name: before for name, (before, after) in differences.items() if fields.get(name, _ABSENT) == after}
     return fields | restored if restored else fields

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pkgutil
 from collections.abc import Mapping
 from typing import Final
+from weakref import WeakKeyDictionary
 
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.cluster_options import ClusterOptions
@@ -79,6 +80,7 @@ class AdmissionPlugins:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
+        self._by_endpoint: WeakKeyDictionary[Endpoint, list[AdmissionPlugin]] = WeakKeyDictionary()
         self._instances: dict[str, AdmissionPlugin] = {}
         disabled = set(cluster.options.disable_admission_plugins)
         if not cluster.controllers and "ServiceAccount" not in cluster.options.enable_admission_plugins:
@@ -91,8 +93,11 @@ class AdmissionPlugins:
 
     def for_endpoint(self, endpoint: Endpoint) -> list[AdmissionPlugin]:
         """Return the plugins that see creates and updates through an endpoint."""
-        path = f"{endpoint.resource.info.group_resource}/{endpoint.subresource}".rstrip("/")
-        return [self._load(name) for name in self._by_path.get(path, self._by_path["*"])]
+        plugins = self._by_endpoint.get(endpoint)
+        if plugins is None:
+            path = f"{endpoint.resource.info.group_resource}/{endpoint.subresource}".rstrip("/")
+            plugins = self._by_endpoint[endpoint] = list(map(self._load, self._by_path.get(path, self._by_path["*"])))
+        return plugins
 
     def _load(self, name: str) -> AdmissionPlugin:
         if name not in self._instances:

@@ -173,8 +173,9 @@ def check_route_consumes(content_type: str, types: Sequence[str]) -> None:
         raise StatusError(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
 
 
-def _without_parameters(header: str) -> set[str]:
-    return {item.partition(";")[0].rstrip(" \t") for item in _split(header)}
+@cache_short_strings
+def _without_parameters(header: str) -> frozenset[str]:
+    return frozenset(item.partition(";")[0].rstrip(" \t") for item in _split(header))
 
 
 def check_body_type(content_type: str) -> str:

@@ -79,7 +79,10 @@ def drop_disabled_status_fields(status: JsonObject, old: JsonObject, kube: KubeV
 def _drop(
     fields: Mapping[str, Feature | None], new: list[JsonObject], old: list[JsonObject], kube: KubeVersion
 ) -> None:
+    present = {name for obj in new for name in obj}
     for path, feature in fields.items():
+        if path.partition(".")[0] not in present:
+            continue
         if not (feature and kube.has(feature)) and (holders := _holders(new, path)) and not _holders(old, path):
             for holder in holders:
                 del holder[path.rpartition(".")[2]]
