@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import field
 from functools import cached_property
 from typing import Final
 
@@ -19,6 +20,7 @@ from crdkit.admission.attributes import (
     GroupVersionResource,
     Target,
 )
+from crdkit.gocompat.lru import LRUCache
 from crdkit.managedfields import entries
 from crdkit.managedfields.entries import InvalidManagedFields
 from crdkit.managedfields.typed.schema import Type
@@ -61,6 +63,17 @@ class AdmissionChain:
     dynamic: Admission | None = None
     """The admission webhooks and policies."""
     plugins_for: Callable[[Endpoint], Sequence[AdmissionPlugin]] = lambda _: ()
+    _matches: LRUCache[tuple[int, int, str, str], bool] = field(default_factory=lambda: LRUCache(1 << 20))
+
+    def dynamic_for(self, endpoint: Endpoint, operation: str) -> Admission | None:
+        """Return the webhooks and policies, or None if none of their rules covers this operation on the endpoint."""
+        if self.dynamic is None:
+            return None
+        key = (self.dynamic.configurations.generation, endpoint.resource.serial, endpoint.subresource, operation)
+        if (matches := self._matches.get(key)) is None:
+            matches = self.dynamic.matches(_EndpointTarget(endpoint), operation, endpoint.subresource)
+            self._matches.put(key, matches, 0)
+        return self.dynamic if matches else None
 
 
 class RequestAdmission:
@@ -71,10 +84,7 @@ class RequestAdmission:
         self._plugins = chain.plugins_for(endpoint)
         self._operation = DELETE if ctx.request.verb.startswith("delete") else CREATE if old is None else UPDATE
         self._target = _EndpointTarget(endpoint)
-        matches = chain.dynamic is not None and chain.dynamic.matches(
-            self._target, self._operation, endpoint.subresource
-        )
-        self._dynamic = chain.dynamic if matches else None
+        self._dynamic = chain.dynamic_for(endpoint, self._operation)
         self._name = "" if ctx.request.verb == "deletecollection" else ctx.request.name
         self._mutated = False
         self._raw_metadata: dict[str, tuple[Json, Json]] = {}
