@@ -1,4 +1,4 @@
-"""Run the benchmarks and print each result next to its goal and kube-apiserver's result."""
+"""Run the benchmarks and print each result next to its goal."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def _run(name: str, seconds: float) -> list[Row]:
     try:
         for row in BENCHMARKS[name](seconds):
             if not rows:
-                print(f"\n{name:42}{'result':>14} {'':9}{'ratio':>9}{'goal':>9}{'real':>9}")
+                print(f"\n{name:42}{'result':>14} {'':9}{'ratio':>9}{'goal':>9}")
             print(_format_row(row), flush=True)
             rows.append(row)
     except Skipped as reason:
@@ -64,8 +64,8 @@ def _parse_arguments() -> argparse.Namespace:
 
 
 def _format_row(row: Row) -> str:
-    value, ratio, goal, real = map(_format_number, (row.value, row.ratio, row.goal, row.real))
-    return f"{row.name:42}{value:>14} {row.unit:9}{ratio:>9}{goal:>9}{real:>9}"
+    value, ratio, goal = map(_format_number, (row.value, row.ratio, row.goal))
+    return f"{row.name:42}{value:>14} {row.unit:9}{ratio:>9}{goal:>9}"
 
 
 def _format_number(value: float | None) -> str:

@@ -15,11 +15,10 @@ SEEDS: Final = 1000
 
 
 class Scenario(NamedTuple):
-    """A load, with its goal ratio and the ratio of kube-apiserver 1.36 on etcd."""
+    """A load, with its goal: three times the ratio of kube-apiserver 1.36 on etcd."""
 
     load: Load
     goal: float
-    real: float
 
 
 _STATUS: Final = (
@@ -32,24 +31,22 @@ _APPLIED: Final = (
 )
 
 SCENARIOS: Final = {
-    "get": Scenario(Load("GET", f"{PARCELS}/PICK"), 0.45, 0.050),
-    "list of 1000": Scenario(Load("GET", f"{PARCELS}?limit=1000&resourceVersion=0", connections=4), 0.007, 0.0005),
-    "list of 500, fresh": Scenario(Load("GET", f"{PARCELS}?limit=500", connections=4), 0.015, 0.0010),
-    "create, one connection": Scenario(Load("POST", PARCELS, parcel_json(), connections=1), 0.045, 0.009),
-    "create": Scenario(Load("POST", PARCELS, parcel_json()), 0.15, 0.015),
-    "create, rejected": Scenario(Load("POST", PARCELS, parcel_json(pieces=30), rejected=True), 0.18, 0.036),
-    "create, dry run": Scenario(Load("POST", f"{PARCELS}?dryRun=All", parcel_json()), 0.18, 0.021),
+    "get": Scenario(Load("GET", f"{PARCELS}/PICK"), 0.15),
+    "list of 1000": Scenario(Load("GET", f"{PARCELS}?limit=1000&resourceVersion=0", connections=4), 0.0015),
+    "list of 500, fresh": Scenario(Load("GET", f"{PARCELS}?limit=500", connections=4), 0.003),
+    "create, one connection": Scenario(Load("POST", PARCELS, parcel_json(), connections=1), 0.027),
+    "create": Scenario(Load("POST", PARCELS, parcel_json()), 0.045),
+    "create, rejected": Scenario(Load("POST", PARCELS, parcel_json(pieces=30), rejected=True), 0.108),
+    "create, dry run": Scenario(Load("POST", f"{PARCELS}?dryRun=All", parcel_json()), 0.063),
     "merge patch": Scenario(
         Load("PATCH", f"{PARCELS}/PICK", '{"spec":{"pieces":4},"metadata":{"annotations":{"n":"COUNT"}}}', MERGE_PATCH),
-        0.12,
-        0.011,
+        0.033,
     ),
     "apply": Scenario(
         Load("PATCH", f"{PARCELS}/PICK?fieldManager=bench&force=true", _APPLIED, "application/apply-patch+yaml"),
-        0.08,
-        0.010,
+        0.03,
     ),
-    "status patch": Scenario(Load("PATCH", f"{PARCELS}/PICK/status", _STATUS, MERGE_PATCH), 0.12, 0.010),
+    "status patch": Scenario(Load("PATCH", f"{PARCELS}/PICK/status", _STATUS, MERGE_PATCH), 0.03),
 }
 _FANOUT: Final = "watch fan-out"
 _MEMORY: Final = "memory after load"
@@ -65,14 +62,14 @@ def measure(seconds: float, *, only: frozenset[str] = frozenset(), seeds: int = 
         for name, scenario in SCENARIOS.items():
             if not only or name in only:
                 rate = _rate(server, name, scenario, seconds, seeds)
-                yield Row(name, rate, "/s", rate / calibrate(bare, seconds), scenario.goal, scenario.real)
+                yield Row(name, rate, "/s", rate / calibrate(bare, seconds), scenario.goal)
         if not only or _FANOUT in only:
             events = events_per_second(
                 server, watchers=50 if seconds >= 1 else 3, writes=400 if seconds >= 1 else 8, seeds=seeds
             )
-            yield Row(_FANOUT, events, "events/s", events / calibrate(bare, seconds), 1.5, 0.5)
+            yield Row(_FANOUT, events, "events/s", events / calibrate(bare, seconds), 1.5)
         if not only:
-            yield Row(_MEMORY, server.memory_mib(), "MiB", goal=150, real=1153)
+            yield Row(_MEMORY, server.memory_mib(), "MiB", goal=150)
 
 
 def seed(server: ServerProcess, seeds: int) -> None:

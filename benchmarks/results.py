@@ -16,14 +16,13 @@ class Skipped(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One result. ``goal`` and ``real`` (kube-apiserver's result) refer to ``ratio`` if set, else to ``value``."""
+    """One result. ``goal`` refers to ``ratio`` if set, else to ``value``."""
 
     name: str
     value: float
     unit: str
     ratio: float | None = None
     goal: float | None = None
-    real: float | None = None
 
 
 def microseconds(action: Callable[[], object], seconds: float) -> float:

@@ -43,9 +43,9 @@ def measure(seconds: float) -> Iterator[Row]:
                 time.sleep(_WARMUP_SECONDS)
                 memory = server.memory_mib()
                 first.append(_first_object(server))
-    yield Row("start until ready", statistics.median(ready), "ms", goal=300, real=2800)
-    yield Row("CRD to first object", statistics.median(first), "ms", goal=30, real=2062)
-    yield Row("memory when idle", memory, "MiB", goal=60, real=307)
+    yield Row("start until ready", statistics.median(ready), "ms", goal=300)
+    yield Row("CRD to first object", statistics.median(first), "ms", goal=30)
+    yield Row("memory when idle", memory, "MiB", goal=60)
     yield Row("import crdkit", _import_time("crdkit", starts), "ms")
     yield Row("import the server", _import_time("crdkit.server.process", starts), "ms")
 
