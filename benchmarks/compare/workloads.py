@@ -92,7 +92,7 @@ async def _install(run: Runner, kinds: Sequence[int], size: Size) -> None:
     await run.measure("install a CRD", (Call("POST", parcels.CRDS, manifests.crd(kind)) for kind in kinds))
     for kind in kinds[-1:]:
         get = Call("GET", f"{parcels.CRDS}/{manifests.crd(kind)['metadata']['name']}")
-        while not conditions.is_true(orjson.loads((await run.prepare([get]))[0]), "Established"):
+        while not conditions.is_true(orjson.loads((await run.prepare([get]))[0]), "Established"):  # noqa: ASYNC110 (polls a server)
             await asyncio.sleep(0.5)
     await asyncio.sleep(size.settle_seconds)
 
