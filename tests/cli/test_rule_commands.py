@@ -38,6 +38,7 @@ def write(file: Path, value: Json) -> Path:
     return file
 
 
+JOB = "{apiVersion: example.com/v1, kind: Job, metadata: {name: a}, spec: {}}"
 STEPS = {
     "type": "array",
     "items": {
@@ -111,16 +112,16 @@ class TestCel:
         job = {"apiVersion": "example.com/v1", "kind": "Job", "spec": {"steps": [{"name": "a"}]}}
         file = write(tmp_path / "job.json", job)
         result = crdkit(
-            "cel", "self.steps.all(s, s.name == 'a')", "--self", file, "--schema", jobs, "spec", "-o", "json"
+            "cel", "self.steps.all(s, s.name == 'a')", "--self", file, "--schema", jobs, "--field", "spec", "-o", "json"
         )
         assert json.loads(result.stdout) == {"value": "true", "type": "bool", "cost": 9, "estimate": 6_291_453}
 
     def test_compile_error_exits_with_1(self, jobs: Path) -> None:
-        result = crdkit("cel", "self.steps == 1", "--schema", jobs, "spec")
+        result = crdkit("cel", "self.steps == 1", "--schema", jobs, "--field", "spec")
         assert (result.exit_code, result.stderr) == (
             1,
             (
-                "ERROR: <input>:1:12: found no matching overload for '_==_' applied to '(list(self.steps.@idx), int)'\n"
+                "ERROR: <input>:1:12: found no matching overload for '_==_' applied to '(list(@self.steps.@idx), int)'\n"
                 " | self.steps == 1\n | ...........^\n"
             ),
         )
@@ -131,7 +132,47 @@ class TestCel:
 
     @pytest.mark.parametrize("path", ["spec.nope", "spec.steps..x", "spec.steps.name"])
     def test_invalid_field_path_exits_with_2(self, jobs: Path, path: str) -> None:
-        assert crdkit("cel", "true", "--schema", jobs, path).exit_code == 2
+        assert crdkit("cel", "true", "--schema", jobs, "--field", path).exit_code == 2
 
     def test_missing_file_exits_with_2(self, tmp_path: Path) -> None:
         assert crdkit("cel", "self", "--self", tmp_path / "none").exit_code == 2
+
+    @pytest.mark.parametrize(
+        ("expression", "field", "value"),
+        [
+            ("self.spec.options.size == 'M' && self.metadata.name == 'a'", ".", JOB),
+            ("self.options.size == 'M'", "spec", JOB),
+            ("self == 'M' && oldSelf == 'M'", "spec.options.size", JOB),
+            ("self.options.size == 'M'", "spec", "{}"),
+            ("!has(self.note)", "spec", '{"note": null}'),
+        ],
+    )
+    def test_sees_nested_fields_and_defaults(self, tmp_path: Path, expression: str, field: str, value: str) -> None:
+        options = {"type": "object", "default": {}, "properties": {"size": {"type": "string", "default": "M"}}}
+        crd = write(tmp_path / "crd.json", make_crd(options=options, note={"type": "string"}))
+        result = crdkit("cel", expression, "--schema", crd, "--field", field, "--self", value, "--old", value)
+        assert result.stdout.startswith("value: true\n")
+
+    def test_schema_alone_prints_type_and_estimate(self, jobs: Path) -> None:
+        result = crdkit("cel", "self.spec.steps.size()", "--schema", jobs)
+        assert (result.exit_code, result.stdout) == (0, "type:  int\ncost:  at most 4\n")
+
+    @pytest.mark.parametrize(
+        "arguments",
+        [
+            ("self == 'a' && oldSelf == -1.5", "--self", '"a"', "--old", "-1.5"),
+            ("!oldSelf.hasValue()", "--optional-old-self"),
+            ("oldSelf.value() == 1", "--optional-old-self", "--old", "1"),
+            ("object.a == 1 && oldObject == null", "--var", 'object={"a":1}', "--var", "oldObject=null"),
+        ],
+    )
+    def test_inline_variables(self, arguments: tuple[str, ...]) -> None:
+        assert crdkit("cel", *arguments).stdout.startswith("value: true\n")
+
+    @pytest.mark.parametrize(("name", "option"), [("self", "--self"), ("oldSelf", "--old"), ("object", "--var")])
+    def test_missing_variable_gets_a_hint(self, name: str, option: str) -> None:
+        assert f"hint: set {name} with {option}" in crdkit("cel", f"{name}.spec").stderr
+
+    @pytest.mark.parametrize("option", ["--field=spec", "--var=object", "--self={"])
+    def test_invalid_option_exits_with_2(self, option: str) -> None:
+        assert crdkit("cel", "true", option).exit_code == 2

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import os
+import re
 import sys
-from typing import Final
+from typing import Final, TypedDict
 
 import click
+from typing_extensions import Unpack
 
 from crdkit.cel.errors import CelError
 from crdkit.cli import options, reporting
 from crdkit.gocompat import json, yaml
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
@@ -18,74 +22,98 @@ from crdkit.offline.rules import expressions
 from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
 
 _HINTS: Final = {
-    "no such attribute(s): self": " (set it with --self FILE)",
-    "no such attribute(s): oldSelf": " (set it with --old FILE)",
+    "no such attribute.*: self$": "set self with --self VALUE",
+    "no such attribute.*: oldSelf$": "set oldSelf with --old VALUE",
+    "undeclared reference to '(object|oldObject|params|request|namespaceObject|variables)'": (
+        r"set \1 with --var \1=VALUE"
+    ),
 }
+_INLINE_VALUE: Final = re.compile(r"""\s*[{\["']|(true|false|null|-?\d+(\.\d+)?([eE][-+]?\d+)?)$""")
+
+
+class _Inputs(TypedDict):
+    """The options that define the variables."""
+
+    new: str | None
+    old: str | None
+    optional_old_self: bool
+    assignments: tuple[str, ...]
+    schema: str | None
+    path: str | None
+    version: str | None
 
 
 @click.command(
     epilog=options.examples(
-        "cel '[1, 2].map(x, x * 2)'", "cel 'self.replicas > 0' --schema crd.yaml spec --self object.yaml"
+        "cel '[1, 2].map(x, x * 2)'", "cel 'self.replicas > 0' --schema crd.yaml --field spec --self object.yaml"
     )
 )
 @click.argument("expression", metavar="EXPR")
-@click.option("--self", "self_file", metavar="FILE", help="YAML or JSON file with the value of self; - for stdin.")
-@click.option("--old", "old_file", metavar="FILE", help="YAML or JSON file with the value of oldSelf.")
-@click.option(
-    "--schema",
-    nargs=2,
-    metavar="FILE PATH",
-    help="CRD file and field path (such as spec.jobs[*]) that define the type of self.",
-)
+@click.option("--self", "new", metavar="VALUE", help="Value of self.")
+@click.option("--old", metavar="VALUE", help="Value of oldSelf.")
+@click.option("--optional-old-self", is_flag=True, help="Make oldSelf an optional, as optionalOldSelf does.")
+@click.option("--var", "assignments", metavar="NAME=VALUE", multiple=True, help="Another variable, such as object.")
+@click.option("--schema", metavar="FILE", help="CRD file that defines the type of self.")
+@click.option("--field", "path", metavar="PATH", help="Field of the CRD, such as spec.jobs[0].  [default: the root]")
 @click.option("--version", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @options.output("json")
-def cel(
-    *,
-    expression: str,
-    self_file: str | None,
-    old_file: str | None,
-    schema: tuple[str, str] | None,
-    version: str | None,
-    kube_version: KubeVersion,
-    output: str,
-) -> None:
+def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Unpack[_Inputs]) -> None:
     """Evaluate the CEL expression EXPR like a CRD validation rule, and print its value, type and cost.
 
+    A VALUE is a YAML or JSON file, - for standard input, or inline JSON.
+
     With --schema, the expression is type-checked, its maximum cost is estimated, and --self and --old also accept
-    complete custom resources.
+    complete custom resources. Values are pruned and defaulted. Without any, only the type and estimate are printed.
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
-    field, kind = (None, "") if schema is None else _read_field(schema, version)
-    new, old = _read_value(self_file, field, kind), _read_value(old_file, field, kind)
-    variables = expressions.Variables(
-        new, old, has_new=self_file is not None, has_old=old_file is not None, field=field
-    )
     try:
-        compiled = expressions.CompiledExpression(expression, variables, kube_version)
-        value, cost = compiled.evaluate()
-    except expressions.FieldPathError as error:
+        result = _run(expression, _read_variables(inputs), kube_version)
+    except FieldPathError as error:
         reporting.fail(str(error))
     except CelError as error:
-        click.echo(f"{error}{_HINTS.get(str(error), '')}", err=True)
+        click.echo(str(error), err=True)
+        for pattern, hint in _HINTS.items():
+            if match := re.search(pattern, str(error)):
+                click.echo(f"hint: {match.expand(hint)}", err=True)
         sys.exit(1)
-    result = {
-        "value": expressions.format_value(value),
-        "type": compiled.type,
-        "cost": cost,
-        "estimate": compiled.estimate,
-    }
-    if output == "json":
-        click.echo(json.encode(result))
-        return
-    estimate = "" if compiled.estimate is None else f" (at most {compiled.estimate:,})"
-    click.echo(f"value: {result['value']}\ntype:  {result['type']}\ncost:  {cost:,}{estimate}")
+    click.echo(json.encode(result) if output == "json" else _as_text(result))
 
 
-def _read_field(schema: tuple[str, str], version: str | None) -> tuple[SchemaField, str]:
-    """Return the schema field selected by --schema, and the kind that the CRD defines."""
-    file, path = schema
+def _run(expression: str, variables: expressions.Variables, kube: KubeVersion) -> JsonObject:
+    """Compile an expression, and evaluate it unless it needs values and only a schema was given."""
+    compiled = expressions.CompiledExpression(expression, variables, kube)
+    result: JsonObject = {"value": None, "type": compiled.type, "cost": None, "estimate": compiled.estimate}
+    if variables.field is None or variables.values or not compiled.expression.variables:
+        value, cost = compiled.evaluate()
+        result.update(value=expressions.format_value(value), cost=cost)
+    return result
+
+
+def _as_text(result: JsonObject) -> str:
+    if result["value"] is None:
+        return f"type:  {result['type']}\ncost:  at most {result['estimate']:,}"
+    estimate = "" if result["estimate"] is None else f" (at most {result['estimate']:,})"
+    return f"value: {result['value']}\ntype:  {result['type']}\ncost:  {result['cost']:,}{estimate}"
+
+
+def _read_variables(inputs: _Inputs) -> expressions.Variables:
+    schema, path, version = inputs["schema"], inputs["path"], inputs["version"]
+    if schema is None and (path or version):
+        reporting.fail("--field and --version require --schema")
+    field, kind = (None, "") if schema is None else _read_field(schema, path or "", version)
+    values = dict(map(_read_assignment, inputs["assignments"]))
+    for name, source in (("self", inputs["new"]), ("oldSelf", inputs["old"])):
+        if source is not None:
+            values[name] = _read_value(source)
+        if field is not None and name in values:
+            values[name] = _select_field(name, values[name], field, kind)
+    return expressions.Variables(values, field, inputs["optional_old_self"])
+
+
+def _read_field(file: str, path: str, version: str | None) -> tuple[SchemaField, str]:
+    """Return the schema field selected by --field, and the kind that the CRD defines."""
     try:
         crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
     except OSError as error:
@@ -100,22 +128,28 @@ def _read_field(schema: tuple[str, str], version: str | None) -> tuple[SchemaFie
         reporting.fail(f"{file}: {error}")
 
 
-def _read_value(file: str | None, field: SchemaField | None, kind: str) -> Json:
-    """Read a value from a file. If it is a complete custom resource, return only ``field``."""
-    if file is None:
-        return None
+def _read_assignment(assignment: str) -> tuple[str, Json]:
+    name, _, source = assignment.partition("=")
+    if not name.isidentifier() or not source:
+        reporting.fail(f"--var: expected NAME=VALUE, got {assignment!r}")
+    return name, _read_value(source)
+
+
+def _read_value(source: str) -> Json:
+    """Read an inline value or a file. A bare word is a file name, so that a misspelled one is an error."""
     try:
-        value: Json = yaml.decode(documents.read_bytes(file))[0]
+        return yaml.decode(os.fsencode(source) if _INLINE_VALUE.match(source) else documents.read_bytes(source))[0]
     except OSError as error:
-        reporting.fail(f"cannot read {file}: {error.strerror}")
+        reporting.fail(f"cannot read {source}: {error.strerror}")
     except yaml.YamlError as error:
-        reporting.fail(f"cannot read {file}: {error}")
-    if field is None or not _is_object(value, kind):
-        return value
+        reporting.fail(f"cannot read {source}: {error}")
+
+
+def _select_field(name: str, value: Json, field: SchemaField, kind: str) -> Json:
     try:
-        return field_value(value, field)
-    except FieldPathError as error:
-        reporting.fail(f"{file}: {error}")
+        return field_value(value, field, is_resource=_is_object(value, kind))
+    except (FieldPathError, StatusError) as error:
+        reporting.fail(f"{name}: {error}")
 
 
 def _is_object(value: Json, kind: str) -> bool:

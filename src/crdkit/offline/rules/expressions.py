@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from crdkit.cel import values
@@ -11,16 +11,20 @@ from crdkit.cel.environment import Expression, environment
 from crdkit.cel.errors import CelError
 from crdkit.cel.openapi.adapters import value_adapter
 from crdkit.cel.time_values import format_seconds, format_timestamp
-from crdkit.cel.types import DYN, Type
+from crdkit.cel.types import DYN, optional_of
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
 from crdkit.gocompat import fmt
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.schema.defaulting import Defaulter
+from crdkit.schema.pruning import prune
 from crdkit.schema.rules.cel_schema import as_resource, is_visible, to_cel_schema
 from crdkit.schema.rules.compiler import OLD_SELF, SELF, RuleTypes
 from crdkit.schema.structural import NotStructural, Structural, build
 
+# Not an identifier, or the type checker could resolve a field selection as the name of a nested type.
+_ROOT_TYPE: Final = "@self"
 _STEP: Final = re.compile(r"\.?(?P<name>[^.\[\]']+)|\['(?P<quoted>[^']*)'\]|\[(?P<item>\d+|\*?)\]")
 
 
@@ -32,6 +36,7 @@ class FieldPathError(ValueError):
 class SchemaField:
     """A schema node and its path from the root: field names, list indexes, and None for ``[*]``."""
 
+    root: Structural
     node: Structural
     steps: tuple[str | int | None, ...] = ()
 
@@ -56,7 +61,8 @@ def find_field(crd: JsonObject, path: str, version: str | None = None) -> Schema
 
 def _resolve_path(schema: JsonObject, path: str) -> SchemaField:
     """Resolve a path such as ``spec.jobs[*].name`` in a schema. Raises `FieldPathError` or `NotStructural`."""
-    node, steps = build(schema), list[str | int | None]()
+    root = build(schema)
+    node, steps = root, list[str | int | None]()
     for step in _steps(path):
         child = node.properties.get(step) or node.values if isinstance(step, str) else node.items or node.values
         if child is None:
@@ -64,7 +70,7 @@ def _resolve_path(schema: JsonObject, path: str) -> SchemaField:
             raise FieldPathError(msg)
         node = child
         steps.append(step)
-    return SchemaField(node, tuple(steps))
+    return SchemaField(root, node, tuple(steps))
 
 
 def _steps(path: str) -> Iterator[str | int | None]:
@@ -79,9 +85,16 @@ def _steps(path: str) -> Iterator[str | int | None]:
         yield match["name"] or match["quoted"] if item is None else int(item) if item.isdigit() else None
 
 
-def field_value(value: Json, field: SchemaField) -> Json:
-    """Return the value of ``field`` in a complete object. Raises `FieldPathError`."""
-    for step in field.steps:
+def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
+    """Prune and default a value in place, and return ``field`` as a rule sees it.
+
+    The value is a complete custom resource if ``is_resource``, and otherwise the field alone. Raises `FieldPathError`,
+    or `StatusError` if the defaults are too large.
+    """
+    schema, steps = (field.root, field.steps) if is_resource else (field.node, ())
+    prune(schema, value, is_resource=schema is field.root or schema.embedded_resource, nulls=True)
+    Defaulter(schema).apply(value)
+    for step in steps:
         if step is None:
             msg = "[*] does not select a single value of the object: use an index or a key"
             raise FieldPathError(msg)
@@ -95,17 +108,15 @@ def field_value(value: Json, field: SchemaField) -> Json:
 
 @record
 class Variables:
-    """The values of ``self`` and ``oldSelf``, and the schema field that determines their type."""
+    """The values of variables by name, and the schema field that is the type of ``self`` and ``oldSelf``."""
 
-    new: Json = None
-    old: Json = None
-    has_new: bool = False
-    has_old: bool = False
+    values: Mapping[str, Json]
     field: SchemaField | None = None
+    optional_old_self: bool = False
 
 
 class CompiledExpression:
-    """An expression compiled for the given variables. The constructor raises `CompileError` or `FieldPathError`."""
+    """An expression compiled for the given variables. The constructor raises `CelError` or `FieldPathError`."""
 
     def __init__(self, source: str, inputs: Variables, kube: KubeVersion) -> None:
         self._inputs = inputs
@@ -117,10 +128,13 @@ class CompiledExpression:
                 msg = "this field's type is not accessible from CEL"
                 raise FieldPathError(msg)
             self._schema = to_cel_schema(as_resource(inputs.field.node, kube, is_root=inputs.field.is_root))
-            types = RuleTypes(self._schema, SELF)
-        variables: dict[str, Type] = types.variables(optional=False) if types else {SELF: DYN, OLD_SELF: DYN}
+            types = RuleTypes(self._schema, _ROOT_TYPE)
+        self_type = types.declared.type if types else DYN
+        old_type = optional_of(self_type) if inputs.optional_old_self else self_type
+        variables = {**dict.fromkeys(inputs.values, DYN), SELF: self_type, OLD_SELF: old_type}
         self._types = types
         self.expression: Expression = environment(kube).compile(source, variables, types.provider if types else None)
+        self._program = self.expression.program()
 
     @property
     def type(self) -> str:
@@ -129,17 +143,19 @@ class CompiledExpression:
 
     @property
     def estimate(self) -> int | None:
-        """The estimated maximum cost, or None without a schema."""
-        return self.expression.estimate(self._types.provider).high if self._types else None
+        """The estimated maximum cost, or None unless a schema describes all variables used."""
+        if self._types is None or self.expression.variables - {SELF, OLD_SELF}:
+            return None
+        return self.expression.estimate(self._types.provider).high
 
     def evaluate(self) -> tuple[Value, int]:
         """Return the result and its runtime cost. Raises `CelError`."""
-        inputs, bindings = self._inputs, dict[str, Value]()
-        if inputs.has_new:
-            bindings[SELF] = self._to_cel(inputs.new)
-        if inputs.has_old:
-            bindings[OLD_SELF] = self._to_cel(inputs.old)
-        return self.expression.program().evaluate(bindings)
+        bindings = {
+            name: self._to_cel(raw) if name in (SELF, OLD_SELF) else raw for name, raw in self._inputs.values.items()
+        }
+        if self._inputs.optional_old_self:
+            bindings[OLD_SELF] = Optional(bindings[OLD_SELF]) if OLD_SELF in bindings else NONE
+        return self._program.evaluate(bindings)
 
     def _to_cel(self, raw: Json) -> Value:
         if self._schema is None:
