@@ -20,7 +20,7 @@ class Pruner(NamedTuple):
     kube: KubeVersion
 
     async def prune(self, merged: TypedObject, managed: ManagedFields, last: VersionedSet) -> TypedObject:
-        """Remove the fields applied ``last`` time that nobody in ``managed`` owns. Raises `ConversionFailed`."""
+        """Remove the ``last`` applied fields that no field manager in ``managed`` owns. Raises `ConversionFailed`."""
         context = "failed to convert merged object to last applied version: "
         full = await self._convert(merged, last.api_version, context)
         if full is None:

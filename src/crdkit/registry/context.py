@@ -80,5 +80,8 @@ class WriteContext:
         return await run_by_size(len(self.request.body), function, *args, **kwargs)
 
     def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
-        """Run a stage that awaits nothing except a conversion webhook, which needs the event loop."""
+        """Run an async stage in a worker thread if the request uses one, unless it calls a conversion webhook.
+
+        A webhook call needs the event loop. The stage must await nothing else.
+        """
         return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage

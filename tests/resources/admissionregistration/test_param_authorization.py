@@ -25,7 +25,7 @@ GROUP = "admissionregistration.k8s.io"
 
 @dataclass
 class RecordingAuthorizer:
-    """Allows what it is told to, and remembers what it was authorizer."""
+    """Returns a fixed decision and records the attributes of each request."""
 
     allowed: bool = False
     actions: list[tuple[str, ...]] = field(default_factory=list)

@@ -84,7 +84,10 @@ class Probe:
 
 @dataclass(frozen=True)
 class Difference:
-    """A difference between two schemas. ``verdict`` stands unless ``probe`` leads to a proof."""
+    """A difference between two schemas.
+
+    It is classified as ``verdict`` unless ``probe`` produces an example object that proves it breaking.
+    """
 
     path: SchemaPath
     verdict: Verdict

@@ -95,7 +95,7 @@ class _Automaton:
         return len(self._jumps) - 1
 
     def _sequence(self, elements: Any, following: int) -> int:
-        """Add states for parsed elements that continue at ``following``, and return the first."""
+        """Add automaton states that match ``elements`` and lead to state ``following``. Return the start state."""
         for operator, argument in reversed(elements):
             following = self._element(operator.name, argument, following)
         return following

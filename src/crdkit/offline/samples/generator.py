@@ -205,7 +205,7 @@ class Generator:
         return list(islice(chain(items, more, cycle(items)), size))
 
     def _distinct(self, node: Node, value: Json, keys: set[str]) -> Iterator[Json]:
-        """Yield many other values like ``value``. Objects differ in all the fields in ``keys`` that can vary."""
+        """Yield distinct variations of ``value``. For objects, vary the fields named in ``keys`` where possible."""
         if isinstance(value, dict):
             names = [name for name in node.properties if name in keys] or list(node.properties)
             fields = {name: node.properties[name] for name in [name for name in names if name in value] or names[:1]}

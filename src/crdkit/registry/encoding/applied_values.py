@@ -46,7 +46,7 @@ class AppliedValues:
         return self._has_self_link or self.restore(obj) is not obj
 
     def changes_content(self, obj: JsonObject) -> bool:
-        """Return whether `restore` changes anything outside the top-level metadata."""
+        """Return whether restoring the applied values would change ``obj`` outside its top-level metadata."""
         return _restore(obj, self._content) is not obj
 
 

@@ -1,1 +1,1 @@
-"""What all built-in kinds share: their base strategy, codec and resource, and the table of per-kind modules."""
+"""The base strategy, codec and resource of built-in kinds, and the table of per-kind modules."""

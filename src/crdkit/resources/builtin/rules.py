@@ -25,7 +25,7 @@ from crdkit.scheme.error_values import error_value
 
 @dataclass
 class Scope:
-    """What checks know besides their value. A kind can subclass it to resolve references between fields."""
+    """The context passed to every check. A kind can subclass it to resolve references between fields."""
 
     kube: KubeVersion
 
@@ -176,7 +176,7 @@ def forbid(*fields: str, detail: str) -> Check:
 
 
 def with_version(validate: Callable[[Json, FieldPath, KubeVersion], Iterable[FieldError]]) -> Check:
-    """Turn a function that takes a Kubernetes version instead of a scope into a check."""
+    """Wrap ``validate(value, path, kube_version)`` as a `Check`."""
     return lambda value, path, scope: validate(value, path, scope.kube)
 
 

@@ -1,4 +1,4 @@
-"""What the binding and eviction actions share."""
+"""Code shared by the binding and eviction subresources."""
 
 from __future__ import annotations
 
