@@ -78,10 +78,25 @@ class TestCost:
         )
         assert "spec.steps[*].name rule 1: self.contains('xyz')" in crdkit("cost", file, "--all").stdout
 
+    def test_warns_about_the_runtime_limit(self, tmp_path: Path) -> None:
+        rules = [{"rule": "self.all(a, self.all(b, a + b >= 0))"}]
+        numbers = {"type": "array", "maxItems": 800, "items": {"type": "integer"}, "x-kubernetes-validations": rules}
+        result = crdkit("cost", write(tmp_path / "crd.json", make_crd(numbers=numbers)))
+        assert result.exit_code == 0
+        assert "runtime limit of 1,000,000" in result.stdout
+        assert "set maxItems of spec.numbers (now 800) to at most 377\n" in result.stdout
+
+    def test_rewrites_an_unbounded_message(self, tmp_path: Path) -> None:
+        rules = [{"rule": "self < 5", "messageExpression": "'a + ' + string(self + 1) + '% ' + string(self > 9)"}]
+        crd = make_crd(limit={"type": "integer", "x-kubernetes-validations": rules})
+        output = crdkit("cost", write(tmp_path / "crd.json", crd)).stdout
+        assert "unbounded cost (rejected)" in output
+        assert 'to fit, write: "a + %d%% %s".format([self + 1, string(self > 9)])\n' in output
+
     def test_json_output(self, jobs: Path) -> None:
         ((version),) = json.loads(crdkit("cost", jobs, "-o", "json").stdout)
         (expression,) = version["expressions"]
-        assert (version["rejected"], expression["cost"], expression["suggestions"][0]["maxValue"]) == (
+        assert (version["rejected"], expression["cost"], expression["suggestion"]["maxValue"]) == (
             True,
             42_991_616,
             243_902,

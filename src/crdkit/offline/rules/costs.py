@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field
 from typing import Final
 
+from crdkit.cel.limits import PER_CALL_LIMIT
 from crdkit.crd import decoding
 from crdkit.crd.decoding import DecodeError
 from crdkit.gocompat import json
@@ -107,8 +108,9 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
     if not version.estimates:
         yield f"{title}: no rules"
         return
-    share = _format_share(version.total / SCHEMA_LIMIT)
-    summary = f"{counted(len(version.estimates), 'expression')}, {share} the schema budget"
+    is_unbounded = any(estimate.is_unbounded for estimate in version.estimates)
+    cost = "unbounded cost" if is_unbounded else f"{_format_share(version.total / SCHEMA_LIMIT)} the schema budget"
+    summary = f"{counted(len(version.estimates), 'expression')}, {cost}"
     yield f"{title}: {summary}{' (rejected)' if version.is_rejected else ''}"
     ordered = sorted(
         zip(version.estimates, version.lines, strict=True), key=lambda entry: (not entry[0].error, -entry[0].total)
@@ -126,6 +128,12 @@ def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:
     if estimate.error:
         yield textwrap.indent(estimate.error, "    ")
         return
+    if estimate.is_unbounded:
+        yield "    unbounded: it uses a computed value of unknown size, which no limit in the schema can change"
+        yield "    (for example, string(int) has no known length, and items lose their limits in filter() and map())"
+        if estimate.rewrite:
+            yield f"    to fit, write: {estimate.rewrite}"
+        return
     times = (
         f"{estimate.per_evaluation:,} x {estimate.cardinality:,} evaluations = " if estimate.cardinality != 1 else ""
     )
@@ -133,19 +141,21 @@ def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:
         f"    {times}{estimate.total:,}: {_format_share(estimate.share_of_rule)} the per-rule budget,"
         f" {_format_share(estimate.share_of_schema)} the schema budget"
     )
-    for suggestion in estimate.suggestions:
-        yield f"    {_format_suggestion(suggestion, estimate)}"
+    if estimate.suggestion:
+        yield f"    to fit, {_format_suggestion(estimate.suggestion)}"
+    elif estimate.total > EXPRESSION_LIMIT:
+        yield "    found no size limits that make it fit"
+    if estimate.may_exceed_runtime_limit:
+        yield f"    warning: large objects may be rejected by the runtime limit of {PER_CALL_LIMIT:,} per evaluation"
+    if estimate.runtime_suggestion:
+        yield f"    to stay within it, {_format_suggestion(estimate.runtime_suggestion)}"
 
 
-def _format_suggestion(suggestion: Suggestion, estimate: CostEstimate) -> str:
+def _format_suggestion(suggestion: Suggestion) -> str:
     names = ", ".join(
         f"{bound.keyword} of {_field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
     )
-    if suggestion.max_value is not None:
-        return f"to fit, set {names} to at most {suggestion.max_value:,}"
-    if estimate.total > EXPRESSION_LIMIT:
-        return f"would still cost {suggestion.min_cost:,} with {names} set to 1"
-    return f"depends most on {names}"
+    return f"set {names} to at most {suggestion.max_value:,}"
 
 
 def _current_value(bound: Bound) -> str:
@@ -204,17 +214,6 @@ def _estimate_json(estimate: CostEstimate, line: int) -> JsonObject:
     common: JsonObject = {"path": str(estimate.at), "line": line, "expression": estimate.expression}
     if estimate.error:
         return {**common, "error": estimate.error}
-    suggestions = [
-        {
-            "bounds": [
-                {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current}
-                for bound in suggestion.bounds
-            ],
-            "minCost": suggestion.min_cost,
-            "maxValue": suggestion.max_value,
-        }
-        for suggestion in estimate.suggestions
-    ]
     shares = {"shareOfRule": estimate.share_of_rule, "shareOfSchema": estimate.share_of_schema}
     return {
         **common,
@@ -223,5 +222,18 @@ def _estimate_json(estimate: CostEstimate, line: int) -> JsonObject:
         "cost": estimate.total,
         "limit": EXPRESSION_LIMIT,
         **shares,
-        "suggestions": suggestions,
+        "suggestion": _suggestion_json(estimate.suggestion),
+        "mayExceedRuntimeLimit": estimate.may_exceed_runtime_limit,
+        "runtimeSuggestion": _suggestion_json(estimate.runtime_suggestion),
+        "unbounded": estimate.is_unbounded,
+        "rewrite": estimate.rewrite or None,
     }
+
+
+def _suggestion_json(suggestion: Suggestion | None) -> JsonObject | None:
+    if suggestion is None:
+        return None
+    bounds = [
+        {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in suggestion.bounds
+    ]
+    return {"bounds": bounds, "maxValue": suggestion.max_value}

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import bisect
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.cel.costs import MAX_COST, Interval
 from crdkit.cel.environment import Expression
+from crdkit.cel.limits import PER_CALL_LIMIT
 from crdkit.cel.openapi.decl_types import MAX_REQUEST_BYTES
 from crdkit.cel.openapi.escaping import escape
 from crdkit.meta.paths import FieldPath
@@ -20,23 +22,20 @@ from crdkit.schema.rules.cel_schema import to_cel_schema
 from crdkit.schema.rules.checks import view_of
 from crdkit.schema.rules.compiler import RuleTypes, compile_rule, types_of
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound, cardinality, enclosing_bounds
+from crdkit.schema.rules.rewrites import rewrite
 from crdkit.schema.structural import Structural, build
 
-_MAX_BYTES_PER_CHARACTER: Final = 4
+# An unknown size counts as MAX_COST, which functions scale by factors such as 0.1.
+_UNBOUNDED_COST: Final = MAX_COST // 1000
 _FIXED_SIZE_FORMATS: Final = frozenset(("date", "date-time", "duration"))
 
 
 @record
 class Suggestion:
-    """Size limits that reduce a cost when all are set to the same value.
-
-    ``min_cost`` is the cost with a value of 1. ``max_value`` is the largest value at which the rule is accepted, or
-    None if there is none or the rule is accepted already.
-    """
+    """Size limits, and the largest value for all of them at which an expression stays within a cost limit."""
 
     bounds: tuple[Bound, ...]
-    min_cost: int
-    max_value: int | None
+    max_value: int
 
 
 @record
@@ -49,8 +48,19 @@ class CostEstimate:
     cardinality: int = 1
     """The maximum number of evaluations for one object."""
     error: str = ""
-    suggestions: tuple[Suggestion, ...] = ()
-    """The most effective single limit, followed by all missing limits together if that one is not enough."""
+    suggestion: Suggestion | None = None
+    """Limits that bring a rejected expression within the per-rule budget."""
+    runtime_suggestion: Suggestion | None = None
+    """Limits that also keep every evaluation within the runtime limit."""
+    is_unbounded: bool = False
+    """Whether the cost depends on a size that no schema can limit."""
+    rewrite: str = ""
+    """A replacement for an unbounded expression that is within the per-rule budget."""
+
+    @property
+    def may_exceed_runtime_limit(self) -> bool:
+        """Whether one evaluation may cost more than the API server allows when it validates an object."""
+        return self.per_evaluation > PER_CALL_LIMIT
 
     @property
     def total(self) -> int:
@@ -88,11 +98,15 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
             if error:
                 yield CostEstimate(at, rule[field], error=error)
             elif expression is not None:
-                estimator = _Estimator(expression, types, containers)
-                per_evaluation, count = estimator.factors()
-                candidates = [*_value_candidates(site, view, estimator.paths_used), *_container_candidates(containers)]
-                suggestions = tuple(_suggest(estimator, candidates))
-                yield CostEstimate(at, rule[field], per_evaluation, count, suggestions=suggestions)
+                estimator = _Estimator(expression, view, types, containers)
+                estimate = _add_suggestions(CostEstimate(at, rule[field], *estimator.factors()), estimator, site)
+                if estimate.is_unbounded:
+                    source = rewrite(rule[field], expression)
+                    changed = compile_rule({**rule, field: source}, site.node, types, kube)
+                    result = changed.expression if field == "rule" else changed.message_expression
+                    if result and _Estimator(result, view, types, containers).cost() <= EXPRESSION_LIMIT:
+                        estimate = replace(estimate, rewrite=source)
+                yield estimate
 
 
 @record
@@ -101,59 +115,87 @@ class _Candidate:
 
     bounds: tuple[Bound, ...]
     path: tuple[str, ...] | None = None
-    unit_size: int = 1
 
 
-class _Estimator:
-    """Estimates the cost of one expression under hypothetical size limits."""
+class _UnitSizes:
+    """Size hints that limit every value in a schema to 1, and record the paths that a cost depends on."""
 
-    def __init__(self, expression: Expression, types: RuleTypes, containers: Sequence[Bound]) -> None:
-        self._expression = expression
+    def __init__(self, types: RuleTypes) -> None:
         self._types = types
-        self._containers = containers
-        self._overrides: dict[tuple[str, ...] | None, int] = {}
-        self.paths_used: set[tuple[str, ...]] = set()
+        self.paths: set[tuple[str, ...]] = set()
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
-        """Supply the size of a value to the CEL cost estimator, and record that the cost depends on it."""
-        size = self._types.provider.size_of(path)
-        if size is None:
+        if self._types.provider.size_of(path) is None:
             return None
-        self.paths_used.add(path[1:])
-        override = self._overrides.get(path[1:])
-        return size if override is None else Interval(0, min(size.high, override))
+        self.paths.add(path[1:])
+        return Interval(0, 1)
+
+
+@record
+class _Estimator:
+    """Estimates the cost of one expression against copies of its schema that have other size limits."""
+
+    expression: Expression
+    view: Structural
+    types: RuleTypes
+    containers: Sequence[Bound]
 
     def factors(self, candidates: Sequence[_Candidate] = (), value: int = 1) -> tuple[int, int]:
         """Return the cost per evaluation and the cardinality, with the candidate limits set to ``value``."""
-        self._overrides = {candidate.path: value * candidate.unit_size for candidate in candidates}
+        view = self.view
+        for candidate in candidates:
+            if candidate.path is not None:
+                view = _with_limit(view, candidate.path, value)
+        types = self.types if view is self.view else RuleTypes(to_cel_schema(view))
         changed = {bound for candidate in candidates for bound in candidate.bounds}
-        limits = (value if bound in changed else bound.current for bound in self._containers)
-        return self._expression.estimate(self).high, cardinality(limits, self._types.declared.min_size)
+        limits = (value if bound in changed else bound.current for bound in self.containers)
+        return self.expression.estimate(types.provider).high, cardinality(limits, types.declared.min_size)
 
-    def cost(self, candidates: Sequence[_Candidate] = (), value: int = 1) -> int:
-        """Return the total cost, with the candidate limits set to ``value``."""
-        per_evaluation, count = self.factors(candidates, value)
-        return min(per_evaluation * count, MAX_COST)
+    def cost(self, candidates: Sequence[_Candidate] = ()) -> int:
+        """Return the total cost, with the candidate limits set to 1."""
+        per_evaluation, count = self.factors(candidates)
+        return per_evaluation * count
 
-    def suggestion(self, candidates: Sequence[_Candidate]) -> Suggestion:
-        """Search for the largest value of the candidate limits at which the expression is accepted."""
-        bounds = tuple(dict.fromkeys(bound for candidate in candidates for bound in candidate.bounds))
-        min_cost, max_value = self.cost(candidates), None
-        if min_cost <= EXPRESSION_LIMIT < self.cost():
-            max_value = bisect.bisect(
-                range(1, MAX_REQUEST_BYTES), EXPRESSION_LIMIT, key=lambda value: self.cost(candidates, value)
-            )
-        return Suggestion(bounds, min_cost, max_value)
+    def suggest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
+        """Find limits that are enough: a single one if possible, then all missing ones, then all of them."""
+        singles = sorted(([candidate] for candidate in candidates), key=self.cost)
+        missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
+        for group in (*singles, missing, candidates):
+            if value := self._largest_value(group, evaluation_limit):
+                return Suggestion(tuple(bound for candidate in group for bound in candidate.bounds), value)
+        return None
+
+    def _largest_value(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> int:
+        def exceeds(value: int) -> bool:
+            per_evaluation, count = self.factors(candidates, value)
+            return per_evaluation > evaluation_limit or per_evaluation * count > EXPRESSION_LIMIT
+
+        return 0 if exceeds(1) else bisect.bisect(range(1, MAX_REQUEST_BYTES), 0, key=exceeds)
 
 
-def _suggest(estimator: _Estimator, candidates: list[_Candidate]) -> Iterator[Suggestion]:
-    best = min(candidates, key=lambda candidate: estimator.cost([candidate]), default=None)
-    if best is None or (single := estimator.suggestion([best])).min_cost >= estimator.cost():
-        return
-    yield single
-    missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
-    if single.min_cost > EXPRESSION_LIMIT and len(missing) > 1:
-        yield estimator.suggestion(missing)
+def _add_suggestions(estimate: CostEstimate, estimator: _Estimator, site: RuleSite) -> CostEstimate:
+    sizes = _UnitSizes(estimator.types)
+    if min(estimate.total, estimator.expression.estimate(sizes).high) >= _UNBOUNDED_COST:
+        return replace(estimate, is_unbounded=True)
+    candidates = [*_value_candidates(site, estimator.view, sizes.paths), *_container_candidates(estimator.containers)]
+    if estimate.total > EXPRESSION_LIMIT:
+        estimate = replace(estimate, suggestion=estimator.suggest(candidates, EXPRESSION_LIMIT))
+    if estimate.may_exceed_runtime_limit:
+        estimate = replace(estimate, runtime_suggestion=estimator.suggest(candidates, PER_CALL_LIMIT))
+    return estimate
+
+
+def _with_limit(node: Structural, path: tuple[str, ...], limit: int) -> Structural:
+    """Copy a schema with a size limit at ``path``. Only the keyword that suits the node's type takes effect."""
+    if not path:
+        return replace(node, max_items=limit, max_properties=limit, max_length=limit)
+    step, rest = path[0], path[1:]
+    if step == "@items" and node.items:
+        return replace(node, items=_with_limit(node.items, rest, limit))
+    if step == "@values" and node.values:
+        return replace(node, additional_properties=_with_limit(node.values, rest, limit))
+    name = next(name for name in node.properties if escape(name) == step)
+    return replace(node, properties={**node.properties, name: _with_limit(node.properties[name], rest, limit)})
 
 
 def _container_candidates(containers: Sequence[Bound]) -> list[_Candidate]:
@@ -173,8 +215,7 @@ def _value_candidates(site: RuleSite, view: Structural, paths: Iterable[tuple[st
         elif node.type == "object" and node.values is not None:
             yield _Candidate((Bound(at, "maxProperties", node.max_properties),), path)
         elif is_string and (node.max_length is not None or not node.enum):
-            unit_size = 1 if node.format == "byte" else _MAX_BYTES_PER_CHARACTER
-            yield _Candidate((Bound(at, "maxLength", node.max_length),), path, unit_size)
+            yield _Candidate((Bound(at, "maxLength", node.max_length),), path)
 
 
 def _resolve(
