@@ -87,17 +87,40 @@ def test_output_formats(crds: Path, bad: Path) -> None:
     )
 
 
-def test_lint_prints_rationale_and_fix(crds: Path) -> None:
-    result = crdkit("lint", crds, "--without", "no-description")
-    assert (result.exit_code, result.stdout) == (0, "")
-    result = crdkit("lint", crds)
-    assert result.exit_code == 1
+def test_lint_style_rules_are_opt_in(crds: Path) -> None:
+    for flags in ("", "--style --without no-description", "--style --errors-only", "--style --only enum-type"):
+        result = crdkit("lint", crds, *flags.split())
+        assert (result.exit_code, result.stdout) == (0, "")
+    result = crdkit("lint", crds, "--style")
+    assert result.exit_code == 0
     assert "[no-description]\n    why: kubectl explain" in result.stdout
-    assert crdkit("lint", crds, "--errors-only").exit_code == 0
+    config = write(crds.with_name("config"), [{"lint": {"only": ["no-description"], "fail-on": "note"}}])
+    assert crdkit("lint", crds, "--config", config).exit_code == 1
+
+
+def test_lint_baseline_suppresses_only_known_findings(tmp_path: Path) -> None:
+    old = write(tmp_path / "old.yaml", [make_crd(names={"shortNames": ["po"]})])
+    new = write(tmp_path / "new.yaml", [make_crd(names={"shortNames": ["svc", "po"]})])
+    baseline = tmp_path / "baseline.json"
+    baseline.write_text(crdkit("lint", old, "-o", "json").stdout)
+    assert crdkit("lint", old, "--baseline", baseline).exit_code == 0
+    result = crdkit("lint", new, "--baseline", baseline)
+    assert (result.exit_code, '"svc"' in result.stdout, '"po"' in result.stdout) == (1, True, False)
+    assert crdkit("lint", new, "--fail-on", "error").exit_code == 0
+    assert crdkit("lint", new, "--baseline", old).exit_code == 2
+
+
+def test_lint_fails_without_crds() -> None:
+    assert crdkit("lint", "-", stdin="apiVersion: v1\nkind: Pod").exit_code == 2
+
+
+def test_lint_finds_nothing_in_the_examples() -> None:
+    result = crdkit("lint", Path(__file__).parents[2] / "examples")
+    assert (result.exit_code, result.stdout) == (0, "")
 
 
 def test_lint_lists_rules_and_rejects_unknown_ones(crds: Path) -> None:
-    assert "pattern-unanchored\n    why: " in crdkit("lint", "--list-rules").stdout
+    assert "pattern-unanchored (note)\n    why: " in crdkit("lint", "--list-rules").stdout
     wrong = crdkit("lint", crds, "--without", "no-such")
     assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: unknown rule no-such; see --list-rules\n")
 

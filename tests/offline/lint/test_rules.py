@@ -21,7 +21,9 @@ SPEC = f"{ROOT}.properties[spec]"
 def linted(*crds: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
     text = "\n".join(json.dumps(item) for item in crds)
     inputs = [Input("a.json", document) for document in documents.scan_bytes(text.encode(), "a.json")]
-    return lint(inputs, Settings(), without=without, errors_only=errors_only)
+    return lint(
+        inputs, Settings(), enabled=frozenset(rule.id for rule in RULES).difference(without), errors_only=errors_only
+    )
 
 
 def violations(rule: str, *crds: dict[str, Any]) -> list[tuple[str, str]]:
@@ -38,9 +40,48 @@ def version_with(field_name: str, name: str = "v1", *, storage: bool = True) -> 
     return version(name, schema({"type": "object", "properties": {field_name: {"type": "string"}}}), storage=storage)
 
 
+def cel(expression: str) -> dict[str, Any]:
+    return {"x-kubernetes-validations": [{"rule": expression}]}
+
+
+def parent(child: dict[str, Any], **node: Any) -> dict[str, Any]:
+    """Return a CRD with the integer field spec.a.b."""
+    return field(type="object", properties={"b": {"type": "integer", **child}}, **node)
+
+
 RULE = {"x-kubernetes-validations": [{"rule": "self != ''", "message": "say something"}]}
 STRING = {"type": "string", "maxLength": 9}
 CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] = {
+    "rule-reads-optional-field": (
+        parent({}, **cel("self.b > 0")),
+        [(f"{SPEC}.properties[a].x-kubernetes-validations[0]", "the rule reads the optional .spec.a.b without has()")],
+        parent({}, **cel("!has(self.b) || self.b > 0")),
+    ),
+    "immutable-but-optional": (
+        field(**STRING, **cel("self == oldSelf")),
+        [(f"{SPEC}.properties[a].x-kubernetes-validations", ".spec.a is immutable but can be removed")],
+        parent(cel("self == oldSelf"), **cel("has(self.b) == has(oldSelf.b)")),
+    ),
+    "pattern-alternation": (
+        field(type="string", pattern="^on|off$"),
+        [(f"{SPEC}.properties[a].pattern", "an alternative in '^on|off$' of .spec.a is not anchored")],
+        field(type="string", pattern=r"^(on|off)$|(^[|(]\|$)|^$"),
+    ),
+    "enum-type": (
+        field(type="string", enum=[True, False]),
+        [(f"{SPEC}.properties[a].enum", ".spec.a has type string, but its enum has true, false")],
+        field(type="number", enum=[1, 1.5]),
+    ),
+    "empty-range": (
+        field(type="integer", minimum=5, maximum=1),
+        [(f"{SPEC}.properties[a].minimum", "no value of .spec.a meets minimum 5 and maximum 1")],
+        field(type="integer", minimum=5, maximum=5),
+    ),
+    "default-under-optional": (
+        parent({"default": 1}),
+        [(f"{SPEC}.properties[a]", "omitting .spec.a skips the default of b")],
+        parent({"default": 1}, default={}),
+    ),
     "unbounded-rule": (
         field(type="array", items={**STRING, **RULE}),
         [(f"{SPEC}.properties[a]", "the list .spec.a has rules but no maxItems")],
@@ -68,7 +109,7 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "list-without-type": (
         field(type="array", items={"type": "string"}),
-        [(f"{SPEC}.properties[a]", "the list .spec.a has no x-kubernetes-list-type")],
+        [(f"{SPEC}.properties[a]", "no x-kubernetes-list-type on .spec.a")],
         field(type="array", items={"type": "string"}, **{"x-kubernetes-list-type": "atomic"}),
     ),
     "int-or-string-without-pattern": (
@@ -174,6 +215,19 @@ def test_reports_a_violation_with_its_path(rule: str) -> None:
 @pytest.mark.parametrize("rule", CASES)
 def test_accepts_a_conforming_crd(rule: str) -> None:
     assert violations(rule, CASES[rule][2]) == []
+
+
+@pytest.mark.parametrize(
+    "crd",
+    [
+        parent({}, **cel("!self.?b.hasValue() || self.b > 0")),
+        parent({}, required=["b"], **cel("self.b > 0")),
+        parent({"default": 1}, **cel("self.b > 0")),
+    ],
+)
+def test_accepts_safe_field_access(crd: dict[str, Any]) -> None:
+    assert not linted(crd).has_errors
+    assert violations("rule-reads-optional-field", crd) == []
 
 
 def test_reports_a_short_name_used_by_another_crd() -> None:

@@ -2,48 +2,93 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from typing import Any
+
 import click
 
-from crdkit.cli import options, reporting
+from crdkit.cli import config, options, reporting
+from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import linter
+from crdkit.offline.lint.baseline import Baseline
+from crdkit.offline.manifests.documents import NoInput
+from crdkit.offline.report.findings import Report, Severity
 from crdkit.offline.validate.validator import Settings
 
 
-@click.command(epilog=options.examples("lint config/crd --without no-description"))
+@record
+class _Options:
+    paths: tuple[str, ...]
+    filenames: tuple[str, ...]
+    exclude: tuple[str, ...]
+    style: bool
+    only: tuple[str, ...]
+    without: tuple[str, ...]
+    baseline: Path | None
+    errors_only: bool
+    kube_version: KubeVersion
+
+
+@click.command(epilog=options.examples("lint config/crd", "lint config/crd --style --without no-description"))
 @options.inputs
+@options.exclude
+@click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
+@click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
 @click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
+@click.option(
+    "--baseline",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Suppress the findings in this earlier output of -o json.",
+)
+@click.option(
+    "--fail-on",
+    type=click.Choice([severity.value for severity in Severity]),
+    default="warning",
+    show_default=True,
+    help="Lowest severity that makes the command fail.",
+)
 @click.option("--errors-only", is_flag=True, help="Report only errors for which the API server would reject a CRD.")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
-@options.output("json", "junit", "github")
-def lint(
-    *,
-    paths: tuple[str, ...],
-    filenames: tuple[str, ...],
-    without: tuple[str, ...],
-    errors_only: bool,
-    list_rules: bool,
-    kube_version: KubeVersion,
-    output: str,
-) -> None:
+@options.output("json", "junit", "github", "sarif")
+@config.option
+def lint(*, list_rules: bool, fail_on: str, output: str, **values: Any) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
     Objects other than CRDs are skipped.
 
-    Exits with 0 if there are no findings, 1 if there are any, and 2 if the check could not run.
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be checked, and otherwise 0.
     """
-    known = {rule.id: rule for rule in linter.RULES}
     if list_rules:
-        click.echo("\n".join(f"{rule.id}\n    why: {rule.why}\n    fix: {rule.fix}" for rule in known.values()))
+        for rule in linter.RULES:
+            click.echo(f"{rule.id} ({rule.severity})\n    why: {rule.why}\n    fix: {rule.fix}")
         return
-    if unknown := [name for name in without if name not in known]:
-        reporting.fail(f"unknown rule {unknown[0]}; see --list-rules")
+    try:
+        report = _run(_Options(**values))
+    except NoInput as error:
+        reporting.fail(str(error))
+    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)))
+
+
+def _enabled_rules(given: _Options) -> frozenset[str]:
+    known = {rule.id for rule in linter.RULES}
+    if unknown := {*given.only, *given.without} - known:
+        reporting.fail(f"unknown rule {min(unknown)}; see --list-rules")
+    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.without)
+
+
+def _run(given: _Options) -> Report:
+    enabled = _enabled_rules(given)
+    baseline = Baseline(given.baseline) if given.baseline else None
     with reporting.progress() as progress:
-        inputs = reporting.read([*paths, *filenames], progress)
+        inputs = reporting.read([*given.paths, *given.filenames], progress, given.exclude)
         progress.begin("Checking", len(inputs))
-        report = linter.lint(
-            inputs, Settings(kube_version), without=without, errors_only=errors_only, advance=progress.advance
-        )
-    reporting.finish(report, output, failed=bool(report.findings))
+        settings = Settings(given.kube_version)
+        report = linter.lint(inputs, settings, enabled=enabled, errors_only=given.errors_only, advance=progress.advance)
+    if baseline:
+        total = len(report.findings)
+        report.findings = [finding for finding in report.findings if not baseline.suppresses(finding)]
+        click.echo(f"{total - len(report.findings)} suppressed by {given.baseline}", err=True)
+    return report

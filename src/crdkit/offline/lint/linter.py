@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, TypeVar
 
 from crdkit.crd.model import CRD
-from crdkit.offline.lint import crd_rules, node_rules, version_rules
+from crdkit.offline.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
 from crdkit.offline.manifests.documents import Input
@@ -14,7 +14,9 @@ from crdkit.offline.report.findings import Finding, Report, Severity
 from crdkit.offline.validate.crds import ValidCRD, check_crds
 from crdkit.offline.validate.validator import Settings
 
-RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *node_rules.RULES)
+_NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
+RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
+DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
 _UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
 _Target = TypeVar("_Target")
 
@@ -23,11 +25,11 @@ def lint(
     inputs: Iterable[Input],
     settings: Settings,
     *,
-    without: Iterable[str] = (),
+    enabled: frozenset[str] = DEFAULT_RULES,
     errors_only: bool = False,
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
-    """Lint the CRDs in the input. ``without`` lists the rule IDs to disable; ``errors_only`` disables all warnings.
+    """Lint the CRDs in the input. ``enabled`` has the IDs of the rules to run; ``errors_only`` disables all warnings.
 
     ``advance`` is called after each document.
     """
@@ -38,11 +40,10 @@ def lint(
     report.findings = [
         finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
     ]
-    disabled = frozenset(without)
     previous: list[CRD] = []
     for valid in valid_crds:
         crd = valid.stored
-        report.findings += _findings(valid, _violations(crd, previous, disabled))
+        report.findings += _findings(valid, _violations(crd, previous, enabled))
         previous.append(crd)
     return report
 
@@ -50,22 +51,22 @@ def lint(
 def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
     for rule, path, message in violations:
         line = valid.document.line(path)
-        yield Finding(valid.subject, line, Severity.WARNING, path, message, rule.id, rule.why, rule.fix)
+        yield Finding(valid.subject, line, rule.severity, path, message, rule.id, rule.why, rule.fix)
 
 
-def _violations(crd: CRD, previous: list[CRD], without: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
-    yield from _apply(crd_rules.RULES, crd, "", without)
-    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), "", without)
+def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+    yield from _apply(crd_rules.RULES, crd, "", enabled)
+    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), "", enabled)
     for index, version in enumerate(crd.versions):
         path = f"spec.versions[{index}]."
-        yield from _apply(version_rules.RULES, version, path, without)
+        yield from _apply(version_rules.RULES, version, path, enabled)
         for node in root(version).walk():
-            yield from _apply(node_rules.RULES, node, path, without)
+            yield from _apply(_NODE_RULES, node, path, enabled)
 
 
 def _apply(
-    rules: Iterable[Rule[_Target]], target: _Target, path: str, without: frozenset[str]
+    rules: Iterable[Rule[_Target]], target: _Target, path: str, enabled: frozenset[str]
 ) -> Iterator[tuple[Rule[Any], str, str]]:
     for rule in rules:
-        if rule.id not in without:
+        if rule.id in enabled:
             yield from ((rule, path + violation.path, violation.message) for violation in rule.check(target))

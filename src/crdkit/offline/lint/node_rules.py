@@ -6,6 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.report.findings import Severity
+from crdkit.offline.report.formats import abbreviate
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")
@@ -15,6 +17,7 @@ _END_ANCHORS: Final = ("$", r"\z")
     "unbounded-rule",
     why="Without a limit, cost estimation assumes as many items as fit in a request, which can exceed the budget.",
     fix="Set maxItems on the list or maxProperties on the map.",
+    severity=Severity.NOTE,
 )
 def unbounded_rule(node: Node) -> Iterator[Violation]:
     """Report lists and maps that contain CEL rules but have no size limit."""
@@ -30,6 +33,7 @@ def unbounded_rule(node: Node) -> Iterator[Violation]:
     "rule-without-message",
     why="Without a message, users see the rule's CEL source as the error.",
     fix="Add a message or messageExpression that states the requirement.",
+    severity=Severity.NOTE,
 )
 def rule_without_message(node: Node) -> Iterator[Violation]:
     """Report CEL rules with neither message nor messageExpression."""
@@ -44,6 +48,7 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
     "preserve-unknown-root",
     why="Misspelled top-level fields are stored without a warning.",
     fix="Declare the fields, and set x-kubernetes-preserve-unknown-fields only on free-form values.",
+    severity=Severity.NOTE,
 )
 def preserve_unknown_root(node: Node) -> Iterator[Violation]:
     """Report a root schema that disables pruning."""
@@ -55,6 +60,7 @@ def preserve_unknown_root(node: Node) -> Iterator[Violation]:
     "default-under-nullable",
     why="An explicit null in a nullable field is kept, so neither its default nor nested defaults apply.",
     fix="Remove nullable so that null is defaulted, or remove the default.",
+    severity=Severity.NOTE,
 )
 def default_under_nullable(node: Node) -> Iterator[Violation]:
     """Report defaults that an explicit null bypasses."""
@@ -72,6 +78,7 @@ def default_under_nullable(node: Node) -> Iterator[Violation]:
     "object-without-fields",
     why="If an object's schema declares no fields, all its content is pruned.",
     fix="Add properties, additionalProperties or x-kubernetes-preserve-unknown-fields.",
+    severity=Severity.NOTE,
 )
 def object_without_fields(node: Node) -> Iterator[Violation]:
     """Report objects whose fields are all pruned."""
@@ -94,17 +101,24 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
     "list-without-type",
     why="Server-side apply treats the list as atomic, so field managers cannot own separate items.",
     fix="Set x-kubernetes-list-type to map (with x-kubernetes-list-map-keys), set or atomic.",
+    severity=Severity.NOTE,
 )
 def list_without_type(node: Node) -> Iterator[Violation]:
-    """Report lists without x-kubernetes-list-type."""
-    if node.schema.get("type") == "array" and "x-kubernetes-list-type" not in node.schema:
-        yield Violation(node.path, f"the list {node.field} has no x-kubernetes-list-type")
+    """Report lists without x-kubernetes-list-type, once per schema."""
+    if not node.is_root:
+        return
+    lists = (child for child in node.walk() if child.schema.get("type") == "array")
+    if untyped := [child for child in lists if "x-kubernetes-list-type" not in child.schema]:
+        yield Violation(
+            untyped[0].path, f"no x-kubernetes-list-type on {abbreviate([child.field for child in untyped])}"
+        )
 
 
 @rule(
     "int-or-string-without-pattern",
     why="Only the type is validated, so 'banana' is accepted as well as '25%'.",
     fix="Add a pattern; it applies only to strings.",
+    severity=Severity.NOTE,
 )
 def int_or_string_without_pattern(node: Node) -> Iterator[Violation]:
     """Report int-or-string fields that accept any string."""
@@ -122,6 +136,7 @@ def _branch_has(node: Node, keyword: str) -> bool:
     "enum-with-empty-string",
     why="Go clients can send an empty string for an unset field, and this enum accepts it.",
     fix="Remove the empty string and make the field optional, unless it is a meaningful value.",
+    severity=Severity.NOTE,
 )
 def enum_with_empty_string(node: Node) -> Iterator[Violation]:
     """Report enums that allow the empty string."""
@@ -151,6 +166,7 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
     "pattern-unanchored",
     why="A pattern can match any substring: [a-z]+ accepts '!!a!!'.",
     fix="Start the pattern with ^ and end it with $; use .* to allow any prefix or suffix.",
+    severity=Severity.NOTE,
 )
 def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that can match a substring."""

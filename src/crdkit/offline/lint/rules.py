@@ -8,6 +8,7 @@ from typing import Generic, NamedTuple, TypeAlias, TypeVar
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.offline.report.findings import Severity
 
 Target = TypeVar("Target")
 
@@ -27,11 +28,15 @@ class Rule(Generic[Target]):
     why: str
     fix: str
     check: Callable[[Target], Iterator[Violation]]
+    severity: Severity
+    """Warning for a likely bug; note for a style rule, which runs only on request."""
 
 
-def rule(name: str, *, why: str, fix: str) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
+def rule(
+    name: str, *, why: str, fix: str, severity: Severity = Severity.WARNING
+) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
     """Return a decorator that turns a check function into a `Rule`."""
-    return lambda check: Rule(name, why, fix, check)
+    return lambda check: Rule(name, why, fix, check, severity)
 
 
 @record
@@ -42,6 +47,24 @@ class Node:
     path: str
     field: str
     parent: Node | None = None
+    name: str = ""
+    """The property name; empty for the root, list items and map values."""
+
+    @property
+    def may_be_absent(self) -> bool:
+        """Whether this node is a property that is not required, defaulted or set by the API server."""
+        if (
+            self.parent is None
+            or not self.name
+            or self.field in (".apiVersion", ".kind", ".metadata", ".metadata.name")
+        ):
+            return False
+        return self.schema.get("default") is None and self.name not in (self.parent.schema.get("required") or ())
+
+    @property
+    def is_status(self) -> bool:
+        """Whether this node is the object's status or part of it."""
+        return f"{self.field}.".startswith(".status.")
 
     @property
     def is_root(self) -> bool:
@@ -54,10 +77,16 @@ class Node:
         rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
         return rules
 
+    def ancestors(self) -> Iterator[Node]:
+        """Yield the enclosing nodes, innermost first."""
+        if self.parent is not None:
+            yield self.parent
+            yield from self.parent.ancestors()
+
     def children(self) -> Iterator[Node]:
         """Yield the schemas of the properties, list items and map values."""
         for name, schema in (self.schema.get("properties") or {}).items():
-            yield Node(schema or {}, f"{self.path}.properties[{name}]", f"{self.field}.{name}", self)
+            yield Node(schema or {}, f"{self.path}.properties[{name}]", f"{self.field}.{name}", self, name)
         items, values = self.schema.get("items"), self.schema.get("additionalProperties")
         if isinstance(items, dict):
             yield Node(items, f"{self.path}.items", f"{self.field}[]", self)

@@ -9,6 +9,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schema_paths
 from crdkit.offline.lint.rules import VersionRule, Violation, root, rule
 from crdkit.offline.lint.schema_paths import Unresolved
+from crdkit.offline.report.findings import Severity
 from crdkit.schema.formats.recognized import is_recognized
 
 _COLUMN_TYPES: Final = {
@@ -24,6 +25,7 @@ _COLUMN_TYPES: Final = {
     "status-without-subresource",
     why="Users can set the status, status changes increment the generation, and requests to /status return 404.",
     fix="Add subresources: {status: {}} to the version.",
+    severity=Severity.NOTE,
 )
 def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
     """Report a status field without the status subresource."""
@@ -91,6 +93,7 @@ def scale_path(version: CRDVersion) -> Iterator[Violation]:
     "deprecated-without-replacement",
     why="Clients get a warning on every request that does not say what to use instead.",
     fix="Serve a newer version that is not deprecated, or give instructions in deprecationWarning.",
+    severity=Severity.NOTE,
 )
 def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
     """Report a deprecated version whose warning names no replacement."""
@@ -107,6 +110,7 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
     "no-description",
     why="kubectl explain and generated documentation show nothing for these fields.",
     fix="Add a description to the schema and its fields.",
+    severity=Severity.NOTE,
 )
 def no_description(version: CRDVersion) -> Iterator[Violation]:
     """Report fields without a description, once per version."""
@@ -129,16 +133,16 @@ def no_description(version: CRDVersion) -> Iterator[Violation]:
     "unknown-format",
     why="The API server ignores formats that it does not recognize.",
     fix="Correct the format, or validate the values with a pattern or a CEL rule.",
+    severity=Severity.NOTE,
 )
 def unknown_format(version: CRDVersion) -> Iterator[Violation]:
-    """Report formats that the API server does not validate."""
+    """Report the first use of each format that the API server does not validate."""
+    reported = set()
     for node in root(version).walk():
-        if node.schema.get("format") and not is_recognized(
-            node.schema["format"], node.schema.get("type", ""), version.crd.kube
-        ):
-            yield Violation(
-                f"{node.path}.format", f"the format {node.schema['format']!r} of {node.field} is not checked"
-            )
+        name = node.schema.get("format")
+        if name and name not in reported and not is_recognized(name, node.schema.get("type", ""), version.crd.kube):
+            reported.add(name)
+            yield Violation(f"{node.path}.format", f"the format {name!r} of {node.field} is not checked")
 
 
 RULES: Final[tuple[VersionRule, ...]] = (

@@ -1,0 +1,77 @@
+"""Lint rules that analyze the expressions in x-kubernetes-validations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.offline.diff.terms import OLD_SELF, SELF, Term, parse_term, subterms
+from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+
+_IMMUTABLE: Final = (("_==_", SELF, OLD_SELF), ("_==_", OLD_SELF, SELF))
+_CONDITIONALS: Final = ("_||_", "_?_:_", "!_")
+
+
+@rule(
+    "rule-reads-optional-field",
+    why="If the field is omitted, the rule fails with 'no such key' and the object is rejected.",
+    fix="Guard the access, as in !has(self.a) || self.a > 0, or make the field required, or give it a default.",
+)
+def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
+    """Report CEL rules that read an optional field without testing for its presence."""
+    terms = _terms(node)
+    for index, term in enumerate(terms):
+        # Another rule may require the field under the same condition, as in a discriminated union.
+        guards = terms if term[0] in _CONDITIONALS else [term]
+        tested = {field for guard in guards for field in _tested_fields(guard, node)}
+        selected = (_resolve(part, node) for part in subterms(term) if part[0] == "field")
+        if fields := {child.field for child in selected if child and child.may_be_absent} - tested:
+            path = f"{node.path}.x-kubernetes-validations[{index}]"
+            yield Violation(path, f"the rule reads the optional {', '.join(sorted(fields))} without has()")
+
+
+@rule(
+    "immutable-but-optional",
+    why="A transition rule runs only if both values exist, so the field can be removed and then set to another value.",
+    fix="Make the field required, or add a rule such as !has(oldSelf.a) || has(self.a) to its parent.",
+)
+def immutable_but_optional(node: Node) -> Iterator[Violation]:
+    """Report immutable fields that an update can remove. Status fields, which only controllers write, are exempt."""
+    if node.is_status or not node.may_be_absent or not any(term in _IMMUTABLE for term in _terms(node)):
+        return
+    if not any(_protects(term, ancestor, node) for ancestor in node.ancestors() for term in _terms(ancestor)):
+        yield Violation(f"{node.path}.x-kubernetes-validations", f"{node.field} is immutable but can be removed")
+
+
+def _terms(node: Node) -> list[Term]:
+    return [parse_term(validation["rule"]) for validation in node.rules]
+
+
+def _resolve(term: Term, node: Node) -> Node | None:
+    """Return the schema node that a chain of field selections refers to, in a rule declared on ``node``."""
+    match term:
+        case ("var", "self" | "oldSelf"):
+            return node
+        case ("field", operand, name) | ("_?._", operand, ("const", _, name)) if parent := _resolve(operand, node):
+            return next((child for child in parent.children() if child.name == name), None)
+    return None
+
+
+def _tested_fields(term: Term, node: Node) -> Iterator[str]:
+    """Yield the fields whose presence a rule tests with ``has()`` or ``.?``."""
+    for part in subterms(term):
+        if part[0] == "has" and (child := _resolve(part[1], node)):
+            yield child.field
+        elif any(inner[0] == "_?._" for inner in subterms(part)) and (child := _resolve(part, node)):
+            yield child.field  # every selection after .? is optional too
+
+
+def _protects(term: Term, ancestor: Node, node: Node) -> bool:
+    """Return whether an ancestor's rule may prevent the removal of a field."""
+    if term in _IMMUTABLE:
+        return True
+    selected = (_resolve(part, ancestor) for part in subterms(term))
+    return any(child and child.field == node.field for child in selected)
+
+
+RULES: Final[tuple[NodeRule, ...]] = (rule_reads_optional_field, immutable_but_optional)

@@ -1,0 +1,106 @@
+"""Lint rules for patterns, enums, bounds and defaults that do not have their apparent effect."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.report.formats import abbreviate
+
+_PATTERN_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*+\]|.", re.DOTALL)
+_START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
+_END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
+_JSON_TYPES: Final[dict[str, tuple[type, ...]]] = {
+    "string": (str,),
+    "boolean": (bool,),
+    "integer": (int, float),
+    "number": (int, float),
+    "array": (list,),
+    "object": (dict,),
+}
+_BOUNDS: Final = (
+    ("minimum", "maximum"),
+    ("minLength", "maxLength"),
+    ("minItems", "maxItems"),
+    ("minProperties", "maxProperties"),
+)
+
+
+@rule(
+    "pattern-alternation",
+    why="An anchor applies only to its own alternative: ^on|off$ accepts 'onion'.",
+    fix="Group the alternatives: ^(on|off)$.",
+)
+def pattern_alternation(node: Node) -> Iterator[Violation]:
+    """Report patterns that are anchored at both ends, but have an alternative that is not."""
+    pattern = node.schema.get("pattern")
+    if pattern and _is_anchored(pattern) and not all(map(_is_anchored, _alternatives(pattern))):
+        yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} of {node.field} is not anchored")
+
+
+def _is_anchored(pattern: str) -> bool:
+    return bool(_START_ANCHOR.match(pattern) and _END_ANCHOR.search(pattern))
+
+
+def _alternatives(pattern: str) -> list[str]:
+    """Split a regular expression at each ``|`` outside groups and character classes."""
+    alternatives, depth = [""], 0
+    for part in _PATTERN_TOKEN.findall(pattern):
+        depth += (part == "(") - (part == ")")
+        if part == "|" and depth == 0:
+            alternatives.append("")
+        else:
+            alternatives[-1] += part
+    return alternatives
+
+
+@rule(
+    "enum-type",
+    why="A value of another type never matches. YAML reads unquoted yes, no, on and off as booleans.",
+    fix="Quote the values or correct the type. For a list, move the enum to its items.",
+)
+def enum_type(node: Node) -> Iterator[Violation]:
+    """Report enum values that do not have the field's type."""
+    declared = node.schema.get("type", "")
+    values = [value for value in node.schema.get("enum") or () if value is not None]
+    expected = _JSON_TYPES.get(declared)
+    if expected and (wrong := [json.dumps(value) for value in values if type(value) not in expected]):
+        yield Violation(f"{node.path}.enum", f"{node.field} has type {declared}, but its enum has {abbreviate(wrong)}")
+
+
+@rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
+def empty_range(node: Node) -> Iterator[Violation]:
+    """Report lower and upper bounds that contradict each other."""
+    schema = node.schema
+    for lower, upper in _BOUNDS:
+        low, high = schema.get(lower), schema.get(upper)
+        if low is None or high is None:
+            continue
+        exclusive = lower == "minimum" and (schema.get("exclusiveMinimum") or schema.get("exclusiveMaximum"))
+        if low > high or (exclusive and low == high):
+            yield Violation(f"{node.path}.{lower}", f"no value of {node.field} meets {lower} {low} and {upper} {high}")
+
+
+@rule(
+    "default-under-optional",
+    why="Defaults inside an object are not applied if the object itself is omitted.",
+    fix="Add default: {} to the object, unless omitting it is meant to disable a feature.",
+)
+def default_under_optional(node: Node) -> Iterator[Violation]:
+    """Report optional objects directly in spec that consist of optional fields, at least half with a default.
+
+    Other objects are usually union members or optional features, which must stay absent. Defaults that equal Go's
+    zero value make no difference to a controller.
+    """
+    if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
+        return
+    children = list(node.children())
+    defaulted = [child.name for child in children if child.name and child.schema.get("default")]
+    if defaulted and 2 * len(defaulted) >= len(children):
+        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(defaulted)}")
+
+
+RULES: Final[tuple[NodeRule, ...]] = (pattern_alternation, enum_type, empty_range, default_under_optional)
