@@ -48,4 +48,13 @@ def test_converts_a_copy():
 def test_invalid_results(function, message):
     with pytest.raises(ConversionFailed) as failed:
         FunctionConverter(function, kube=V1_36).convert_one(ferry(), V1)
-    assert str(failed.value) == message
+    assert str(failed.value).partition(f" ({__file__}:")[0] == message
+
+
+def test_exception_names_the_innermost_line_of_the_functions_file():
+    def convert(obj, api_version):
+        return hostport(None, api_version)
+
+    with pytest.raises(ConversionFailed) as failed:
+        FunctionConverter(lambda obj, _: convert(obj, V1), kube=V1_36).convert_one(ferry(), V1)
+    assert str(failed.value).endswith(f" ({__file__}:{convert.__code__.co_firstlineno + 1})")

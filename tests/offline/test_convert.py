@@ -174,3 +174,29 @@ def test_import_error_is_reported_in_one_line(tmp_path, monkeypatch, source, mes
     monkeypatch.syspath_prepend(tmp_path)
     objects = write(tmp_path, "a.yaml", ferry())
     assert run(objects, "--to", "v1", "--using", "broken:f") == (2, "", f"crdkit: --using broken:f: {message}\n")
+
+
+@pytest.mark.parametrize("served", [True, False])
+def test_command_reports_lost_fields_and_an_invalid_result(tmp_path, served):
+    target = version("v1", "host") | {"served": served}
+    target["schema"]["openAPIV3Schema"]["properties"]["spec"]["required"] = ["host"]
+    crd = make_crd(versions=[version("v1beta1", "hostPort", storage=True), target])
+    file = write(tmp_path, "all.yaml", ferry(hostPort="a:1", typo=1), crd)
+    code, out, err = run(file, "--to", "v1")
+    assert (code, out.splitlines()[0]) == (1, f"apiVersion: {V1}")
+    assert err.splitlines() == [
+        f"{file}:1: spec.typo is lost: it is not in v1beta1",
+        f"{file}:1: spec.hostPort is lost: it is not in v1",
+        f"{file}:1: invalid in v1: spec.host: Required value",
+    ]
+
+
+def test_command_runs_cel_rules_on_an_exported_object(tmp_path):
+    target = version("v1", "host")
+    target["schema"]["openAPIV3Schema"]["x-kubernetes-validations"] = [{"rule": "has(self.spec.host)"}]
+    crd = make_crd(versions=[version("v1beta1", "host", storage=True), target])
+    valid = ferry(host="a")
+    valid["metadata"]["resourceVersion"] = "7"
+    code, _, err = run(write(tmp_path, "all.yaml", crd, valid, ferry()), "--to", "v1")
+    assert (code, len(err.splitlines())) == (1, 1)
+    assert err.endswith("failed rule: has(self.spec.host)\n")

@@ -112,6 +112,42 @@ def test_keeps_fields_only_in_the_storage_version(server, api):
     assert api.call("GET", "/apis/example.com/v1/namespaces/default/kilns/a")["spec"] == {"old": "kept"}
 
 
+def renaming_crd(stored: str) -> Json:
+    manifest = crd(stored)
+    for version, field in zip(manifest["spec"]["versions"], ("color", "colour"), strict=True):
+        version["schema"] = {"openAPIV3Schema": {"type": "object", "properties": {field: {"type": "string"}}}}
+    return manifest
+
+
+def test_loses_fields_only_when_forced(server, api):
+    kilns = "/apis/example.com/v1beta1/namespaces/default/kilns"
+    server.apply(renaming_crd("v1beta1"))
+    server.apply({"apiVersion": "example.com/v1beta1", "kind": "Kiln", "metadata": {"name": "a"}, "color": "blue"})
+    server.apply(renaming_crd("v1"))
+    loss = f"{NAME}: color would be lost: it is in v1beta1 but not in v1\n"
+    assert run(server, "--dry-run") == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n", loss)
+    assert run(server) == (1, "", f"{loss}crdkit: nothing was written; use --force to migrate and lose these fields\n")
+    server.apply(renaming_crd("v1beta1"))
+    assert api.call("GET", f"{kilns}/a")["color"] == "blue"
+    server.apply(renaming_crd("v1"))
+    assert run(server, "--force") == (0, f"{NAME}: 1 object written; now stored only as v1\n", loss)
+
+
+def test_nothing_is_lost_without_objects(server):
+    server.apply(renaming_crd("v1beta1"))
+    server.apply(renaming_crd("v1"))
+    assert run(server) == (0, f"{NAME}: 0 objects written; now stored only as v1\n", "")
+
+
+def test_reports_losses_from_writing_through_another_version(server, api):
+    manifest = renaming_crd("v1")
+    manifest["spec"]["versions"][1]["served"] = False
+    server.apply(manifest)
+    create_kilns(api, 1)
+    code, _, err = run(server, NAME)
+    assert (code, err.splitlines()[0]) == (1, f"{NAME}: colour would be lost: it is in v1 but not in v1beta1")
+
+
 def test_reports_a_crd_without_served_versions(server):
     server.apply(crd("v1beta1"))
     unserved = crd("v1")

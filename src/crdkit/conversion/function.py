@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import traceback
 from collections.abc import Callable, Sequence
 
 from crdkit.conversion.converter import ConversionFailed
@@ -17,6 +18,13 @@ ConversionFunction = Callable[[JsonObject, str], JsonObject]
 def describe_exception(error: BaseException) -> str:
     """Describe an exception from user code on one line, including its type."""
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
+
+
+def _location(error: BaseException) -> str:
+    """Return `` (FILE:LINE)`` for the innermost frame in the called function's file, or "" if it has none."""
+    frames = traceback.extract_tb(error.__traceback__)[1:]
+    own = [frame for frame in frames if frame.filename == frames[0].filename != json.__file__]
+    return f" ({own[-1].filename}:{own[-1].lineno})" if own else ""
 
 
 class FunctionConverter:
@@ -38,8 +46,8 @@ class FunctionConverter:
         try:
             returned = self._function(json.decode(json.encode(obj)), api_version)
             converted = json.decode(json.encode(returned))
-        except Exception as error:
-            raise ConversionFailed(f"{subject} failed: {describe_exception(error)}") from error
+        except (Exception, SystemExit) as error:
+            raise ConversionFailed(f"{subject} failed: {describe_exception(error)}{_location(error)}") from error
         if type(converted) is not dict:
             raise ConversionFailed(
                 f"{subject} returned {'None' if converted is None else type(returned).__name__}, not an object"

@@ -1,12 +1,16 @@
-"""Finds the data that an object lost through conversion or pruning."""
+"""Finds the data that objects lose through conversion or pruning."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from dataclasses import replace
+from typing import Final, NamedTuple
 
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json
+from crdkit.schema.structural import RESOURCE_FIELDS, Structural
+
+_ANY: Final = Structural(preserve_unknown_fields=True)
 
 
 class Loss(NamedTuple):
@@ -29,3 +33,40 @@ def find_losses(before: Json, after: Json, at: FieldPath = ROOT) -> Iterator[Los
             yield from find_losses(item, after[index], at.index(index))
     elif before != after or isinstance(before, bool) != isinstance(after, bool):
         yield Loss(str(at), removed=False)
+
+
+def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = ROOT) -> Iterator[str]:
+    """Yield the outermost fields that the ``source`` schema keeps and ``target`` prunes.
+
+    In the paths, ``[*]`` stands for list items and ``*`` for fields that ``source`` allows without naming them.
+    """
+    if target is _ANY:
+        return
+    if source.items is not None:
+        yield from find_pruned_fields(_item_schema(source), _item_schema(target), at.key("*"))
+        return
+    implicit = sorted(RESOURCE_FIELDS) if source.embedded_resource else []
+    for name in dict.fromkeys((*implicit, *source.properties, *target.properties, "*")):
+        if (at is ROOT and name in RESOURCE_FIELDS) or (before := _field_schema(source, name)) is None:
+            continue
+        if (after := _field_schema(target, name)) is None:
+            yield str(at / name)
+        else:
+            yield from find_pruned_fields(before, after, at / name)
+
+
+def _field_schema(schema: Structural, name: str) -> Structural | None:
+    """Return the schema that pruning applies to a field, or None if the field is pruned."""
+    if schema.embedded_resource and name in RESOURCE_FIELDS:
+        return _ANY
+    if name in schema.properties:
+        return schema.properties[name]
+    if schema.additional_properties is not None:
+        return schema.values or Structural()
+    return _ANY if schema.preserve_unknown_fields else None
+
+
+def _item_schema(schema: Structural) -> Structural:
+    """Return the schema that pruning applies to list items, which inherit x-kubernetes-preserve-unknown-fields."""
+    items = schema.items or Structural()
+    return replace(items, preserve_unknown_fields=True) if schema.preserve_unknown_fields else items

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from crdkit.conversion.converter import ConversionFailed, Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
@@ -20,6 +23,13 @@ class InvalidInput(Exception):
     """A malformed document or an invalid CRD prevents the whole conversion."""
 
 
+class ConversionResult(NamedTuple):
+    """A converted object, or None if conversion failed, with a message for each error and lost field."""
+
+    object: JsonObject | None
+    problems: list[str]
+
+
 async def convert_all(
     inputs: Iterable[Input],
     version: str,
@@ -27,8 +37,8 @@ async def convert_all(
     kube: KubeVersion,
     function: ConversionFunction | None,
     services: ServiceResolver,
-) -> list[JsonObject | str]:
-    """Return each custom resource in ``version``, or an error message in its place. Raises `InvalidInput`."""
+) -> list[ConversionResult]:
+    """Convert each custom resource to ``version`` and validate it there. Raises `InvalidInput`."""
     crds, objects = split_inputs(inputs, kube)
     caller = HttpCaller(services)
     try:
@@ -74,13 +84,27 @@ async def _convert_document(
     version: str,
     function: ConversionFunction | None,
     factory: ConverterFactory,
-) -> JsonObject | str:
-    obj = document.value
+) -> ConversionResult:
+    obj, location = document.value, f"{document.file}:{document.line()}"
     group, kind = group_kind(obj)
     crd = crds.get((group, kind))
     if crd is None:
-        return f"{document.file}:{document.line()}: no CRD for {kind}.{group} in the input"
+        return ConversionResult(None, [f"{location}: no CRD for {kind}.{group} in the input"])
+    problems: list[str] = []
     try:
-        return await conversion.convert(crd.stored, obj, version, converter_for(crd, function, factory))
-    except (ConversionFailed, ValueError) as error:
-        return f"{document.file}:{document.line()}: {error}"
+        converted = await conversion.convert(crd.stored, obj, version, converter_for(crd, function, factory), problems)
+        problems += _validate(crd, deep_copy(converted))
+    except (ConversionFailed, StatusError, ValueError) as error:
+        return ConversionResult(None, [f"{location}: {error}"])
+    return ConversionResult(converted, [f"{location}: {problem}" for problem in problems])
+
+
+def _validate(crd: CRD, obj: JsonObject) -> list[str]:
+    """Return the validation errors of a converted object, which is modified."""
+    version = conversion.version_of(crd.stored, obj["apiVersion"])
+    version.compiled.apply_defaults(obj)
+    # A create alone would ignore the status, and is impossible in a version that is not served.
+    errors = [error.text(crd.kube_version) for error in version.compiled.validate(obj)]
+    if version.served and not errors:
+        errors = [str(error) for error in crd.admit_in_place(obj).errors]
+    return [f"invalid in {version.name}: {error}" for error in errors]

@@ -13,10 +13,13 @@ from functools import partial
 from http import HTTPStatus
 from typing import Final, NamedTuple
 
+from crdkit.conversion.losses import find_pruned_fields
 from crdkit.crd import versions
+from crdkit.crd.schemas import version_schema
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.remote.client import MERGE_PATCH, ApiError, Client
+from crdkit.schema import structural
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
@@ -61,6 +64,25 @@ def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
     return [crd for crd in client.list(_CRDS) if needs_migration(crd)]
 
 
+def predict_losses(crd: JsonObject) -> list[str]:
+    """Return a message for each field that stored objects may have and that a migration would prune.
+
+    Only the schemas show this, because a server prunes to the storage version on every read. Nothing can be predicted
+    for a conversion webhook, which may move fields.
+    """
+    spec = crd["spec"]
+    if spec.get("preserveUnknownFields") or (spec.get("conversion") or {}).get("strategy") == "Webhook":
+        return []
+    schemas = {version["name"]: structural.build(version_schema(version) or {}) for version in spec["versions"]}
+    targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
+    return [
+        f"{path} would be lost: it is in {source} but not in {target}"
+        for source in _stored_versions(crd)
+        for target in targets
+        for path in find_pruned_fields(schemas[source], schemas[target])
+    ]
+
+
 def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
     """List all objects of a CRD, calling ``advance`` for each. Raises `ApiError` if no version can be listed.
 
@@ -91,11 +113,10 @@ def migrate(
 
     storedVersions is left unchanged if an object could not be written or the CRD was modified in the meantime.
     """
-    served, target = _served_versions(crd), storage_version(crd)
-    if not served:
+    version = _write_version(crd)
+    if version is None:
         return MigrationResult(failures=["no version is served"])
-    # Writing through another version would prune the fields that only the storage version has.
-    rewrite = partial(_rewrite, client, crd, target if target in served else served[0])
+    rewrite = partial(_rewrite, client, crd, version)
     result = MigrationResult()
     with ThreadPoolExecutor(_THREADS) as threads:
         for reference, error in zip(objects, threads.map(rewrite, objects), strict=True):
@@ -116,6 +137,12 @@ def _stored_versions(crd: JsonObject) -> list[str]:
 
 def _served_versions(crd: JsonObject) -> list[str]:
     return versions.sort_by_priority([version["name"] for version in crd["spec"]["versions"] if version["served"]])
+
+
+def _write_version(crd: JsonObject) -> str | None:
+    """Return the served version to write through, preferring the storage version because others may prune fields."""
+    served, target = _served_versions(crd), storage_version(crd)
+    return target if target in served else next(iter(served), None)
 
 
 def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:

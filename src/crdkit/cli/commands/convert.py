@@ -55,8 +55,8 @@ def convert(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
     Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
 
-    Exits with 0 on success, 1 if an object could not be converted or a round trip loses data, and 2 if the input
-    could not be read.
+    Exits with 0 on success, 1 if an object could not be converted, loses fields or is invalid afterwards, and 2 if
+    the input could not be read.
     """
     if version is None and not round_trip:
         raise click.UsageError("Missing option '--to' or '--round-trip'.")
@@ -75,12 +75,12 @@ def convert(
         click.echo("crdkit: no objects found to convert", err=True)
     separator = ""
     for result in results:
-        if isinstance(result, str):
-            click.echo(result, err=True)
-        else:
-            click.echo(separator + yaml_writer.encode(result).decode(), nl=False)
+        if result.object is not None:
+            click.echo(separator + yaml_writer.encode(result.object).decode(), nl=False)
             separator = "---\n"
-    sys.exit(1 if any(isinstance(result, str) for result in results) else 0)
+        for problem in result.problems:
+            click.echo(problem, err=True)
+    sys.exit(1 if any(result.problems for result in results) else 0)
 
 
 def _report_round_trips(trips: list[RoundTrip]) -> NoReturn:

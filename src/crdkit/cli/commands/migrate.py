@@ -25,12 +25,18 @@ from crdkit.remote.kubeconfig import default_paths, load_context
     help="Path to the kubeconfig [default: $KUBECONFIG or ~/.kube/config].",
 )
 @click.option("--context", help="The kubeconfig context to use.")
-@click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate.")
-def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool) -> None:
+@click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate, and what would be lost.")
+@click.option("--force", is_flag=True, help="Migrate even if fields would be lost.")
+def migrate(
+    *, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool, force: bool
+) -> None:
     """Rewrite custom resources so that all are stored in their CRD's storage version.
 
     Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
     status.storedVersions is migrated. The old versions can then be removed. Works with any Kubernetes cluster.
+
+    Nothing is written without --force if a CRD with objects and no conversion webhook has fields that its storage
+    version lacks.
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
@@ -40,10 +46,28 @@ def migrate(*, names: tuple[str, ...], kubeconfig: Path | None, context: str | N
             crds = migration.find_crds(client, names)
             if not crds:
                 click.echo("nothing to migrate")
+            lossy = [crd for crd in crds if _report_losses(client, crd)]
+            if lossy and not (force or dry_run):
+                click.echo("crdkit: nothing was written; use --force to migrate and lose these fields", err=True)
+                sys.exit(1)
             failed = [crd for crd in crds if not _migrate(client, crd, dry_run=dry_run)]
     except (ConfigError, ApiError, Unreachable) as error:
         reporting.fail(str(error))
     sys.exit(1 if failed else 0)
+
+
+def _report_losses(client: Client, crd: JsonObject) -> bool:
+    """Print the fields that the objects of a CRD may lose, and return whether there are any."""
+    name, losses = crd["metadata"]["name"], migration.predict_losses(crd)
+    if not losses:
+        return False
+    with reporting.progress() as progress:
+        progress.begin(f"Listing {name}")
+        if not migration.scan(client, crd, progress.advance):
+            return False
+    for loss in losses:
+        click.echo(f"{name}: {loss}", err=True)
+    return True
 
 
 def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:

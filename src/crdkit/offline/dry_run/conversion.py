@@ -24,9 +24,12 @@ def version_of(crd: CRD, api_version: str) -> CRDVersion:
     return found
 
 
-async def convert(crd: CRD, obj: JsonObject, version: str, converter: Converter) -> JsonObject:
+async def convert(
+    crd: CRD, obj: JsonObject, version: str, converter: Converter, losses: list[str] | None = None
+) -> JsonObject:
     """Prune and default ``obj`` in place, convert it to ``version``, and return the pruned result.
 
+    A message for each pruned field is appended to ``losses``.
     Raises `ConversionFailed`, or `ValueError` if the object does not belong to the CRD.
     """
     source, target = version_of(crd, str(obj.get("apiVersion") or "")), version_of(crd, version)
@@ -34,16 +37,22 @@ async def convert(crd: CRD, obj: JsonObject, version: str, converter: Converter)
         msg = f"{crd.name} defines {crd.names.kind}, not {obj.get('kind')!r}"
         raise ValueError(msg)
     metadata_of(obj)
-    source.compiled.coerce(obj)
+    _prune(source, obj, losses)
     source.compiled.apply_defaults(obj)
     if source is target:
         return obj
     (converted,) = await converter.convert([obj], target.api_version)
     try:
-        target.compiled.coerce(converted)
+        _prune(target, converted, losses)
     except ValueError as error:
         raise ConversionFailed(str(error)) from error
     return converted
+
+
+def _prune(version: CRDVersion, obj: JsonObject, losses: list[str] | None) -> None:
+    pruned = version.compiled.coerce(obj)
+    if losses is not None:
+        losses.extend(f"{path} is lost: it is not in {version.name}" for path in pruned)
 
 
 def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
