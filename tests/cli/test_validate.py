@@ -146,3 +146,10 @@ def test_bad_configuration_is_rejected(content: str, message: str) -> None:
     write({"config.yaml": content})
     result = crdkit("validate", "crds", "--config", "config.yaml")
     assert (result.exit_code, message in result.stderr) == (2, True)
+
+
+@pytest.mark.parametrize("field", ["apiVersion", "kind", "metadata.name"])
+def test_warns_about_an_existing_object_without_an_identity(field):
+    write({"crd.yaml": make_crd(), "new.yaml": crontab(), "old.yaml": crontab() | {field.partition(".")[0]: None}})
+    result = crdkit("validate", "crd.yaml", "new.yaml", "--against", "old.yaml")
+    assert f"existing object ignored: {field} is missing or not a string" in result.output

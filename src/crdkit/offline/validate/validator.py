@@ -100,6 +100,8 @@ class _Validator:
         self._warn_if_redefined(step)
         if not step.existing:
             await self._check(step)
+        elif field := _missing_identity_field(step.document.value):
+            self._add_finding(step, field, f"existing object ignored: {field} is missing or not a string")
         elif self._existing[step.key] is step:
             await self._add_existing(step)
 
@@ -115,7 +117,7 @@ class _Validator:
             self._report.objects[step.subject] = result.object
 
     def _skip_reason(self, step: Step) -> str | None:
-        if step.document.value.keys() - {"base"} == {"crd", "cases"}:
+        if _is_test_file(step.document.value):
             return "cases for crdkit test"
         kind = step.key.group_kind
         if problem := self._unusable_crds.get(kind):
@@ -190,6 +192,18 @@ class _Validator:
 
     def _add_finding(self, step: Step, path: str, message: str, severity: Severity = Severity.WARNING) -> None:
         self._report.findings.append(Finding(step.subject, step.document.line(path), severity, "", message))
+
+
+def _missing_identity_field(manifest: JsonObject) -> str | None:
+    """Return a field that a manifest needs in order to describe an existing object, but lacks."""
+    if _is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
+        return None
+    fields = ("apiVersion", "kind", "metadata.name")
+    return next((field for field in fields if not string_at(manifest, *field.split("."))), None)
+
+
+def _is_test_file(document: JsonObject) -> bool:
+    return document.keys() - {"base"} == {"crd", "cases"}
 
 
 def _is_unsafe_to_store(kind: GroupKind) -> bool:
