@@ -42,10 +42,13 @@ def test_many_errors_leave_the_event_loop_and_are_bounded_in_size(items, keyword
     assert 0 < len(schema.validate({"spec": {LONG_KEY: values}})) < 20
 
 
-def test_many_junctor_branches_leave_the_event_loop():
+@pytest.mark.parametrize("mode", ["always", "never"])
+def test_many_junctor_branches_leave_the_event_loop(monkeypatch, mode):
+    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
     schema = map_of_lists({**STRING, "allOf": [{"minLength": 1}] * 200})
     with pytest.raises(BudgetExceeded):
         schema.validate({"spec": {"k": ["a"] * 200}}, inline=True)
+    assert schema.validate({"spec": {"k": ["a"] * 200}}) == []
 
 
 def test_all_unknown_fields_are_pruned_even_if_not_all_are_reported():

@@ -12,6 +12,7 @@ from time import monotonic, thread_time
 from typing import Final, TypeVar
 
 from crdkit.cel.errors import CostLimitExceeded
+from crdkit.meta.offload import BudgetExceeded
 
 PER_CALL_LIMIT: Final = 1_000_000
 """kube-apiserver's cost limit for one evaluation."""
@@ -20,7 +21,7 @@ ELEMENT_BYTES: Final = 8
 
 _MAX_SECONDS: Final = 30.0
 _MAX_BYTES: Final = 128 << 20
-_INLINE_SECONDS: Final = 0.1
+_INLINE_SECONDS: Final = 0.05
 _INLINE_BYTES: Final = 4 << 20
 _CHECK_INTERVAL: Final = 0.01
 
@@ -37,6 +38,27 @@ class _Budget:
         self.bytes = _INLINE_BYTES if inline else _MAX_BYTES
         self.next_check = monotonic() + _CHECK_INTERVAL
         self.started: float | None = None
+
+    def is_out_of_time(self) -> bool:
+        """Read the CPU clock and schedule the next check."""
+        if self.started is None:
+            self.started = thread_time()
+        elif thread_time() - self.started > self.seconds:
+            return True
+        self.next_check = monotonic() + _CHECK_INTERVAL
+        return False
+
+
+class InlineTimer:
+    """Limits the total CPU time of a series of evaluations on the event loop."""
+
+    def __init__(self) -> None:
+        self._budget = _Budget(inline=True)
+
+    def check(self) -> None:
+        """Raise `BudgetExceeded` if there is no time left for another evaluation."""
+        if monotonic() >= self._budget.next_check and self._budget.is_out_of_time():
+            raise BudgetExceeded
 
 
 _budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=None)
@@ -58,13 +80,8 @@ def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object)
 def check_time() -> None:
     """Raise `CostLimitExceeded` if the current evaluation has used up its CPU time."""
     budget = _budget.get()
-    if budget is None or monotonic() < budget.next_check:
-        return
-    if budget.started is None:
-        budget.started = thread_time()
-    elif thread_time() - budget.started > budget.seconds:
+    if budget is not None and monotonic() >= budget.next_check and budget.is_out_of_time():
         raise CostLimitExceeded
-    budget.next_check = monotonic() + _CHECK_INTERVAL
 
 
 def reserve(size: int) -> None:

@@ -219,6 +219,17 @@ class TestBudgets:
         with pytest.raises(BudgetExceeded):
             rules.validate(large, inline_budget=50_000)
 
+    def test_time_on_the_event_loop_adds_up_over_list_items(self, monkeypatch) -> None:
+        rules = rules_of(spec_schema(v={"type": "array", "items": with_rules(NUMBER, "self > 0")}))
+        assert rules.validate({"spec": {"v": [1]}}).errors == []
+        milliseconds = iter(range(1_000_000))
+        for clock in ("monotonic", "thread_time"):
+            monkeypatch.setattr(f"crdkit.cel.limits.{clock}", lambda: next(milliseconds) / 1000)
+        assert rules.validate({"spec": {"v": [2]}}, inline_budget=50_000).errors == []
+        with pytest.raises(BudgetExceeded):
+            rules.validate({"spec": {"v": [1] * 200}}, inline_budget=50_000)
+        assert rules.validate({"spec": {"v": [1] * 200}}).errors == []
+
 
 @pytest.mark.parametrize("type_", ["object", "string"])
 def test_rules_on_the_items_of_a_former_array_fail_even_if_unchanged(type_: str) -> None:

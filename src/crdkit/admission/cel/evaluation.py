@@ -11,6 +11,7 @@ from crdkit.admission.cel.compilation import CompiledExpression
 from crdkit.auth.authorization import Authorizer
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
 from crdkit.cel.libraries import authorization
+from crdkit.cel.limits import InlineTimer
 from crdkit.cel.program import PER_CALL_LIMIT, Program
 from crdkit.cel.values import MISSING, MapValue, Value
 from crdkit.meta.offload import BudgetExceeded, run_in_thread
@@ -80,6 +81,7 @@ class Evaluator:
             self.bindings["variables"] = {}  # avoids a reference cycle that would keep the objects alive
         self.budget = budget
         self._inline_budget = activation.inline_budget
+        self._timer = InlineTimer()
 
     def evaluate(self, expression: CompiledExpression) -> Value:
         """Return the value of an expression. Raises `ExpressionFailed`, `OutOfBudget` or `BudgetExceeded`."""
@@ -93,6 +95,8 @@ class Evaluator:
     def _run(self, program: Program) -> Value | CelError:
         """Run a program and charge its cost, even if it fails."""
         inline_budget = self._inline_budget
+        if inline_budget is not None:
+            self._timer.check()
         try:
             result, cost = program.evaluate(self.bindings, PER_CALL_LIMIT if inline_budget is None else inline_budget)
         except CelError as error:

@@ -9,6 +9,7 @@ from hashlib import blake2b
 from typing import Final, TypeAlias
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
+from crdkit.cel.limits import InlineTimer
 from crdkit.cel.program import PER_CALL_LIMIT, Program
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.gocompat import fmt
@@ -125,6 +126,7 @@ class RuleRunner:
         self._observer = observer
         self._results = RuleResults(budget)
         self._inline = inline_budget is not None
+        self._timer = InlineTimer()
         self._reserve = 0 if inline_budget is None else budget - inline_budget
         """The part of the budget that may not be spent on the event loop."""
         self._error_budget = ErrorBudget(inline=self._inline)
@@ -178,8 +180,10 @@ class RuleRunner:
         if self._results.budget <= 0:
             self._add(errors.invalid(at, node.schema.type, f"validation {_OUT_OF_BUDGET}"))
             raise _Stop
-        if self._inline and node.needs_compiling:
-            raise BudgetExceeded
+        if self._inline:
+            self._timer.check()
+            if node.needs_compiling:
+                raise BudgetExceeded
         cost = None if self._observer else node.run_generated(value, correlation.old)
         if cost is not None and cost <= self._results.budget - self._reserve:
             self._results.budget -= cost
@@ -211,6 +215,7 @@ class RuleRunner:
         """Evaluate an expression and charge its cost. Raises `CelError`, `_OutOfBudget` or `BudgetExceeded`."""
         limit = PER_CALL_LIMIT
         if self._inline:
+            self._timer.check()
             limit = min(limit, max(self._results.budget - self._reserve, 0))
         try:
             result, cost = program.evaluate(variables, limit)

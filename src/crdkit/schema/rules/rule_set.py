@@ -36,7 +36,7 @@ class SchemaRules:
         """Run the rules on an object. On update, failures in unchanged values become warnings.
 
         Pass ``inline_budget`` on the event loop: `BudgetExceeded` is then raised if the rules cost more than that,
-        have to be compiled first, or report very many errors.
+        take too long, have to be compiled first, or report very many errors.
         """
         correlation = Correlation(self._correlate(new, old), ratchets=True)
         return RuleRunner(self._kube, BUDGET, inline_budget, self.observer).run(self._root, new, ROOT, correlation)

@@ -8,15 +8,20 @@ patterns and limits are all passed in as constants.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextvars import ContextVar
 from typing import Any, Final, TypeAlias
 
 from crdkit.meta.types import Json
 from crdkit.schema.validation.interpreter import NodeValidator
+from crdkit.schema.validation.report import Report
 
 Predicate: TypeAlias = Callable[[Json], bool]
 
 _MAX_PROPERTIES: Final = 200
 """Generated code looks up every property of the schema, so wider objects are faster to interpret."""
+
+_inline_total: Final[ContextVar[Report | None]] = ContextVar("inline_total", default=None)
+"""Counts the values visited by all calls to the interpreter during `run_inline`."""
 
 
 def generate_predicate(node: NodeValidator) -> Predicate:
@@ -24,8 +29,27 @@ def generate_predicate(node: NodeValidator) -> Predicate:
     return _Function().compile(node) if _is_translatable_container(node) else _interpret(node)
 
 
+def run_inline(predicate: Predicate, value: Json) -> bool:
+    """Call a generated predicate on the event loop. Raises `BudgetExceeded` if it interprets too many values.
+
+    Translated code visits each value once, so the request's size bounds it. Junctors multiply the interpreter's visits.
+    """
+    token = _inline_total.set(Report(inline=True))
+    try:
+        return predicate(value)
+    finally:
+        _inline_total.reset(token)
+
+
 def _interpret(node: NodeValidator) -> Predicate:
-    return lambda value: not node.run(value).violations
+    def is_valid(value: Json) -> bool:
+        total = _inline_total.get()
+        report = node.run(value, inline=total is not None)
+        if total is not None:
+            total.count_visits(1 + report.visits)
+        return not report.violations
+
+    return is_valid
 
 
 def _is_translatable_container(node: NodeValidator) -> bool:

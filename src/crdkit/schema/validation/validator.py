@@ -13,7 +13,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.schema.correlation import Correlated
 from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.generator import Predicate, generate_predicate
+from crdkit.schema.validation.generator import Predicate, generate_predicate, run_inline
 from crdkit.schema.validation.interpreter import NodeValidator
 
 _GENERATE_AFTER: Final = 250
@@ -44,7 +44,7 @@ class Validator:
         With ``inline``, raises `BudgetExceeded` if there are too many values or errors for the event loop.
         """
         self._interpreted_runs_left -= 1
-        if self._interpreted_runs_left < 0 and self._is_valid(value):
+        if self._interpreted_runs_left < 0 and (run_inline(self._is_valid, value) if inline else self._is_valid(value)):
             return []
         report = self._root.run(value, None, correlated, inline=inline)
         return limit_errors(report.errors(at), self._root.kube, inline=inline)
