@@ -21,7 +21,14 @@ ENVIRONMENT, RECURSION_LIMIT = os.environ.get("KUBECONFIG"), sys.getrecursionlim
 
 @pytest.fixture(scope="module")
 def operator():
-    return os.environ["KUBECONFIG"]
+    kubeconfig = os.environ["KUBECONFIG"]
+    yield kubeconfig
+    assert os.environ.get("KUBECONFIG") == kubeconfig  # although the last test does not use the server
+
+@pytest.fixture(scope="session", autouse=True)
+def unrelated():
+    yield
+    assert os.environ.get("KUBECONFIG") == ENVIRONMENT
 
 def test_server_is_not_imported_unless_used():
     assert "crdkit.server" not in sys.modules

@@ -74,3 +74,20 @@ def test_service_account_kubeconfig_is_subject_to_rbac(server: Server, http: htt
     assert config["contexts"][0]["context"]["namespace"] == "kube-public"
     response = http.get(KITES, headers={"Authorization": f"Bearer {config['users'][0]['user']['token']}"})
     assert 'User "system:serviceaccount:kube-public:pilot" cannot list' in response.json()["message"]
+
+
+def test_token_survives_a_reset_only_if_its_account_does() -> None:
+    with Server(tls=False) as server:
+        server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "kept"}})
+        server.checkpoint()
+        server.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "removed"}})
+        tokens = [
+            server.request("POST", f"/api/v1/namespaces/default/serviceaccounts/{name}/token", {}).body["status"][
+                "token"
+            ]
+            for name in ("kept", "removed")
+        ]
+        server.reset()
+        with httpx2.Client(base_url=server.url, trust_env=False) as client:
+            codes = [client.get("/api", headers={"Authorization": f"Bearer {token}"}).status_code for token in tokens]
+        assert codes == [200, 401]

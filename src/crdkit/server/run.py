@@ -16,7 +16,7 @@ from crdkit.auth.authorization import AlwaysAllow, Authorizer
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.rule_resolver import RuleResolver
-from crdkit.auth.service_accounts.key_source import KeySource
+from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
 from crdkit.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.auth.user import MASTERS, User
 from crdkit.controllers.manager import ControllerManager, CRDControllers
@@ -117,7 +117,9 @@ class Server:
         self.application.stop()
         await self._stop_controllers()
         await self._crd_controllers.drain()
-        await self._cache.roll_back(snapshot)
+        # The token signing key is generated on first use, so it may be newer than the snapshot.
+        keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot]
+        await self._cache.roll_back([*snapshot, *keys])
         await self._start_controllers()
         self.application = self._listener.app = self._new_application()
 

@@ -68,6 +68,20 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
+def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, object, object]:
+    """Redirect the teardown of a shared fixture whose setup is redirected, since it may follow an unrelated test."""
+    server = request.config.stash.get(_SERVER, None)
+    if server is None or request.scope == "function" or "apiserver_session" not in request.fixturenames:
+        return (yield)
+    redirection = ExitStack()
+    request.addfinalizer(redirection.close)  # Finalizers run in reverse order.
+    try:
+        return (yield)
+    finally:
+        request.addfinalizer(lambda: redirection.enter_context(server.redirect_clients()))
+
+
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
     """Undo the redirection after the test's fixtures have finished."""
     with item.stash.get(_REDIRECTION, ExitStack()):
