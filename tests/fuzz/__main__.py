@@ -24,6 +24,7 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--cases", default="*/*.yaml", help="glob pattern below tests/compat/cases")
     options = parser.parse_args()
+    sys.setrecursionlimit(10_000)  # Some recorded objects are nested 1,000 levels deep.
     if not (conversations := load_conversations(options.cases)):
         parser.error(f"no cases match {options.cases}")
     print(f"seed {options.seed}, {len(conversations)} conversations", flush=True)

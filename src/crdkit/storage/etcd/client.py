@@ -14,9 +14,7 @@ try:
 except ImportError as error:  # pragma: no cover - installed with the extra
     from crdkit.storage.errors import StorageError as _StorageError
 
-    raise _StorageError(
-        "etcd support is not installed: run pip install 'crdkit[etcd]', or pip install -e '.[etcd]' in a clone"
-    ) from error
+    raise _StorageError("etcd support is not installed: run pip install '.[etcd]' in a clone of crdkit") from error
 
 from crdkit.storage.errors import DiskFull, StorageClosed, StorageError, Unavailable
 from crdkit.storage.etcd import messages
