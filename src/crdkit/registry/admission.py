@@ -91,7 +91,7 @@ class RequestAdmission:
         """The raw and the decoded value of each metadata field that admission left malformed."""
 
     async def mutate(self, view: JsonObject) -> JsonObject:
-        """Return the view after mutating admission, which may modify it in place. Raises `StatusError`."""
+        """Run mutating admission on the request's object, possibly in place, and return it. Raises `StatusError`."""
         await self._run_mutating_plugins(view)
         if self._dynamic is None:
             return view
@@ -106,7 +106,7 @@ class RequestAdmission:
         return view
 
     async def validate(self, obj: JsonObject) -> None:
-        """Run validating admission on a valid object, then prune what mutations added. Raises `StatusError`."""
+        """Run validating admission, then prune the unknown fields that mutations added. Raises `StatusError`."""
         await self._run_validating_plugins(obj, last=False)
         if self._dynamic is not None:
             view = self._with_raw_metadata(self._endpoint.view(obj))
@@ -116,7 +116,7 @@ class RequestAdmission:
             await self._ctx.run(self._endpoint.codec.prune_mutated, obj)
 
     async def admit_delete(self, options: DeleteOptions) -> None:
-        """Run both phases for the deletion of the old object. Raises `StatusError`."""
+        """Run mutating and validating admission for the deletion of the stored object. Raises `StatusError`."""
         if self._dynamic is not None:
             attributes = self._attributes(None, self._old and self._endpoint.view(self._old))
             attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}
@@ -171,7 +171,10 @@ class RequestAdmission:
         return view
 
     def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
-        """Put malformed metadata back for validating admission: kube-apiserver drops it only when it stores it."""
+        """Return a copy of an object with the malformed metadata values that decoding removed.
+
+        kube-apiserver drops those values only when storing the object, so validating admission sees them.
+        """
         meta = view["metadata"]
         raw = {name: value for name, (value, decoded) in self._raw_metadata.items() if meta.get(name) == decoded}
         return {**view, "metadata": meta | raw}

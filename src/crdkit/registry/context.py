@@ -67,11 +67,14 @@ class WriteContext:
 
     @property
     def on_event_loop(self) -> bool:
-        """Whether a slow stage would delay other clients. Such a stage may raise `BudgetExceeded` to get a thread."""
+        """Whether this write runs on a server's event loop, where slow work would delay other clients.
+
+        If so, a function passed to `run` may raise `BudgetExceeded` to be restarted in a worker thread.
+        """
         return self.cluster is not None and not self.use_thread
 
     async def run(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        """Run a CPU-bound stage, in a worker thread if the object is large or the stage asks for one."""
+        """Call a CPU-bound function, in a worker thread if the object is large or the call raises `BudgetExceeded`."""
         if not self.use_thread:
             try:
                 return function(*args, **kwargs)

@@ -83,7 +83,10 @@ def validated_delete_options(fields: JsonObject, kube: KubeVersion) -> DeleteOpt
 
 
 def with_propagation_finalizer(finalizers: list[str], options: DeleteOptions, default: str) -> list[str]:
-    """Return ``finalizers`` with the one for the requested propagation policy, else the existing or default one."""
+    """Return ``finalizers`` with ``orphan``, ``foregroundDeletion`` or neither, to match the propagation policy.
+
+    The policy comes from ``options``, else from an existing finalizer, else from ``default``.
+    """
     others = [name for name in finalizers if name not in _POLICY_FINALIZERS.values()]
     policy = options.propagation
     if options.orphan_dependents is not None:

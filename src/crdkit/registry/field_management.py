@@ -25,7 +25,7 @@ async def track_write(ctx: WriteContext, endpoint: Endpoint, new: JsonObject, ol
 
 
 async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonObject | None, manager: str) -> None:
-    """Set the managedFields of the view ``new``, attributing its differences from ``old`` to ``manager``."""
+    """Set the managedFields of ``new``, attributing its differences from ``old`` to the field manager ``manager``."""
     field_manager = endpoint.codec.field_manager
     view = new if endpoint.has_own_kind else endpoint.view(new)
     # An empty list asks for a reset, and the external form may have dropped it.
@@ -40,7 +40,7 @@ async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonOb
 async def apply_configuration(
     ctx: WriteContext, endpoint: Endpoint, config: JsonObject, live: JsonObject | None
 ) -> JsonObject:
-    """Merge an apply configuration into the view ``live``. The result shares values with both. Raises `StatusError`."""
+    """Return the ``live`` object merged with an apply configuration, sharing their values. Raises `StatusError`."""
     options = ctx.options
     stage = endpoint.codec.field_manager.apply(live, config, options.field_manager, force=options.force, now=time.now())
     return await ctx.run_coroutine(stage, calls_webhook=_may_call_webhook(endpoint, live))

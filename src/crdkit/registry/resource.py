@@ -130,11 +130,11 @@ class Resource(ABC):
         return self.serializations.render(serialization.encoded(entry), revision)
 
     async def serialize(self, entry: Entry) -> Serialization:
-        """Compute and cache the served form of an entry."""
+        """Encode a storage entry for responses in this API version, and cache the result."""
         return self.serializations.add(entry, await self.reencode(entry.value))
 
     async def serialize_all(self, entries: Sequence[Entry]) -> list[Serialization]:
-        """Return the served form of each entry, yielding to other requests while computing the missing ones."""
+        """Encode storage entries for responses, letting other requests run while uncached ones are encoded."""
         cached = [self.serializations.get(entry) for entry in entries]
         missing = [entry for entry, hit in zip(entries, cached, strict=True) if hit is None]
         converted = await self.prefetch(missing)
@@ -144,7 +144,7 @@ class Resource(ABC):
         return [hit or next(computed) for hit in cached]
 
     async def reencode(self, value: bytes) -> Encoded:
-        """Return the served form of a stored value, without caching it."""
+        """Decode a stored value and encode it for responses in this API version, without caching the result."""
         return self.serializations.encode(await self._run(self.decode(value), value))
 
     def _run(self, decoding: Coroutine[Any, Any, JsonObject], value: bytes) -> Awaitable[JsonObject]:
@@ -216,28 +216,28 @@ class Endpoint:
         return self.resource.main.strategy.table()
 
     def view(self, obj: JsonObject) -> JsonObject:
-        """Return what clients see of a stored object. The result may share values with it."""
+        """Return a stored object as this endpoint presents it, such as a Scale for /scale. Values may be shared."""
         return self.codec.to_external(obj)
 
     def view_for_update(self, old: JsonObject) -> JsonObject:
-        """Return the view that patches, managedFields and mutating admission start from."""
+        """Return the old object in the form that patches, managedFields and mutating admission start from."""
         return self.view(old)
 
     def merge_view(self, view: JsonObject, old: JsonObject) -> JsonObject:
-        """Return the whole object that results from writing a view. Raises `StatusError`."""
+        """Return the whole object to store when a client writes ``view``, such as a Scale. Raises `StatusError`."""
         return view
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
-        """Return the view of a storage entry, which the caller may modify."""
+        """Return the object in a storage entry as this endpoint presents it. The caller may modify the result."""
         return self.view(await self.resource.read(entry, revision))
 
     async def render(self, entry: Entry) -> bytes:
-        """Return the view of a storage entry as JSON."""
+        """Return this endpoint's JSON response body for a storage entry."""
         if self.has_own_kind:
             return json.encode(await self.read(entry))
         return await self.resource.render_at(entry, entry.revision)
 
     def render_unstored(self, encoded: Encoded, revision: int) -> bytes:
-        """Return the view of an object that is already in its served form as JSON."""
+        """Return this endpoint's JSON response body for an encoded object that is not stored, as in a dry run."""
         data = self.resource.serializations.render(encoded, revision)
         return json.encode(self.view(json.decode(data))) if self.has_own_kind else data

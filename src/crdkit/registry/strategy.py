@@ -119,7 +119,7 @@ class Strategy:
         return with_propagation_finalizer(finalizers, options, self.default_propagation)
 
     def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
-        """Return whether an update removes the last thing that kept a terminating object alive."""
+        """Return whether an update completes a deletion: the terminating object has no finalizers or grace period."""
         return (
             old["metadata"].get("deletionTimestamp") is not None
             and not old["metadata"].get("deletionGracePeriodSeconds")

@@ -188,12 +188,12 @@ class Registry:
         raise StatusError(failure(503, "ServiceUnavailable", message))
 
     def check_read(self, request: Request) -> None:
-        """Raise the `StatusError`, if any, that takes precedence over an unacceptable Accept header."""
+        """Validate ListOptions, in the releases that do so before checking the Accept header. Raises `StatusError`."""
         if request.verb in ("list", "watch") and not self.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.kube)
 
     async def check_options(self, request: Request) -> None:
-        """Raise the `StatusError`, if any, that takes precedence over an unsupported Content-Type."""
+        """Validate update or deletecollection options before the Content-Type is rejected. Raises `StatusError`."""
         resource = self.find(request.group, request.version, request.resource)
         if request.verb == "update":
             write_options(request, self.kube)

@@ -41,7 +41,10 @@ class StoredValueDecoder:
         )
 
     def handles(self, key: str) -> bool:
-        """Report whether a key holds server state, a built-in object or a custom resource, whose group has a dot."""
+        """Return whether an etcd key holds server state, a built-in object or a custom resource.
+
+        The key of a custom resource is recognized by the dot in its API group.
+        """
         group = key.removeprefix("/registry/").partition("/")[0]
         return key.startswith(self._prefixes) or "." in group
 

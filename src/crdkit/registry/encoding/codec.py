@@ -77,7 +77,7 @@ class Codec(ABC):
         return self.to_external(obj)
 
     def convert_mutated(self, obj: JsonObject) -> JsonObject:
-        """Convert a mutated view back to this codec's kind. Raises `ConversionFailed`."""
+        """Convert the result of mutating admission back to this codec's kind. Raises `ConversionFailed`."""
         return obj
 
     def from_external(self, obj: JsonObject) -> JsonObject:

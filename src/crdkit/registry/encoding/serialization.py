@@ -39,26 +39,26 @@ _MANAGED_FIELDS_ENTRY: Final = ("manager", "operation", "apiVersion", "time", "f
 
 
 class Encoded(NamedTuple):
-    """An object's JSON with the storage version's head, and the offset at which its resourceVersion belongs."""
+    """An object's JSON with the storage apiVersion, and the byte offset at which to insert its resourceVersion."""
 
     data: bytes
     offset: int
 
 
 class Serialization(NamedTuple):
-    """The served form of one revision of an object. ``data`` is None if the stored value is canonical."""
+    """One revision of an object, encoded for responses. ``data`` is None if the stored bytes can be reused."""
 
     revision: int
     offset: int
     data: bytes | None = None
 
     def encoded(self, entry: Entry) -> Encoded:
-        """Return the served form, given the entry that it was computed from."""
+        """Return the JSON for responses: ``data`` if it is set, otherwise the stored bytes of ``entry``."""
         return Encoded(self.data or entry.value, self.offset)
 
 
 class SerializationCache:
-    """Encodes the objects of one resource version and caches the served form of each key's latest revision."""
+    """Encodes the objects of one API version of a resource, and caches each object's latest response encoding."""
 
     def __init__(self, info: ResourceInfo) -> None:
         self._typed = info.typed
@@ -90,7 +90,7 @@ class SerializationCache:
         return ListItems(entries, serializations, len(self.stored_head), b"," + head)
 
     def get(self, entry: Entry) -> Serialization | None:
-        """Return the served form of an entry, or None if it is not cached."""
+        """Return the cached response encoding of a storage entry, or None."""
         cached = self._entries.get(entry.key)
         if cached is not None and cached.revision == entry.revision:
             return cached
@@ -103,7 +103,7 @@ class SerializationCache:
         return cached is not None and cached.data is None
 
     def add(self, entry: Entry, served: Encoded) -> Serialization:
-        """Cache the served form of an entry, unless a newer revision is cached already."""
+        """Cache and return the response encoding of a storage entry. A newer cached revision is not replaced."""
         added = Serialization(entry.revision, served.offset, None if served.data == entry.value else served.data)
         if self._entries.get(entry.key, added).revision <= entry.revision:
             self.forget(entry.key)
@@ -114,7 +114,10 @@ class SerializationCache:
         return added
 
     async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
-        """Await the write of a canonical value and cache it. Watches may ask for it before the writer resumes."""
+        """Await a storage write, cache its bytes for use in responses and return the new revision.
+
+        The bytes are registered first, because a watch may receive the event before the writer resumes.
+        """
         self._in_flight[key] = canonical
         try:
             revision = await write

@@ -30,7 +30,7 @@ def event_line(event_type: str, obj: bytes) -> bytes:
 
 
 def split_event_line(line: bytes) -> tuple[str, bytes]:
-    """Return the arguments from which `event_line` built a line."""
+    """Return the event type and the encoded object of a WatchEvent line built by `event_line`."""
     event_type, _, obj = line.rstrip().removeprefix(b'{"type":"').removesuffix(b"}").partition(b'","object":')
     return event_type.decode(), obj
 

@@ -17,7 +17,7 @@ from crdkit.registry.resource import Endpoint
 
 
 async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> JsonObject:
-    """Return the defaulted view that results from applying the request body to ``old``. Raises `StatusError`."""
+    """Return the defaulted result of a server-side apply of the request body to ``old``. Raises `StatusError`."""
     request = ctx.request
     config, duplicates = await ctx.run(_parse_configuration, ctx)
     live = old and await ctx.run(endpoint.view_for_update, old)
@@ -60,7 +60,10 @@ def _body_noun(ctx: WriteContext) -> str:
 
 
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
-    """Default a merged view. Like kube-apiserver, leave it alone if the apply changed only managedFields."""
+    """Return the defaulted result of an apply, and the applied values that must be stored without normalization.
+
+    As in kube-apiserver, defaulting is skipped if the apply changed only managedFields.
+    """
     if live is not None:
         if deep_equal(without_managed_fields(merged), without_managed_fields(live)):
             # The strategies and admission plugins of built-in kinds modify nested values in place.

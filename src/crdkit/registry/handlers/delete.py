@@ -122,7 +122,7 @@ async def _attempt(
 
 
 def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
-    """Start or shorten an object's grace period and return it, or return None if it has none or none left."""
+    """Start or shorten a graceful deletion and return the object, or None if no grace period applies or remains."""
     meta, now = obj["metadata"], datetime.fromisoformat(time.now())
     requested = options.fields.get("gracePeriodSeconds")
     if requested is not None and requested < 0:

@@ -90,7 +90,7 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
 
 
 class _StatusStrategy(SubresourceStrategy):
-    """Accepts metadata changes in every release, even in those whose managedFields do not record them."""
+    """The /status subresource of CRDs. It accepts metadata changes even in releases whose managedFields omit them."""
 
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent)

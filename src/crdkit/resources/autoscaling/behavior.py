@@ -19,7 +19,7 @@ _MAX_PERIOD_SECONDS: Final = 1800
 
 
 def set_behavior_defaults(behavior: JsonObject) -> None:
-    """Complete the rules of both directions. The scale-down window is left to the controller's configuration."""
+    """Default ``scaleUp`` and ``scaleDown`` in place. The controller chooses the scale-down stabilization window."""
     for direction, limits in _DEFAULT_POLICIES.items():
         policies = [{"type": unit, "value": value, "periodSeconds": 15} for unit, value in limits.items()]
         set_missing(behavior.setdefault(direction, {}), selectPolicy="Max", policies=policies)

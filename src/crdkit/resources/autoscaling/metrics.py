@@ -101,7 +101,7 @@ def validate_metric(metric: JsonObject, path: FieldPath, kube: KubeVersion) -> I
 
 
 def _validate_subject(source: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the fields that say what a source measures."""
+    """Validate the described object and the metric, resource and container names of a metric source."""
     if reference := source.get("describedObject"):
         yield from validate_reference(reference, path / "describedObject")
         yield from validate_api_version(reference, path / "describedObject", kube)

@@ -141,7 +141,7 @@ class JobStrategy(WorkloadStrategy):
 
 
 def _inherit_labels(job: JsonObject) -> None:
-    """Give a Job without labels its template's. They share the dictionary, so that both get the generated labels."""
+    """Default a Job's labels to its pod template's. The dictionary is shared, so generated labels appear in both."""
     if labels := job["spec"]["template"]["metadata"].get("labels"):
         job["metadata"].setdefault("labels", labels)
 

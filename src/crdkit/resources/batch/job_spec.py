@@ -24,7 +24,7 @@ _LARGE_JOB_LIMIT: Final = 10_000
 
 
 def set_failure_policy_defaults(spec: JsonObject) -> None:
-    """Make the pod condition patterns that name no status match ``True``."""
+    """Default the status of each ``onPodConditions`` entry in a pod failure policy to ``True``, in place."""
     for rule in spec.get("podFailurePolicy", {}).get("rules") or ():
         for pattern in rule.get("onPodConditions", ()):
             pattern["status"] = pattern.get("status") or "True"

@@ -63,7 +63,7 @@ def _is_waiting(job: JsonObject, kube: KubeVersion) -> bool:
 
 
 def _immutable_part(template: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Return a pod template without the fields that may change while its Job is waiting."""
+    """Return a pod template without the fields that may change while its Job is suspended and has no pods."""
     spec = template["spec"] | dict.fromkeys(("nodeSelector", "tolerations", "schedulingGates"))
     spec["affinity"] = spec.get("affinity", {}) | {"nodeAffinity": None}
     if not kube.has(Feature.MUTABLE_SUSPENDED_JOBS):

@@ -19,7 +19,10 @@ _END: Final = "-----END CERTIFICATE-----"
 
 
 async def publish_client_ca(cache: Cache, config_maps: Resource, pem: str) -> None:
-    """Add the certificates in a PEM file to the ConfigMap, keeping those of other servers. Keys are left out."""
+    """Add the certificates in ``pem`` to the extension-apiserver-authentication ConfigMap, keeping existing ones.
+
+    Private keys in ``pem`` are not published.
+    """
     metadata = {"name": _NAME, "namespace": _NAMESPACE}
     await seed(cache, [config_maps], [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}])
     certificates = [f"{_BEGIN}{section.partition('-----')[0]}{_END}\n" for section in pem.split(_BEGIN)[1:]]

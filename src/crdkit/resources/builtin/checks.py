@@ -31,12 +31,15 @@ def one_of(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[s
 
 
 def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
-    """Repeat errors, for the kinds whose updates kube-apiserver validates twice. Only a Status's causes show it."""
+    """Return the errors twice, for the kinds whose updates kube-apiserver validates twice.
+
+    Clients see the duplicates in the ``details.causes`` of the Status, but not in its message.
+    """
     return list(field_errors) * 2
 
 
 def immutable(expression: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield an error if a value of a type such as ``*meta.v1.LabelSelector`` has changed."""
+    """Yield an error if a field has changed. ``expression`` is its Go type, such as ``*meta.v1.LabelSelector``."""
     pointer_changed = expression.startswith("*") and (new is None) != (old is None)
     if pointer_changed or not semantic_equal(expression.removeprefix("*"), new, old, kube):
         yield errors.invalid(path, error_value(expression, new, kube), "field is immutable")

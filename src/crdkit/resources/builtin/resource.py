@@ -135,7 +135,7 @@ class BuiltinResource(Resource):
 
 
 class _ManagedFieldsVersions(Versions):
-    """Lets managedFields follow the managers that used another version of a built-in kind."""
+    """Provides schemas and conversion for the managedFields entries of other API versions of a built-in kind."""
 
     def __init__(self, resource: Resource, kinds: Mapping[str, BuiltinKind]) -> None:
         self._resource, self._kinds = resource, kinds

@@ -64,7 +64,7 @@ def add_lists(total: ResourceList, other: Mapping[str, str]) -> None:
 
 
 def max_lists(largest: ResourceList, other: Mapping[str, str]) -> None:
-    """Raise the quantities of ``largest`` to those of ``other`` in place."""
+    """Update ``largest`` in place to hold the larger quantity of each resource in the two lists."""
     for name, value in other.items():
         if name not in largest or quantity(value).compare(quantity(largest[name])) > 0:
             largest[name] = value

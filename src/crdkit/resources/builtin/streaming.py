@@ -10,7 +10,10 @@ from crdkit.registry.store import Store
 
 
 async def reject_connection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Respond as kube-apiserver does until it would contact a node, and raise `StatusError` (501) at that point."""
+    """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501), since no nodes run.
+
+    kube-apiserver's earlier responses take precedence, such as 404, or 204 for the log of an unscheduled pod.
+    """
     info, name = endpoint.resource.info, request.name
     if endpoint.subresource == "proxy":
         parts = name.split(":")  # name, name:port or scheme:name:port

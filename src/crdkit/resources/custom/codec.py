@@ -59,7 +59,7 @@ class CustomCodec(Codec):
 
     @override
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Default without pruning: an applied null stays, so that validation rejects it."""
+        """Default the result of a server-side apply in place. Nulls are not pruned, so validation can reject them."""
         schema = self._version.compiled
         applied = {} if self._subresource else {"metadata": obj.get("metadata")}
         if schema.has_embedded:

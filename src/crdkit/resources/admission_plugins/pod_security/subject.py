@@ -17,7 +17,7 @@ class Violation(NamedTuple):
 
 
 def plural(noun: str, items: Sized) -> str:
-    """Return a noun in the number that fits ``items``."""
+    """Return ``noun`` if there is exactly one item, and its plural otherwise."""
     return noun if len(items) == 1 else f"{noun}s"
 
 
@@ -54,26 +54,35 @@ class Subject:
         self.minor = minor
 
     def containers_where(self, path: str, predicate: Callable[[Json], object]) -> str:
-        """Name the containers whose `setting`, which may be None, satisfies a predicate. Return "" if none does."""
+        """Return a phrase such as ``containers "a", "b"`` for the matching containers, or "" if there are none.
+
+        ``predicate`` receives each container's securityContext value at ``path``, or None if that is unset.
+        """
         found = [container["name"] for container in self.containers if predicate(setting(container, path))]
         return named("container", found) if found else ""
 
     def setters(self, path: str, is_forbidden: Callable[[Json], object]) -> str:
-        """Name the pod and the containers that explicitly have a forbidden `setting`. Return "" if none does."""
+        """Return a phrase naming where the securityContext field ``path`` has a forbidden value, or "" if nowhere.
+
+        An example is ``pod and container "a"``.
+        """
         own = setting(self.spec, path)
         containers = self.containers_where(path, lambda value: value is not None and is_forbidden(value))
         return " and ".join(filter(None, ("pod" if own is not None and is_forbidden(own) else "", containers)))
 
     def values(self, path: str) -> list[Json]:
-        """Return each explicit `setting` of the pod and its containers."""
+        """Return the values that the pod and its containers set for the securityContext field ``path``."""
         return [value for holder in (self.spec, *self.containers) if (value := setting(holder, path)) is not None]
 
     def outside(self, path: str, allowed: Collection[str]) -> tuple[str, list[str]]:
-        """Return the `setters` of strings that are not allowed, and those strings in order."""
+        """Find the values of the securityContext field ``path`` that are not in ``allowed``.
+
+        Return a phrase such as ``pod and container "a"`` for where they are set, and the sorted values.
+        """
         return self.setters(path, lambda value: value not in allowed), sorted(
             set(self.values(path)).difference(allowed)
         )
 
     def unset(self, path: str) -> str:
-        """Name the containers that neither have a `setting` nor inherit it from the pod."""
+        """Return a phrase naming the containers that neither set nor inherit a securityContext field, or ""."""
         return self.containers_where(path, lambda value: value is None) if setting(self.spec, path) is None else ""

@@ -14,7 +14,10 @@ from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION
 
 
 def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
-    """Fill in the missing form of each container's profile. Return a warning for each that has only an annotation."""
+    """Derive each container's missing AppArmor field from its annotation or, in older releases, the reverse.
+
+    Return a deprecation warning for each container whose profile is set only by an annotation.
+    """
     metadata, spec, warnings = pod["metadata"], pod["spec"], []
     if spec.get("os") == {"name": "windows"}:
         return []

@@ -117,7 +117,10 @@ def _status(kube: KubeVersion, pod: JsonObject) -> str:
 
 
 def _container_summary(pod: JsonObject, statuses: list[JsonObject], kube: KubeVersion) -> str:
-    """Return the first container's reason. One completed container does not make the pod Completed."""
+    """Return why the first non-running container is not running, for the Status column, or "".
+
+    One completed container does not make the pod Completed while another is running and ready.
+    """
     reason = next(filter(None, map(_reason, statuses)), "")
     if reason != "Completed":
         return reason

@@ -39,7 +39,7 @@ def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | 
 
 
 def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject) -> None:
-    """Add an existing object's usage of a quota to the amounts that ``used`` has, in place."""
+    """Add an object's usage to the existing keys of ``used`` in place, if the object matches the quota's scopes."""
     if in_scope(quota, resource, obj):
         add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
 

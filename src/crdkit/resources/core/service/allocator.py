@@ -72,7 +72,7 @@ class Allocator:
         cache.subscribe(prefix, self._on_event)
 
     def is_free(self, slot: Slot) -> bool:
-        """Return whether no stored Service and no write in progress has a value."""
+        """Return whether a cluster IP or node port is neither used by a Service nor reserved by a pending write."""
         return slot not in self._stored and slot not in self._reserved
 
     def candidates(self, pool: str, numbers: range) -> Iterator[int]:
@@ -87,7 +87,10 @@ class Allocator:
             yield number
 
     async def reserve(self, ctx: WriteContext, slots: set[Slot]) -> None:
-        """Hold free values until a write ends. Raises `ResourceChanged` if another server was quicker."""
+        """Reserve cluster IPs and node ports until a write ends.
+
+        Raises `ResourceChanged` if another server has allocated one of them first.
+        """
         self._cache.require_readable(self._prefix)
         self._reserved |= slots
         ctx.on_finish.append(partial(self._release, ctx, slots))

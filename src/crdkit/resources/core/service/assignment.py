@@ -43,7 +43,7 @@ def _static_band(size: int, divisor: int, limit: int) -> int:
 
 
 def _usable_addresses(network: IPv4Network | IPv6Network) -> range:
-    """Return a network's addresses without its own and, in IPv4, the broadcast address."""
+    """Return a network's addresses as integers, without the network address and the IPv4 broadcast address."""
     return range(int(network[0]) + 1, int(network[-1]) + isinstance(network, IPv6Network))
 
 
@@ -67,7 +67,7 @@ class Assignment:
         self._scans: dict[str, Iterator[int]] = {}
 
     async def run(self) -> None:
-        """Choose the values and reserve them for the write. Raises `StatusError` or `ResourceChanged`."""
+        """Assign and reserve the Service's cluster IPs and node ports. Raises `StatusError` or `ResourceChanged`."""
         await self._ctx.run(self._prepare)
         # Nothing is awaited between choosing and reserving, so no other write can choose the same values.
         if uses_cluster_ip(self._spec) and not is_headless(self._spec) and not is_headless(self._old):
@@ -90,14 +90,14 @@ class Assignment:
         return invalid(GroupResource("", "Service"), self._name, field_errors, self._ctx.info.kube)
 
     def _take(self, slot: Slot) -> bool:
-        """Take a value if it is free, and return whether it was."""
+        """Claim a cluster IP or node port for this Service. Return False if it is already in use."""
         if slot in self._slots or (self._allocator and not self._allocator.is_free(slot)):
             return False
         self._slots.add(slot)
         return True
 
     def _take_next(self, pool: str, numbers: range, band: int, subject: str) -> int:
-        """Take any free value, but one of the first ``band`` only if there is no other."""
+        """Claim and return a free IP or port from ``numbers``, using the lowest ``band`` numbers as a last resort."""
         if self._allocator is None or self._dry_run:
             scan = iter(_PLACEHOLDER_PORTS)
         else:

@@ -59,7 +59,7 @@ def requested_size(claim: JsonObject) -> Quantity:
 
 
 def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
-    """Drop the data sources that are silently ignored (KEP-1495, KEP-3294), and fill each field from the other."""
+    """Fill in a claim's dataSource and dataSourceRef from each other, dropping ignored ones (KEP-1495, KEP-3294)."""
     if spec.get("dataSourceRef", {}).get("namespace") and "dataSourceRef" not in old:
         del spec["dataSourceRef"]
     if reference := spec.get("dataSourceRef"):

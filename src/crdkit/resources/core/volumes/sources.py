@@ -74,7 +74,7 @@ WITHOUT_MOUNT_ANNOTATION: Final = (
 
 
 def sources_of(spec: JsonObject) -> JsonObject:
-    """Return the fields of a spec that are volume sources. All but the first are surplus."""
+    """Return the volume source fields of a PersistentVolumeSpec in order of precedence. A valid spec has one."""
     return {name: spec[name] for name in _PRECEDENCE if name in spec}
 
 

@@ -65,9 +65,10 @@ _MISSPELLED: Final = {"cephfs": "cephFS", "downwardAPI": "downwarAPI"}
 
 
 def without_existing(found: Iterable[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
-    """Return the errors that the stored object does not already have, as it may if another release wrote it.
+    """Return the errors in ``found`` that are not among the stored object's ``existing`` errors.
 
-    ``existing`` is evaluated only if there are errors.
+    A stored object can be invalid if another release wrote it. ``existing`` is consumed only if ``found`` has
+    errors.
     """
     field_errors = list(found)
     messages = {error.text() for error in existing} if field_errors else ()

@@ -82,7 +82,7 @@ def _validate_label_keys(term: JsonObject, path: FieldPath, scope: Scope) -> Ite
 
 
 def _validate_merged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Allow each of matchLabelKeys once in the selector, where creating the pod has put it."""
+    """Reject the matchLabelKeys that occur repeatedly in a term's labelSelector. Pod creation adds each key once."""
     positions = {key: index for index, key in enumerate(term.get("matchLabelKeys", ()))}
     for _, key in repeated(_selector_keys(term)):
         if key in positions:
