@@ -40,7 +40,7 @@ class _Budget:
         self.started: float | None = None
 
     def is_out_of_time(self) -> bool:
-        """Read the CPU clock and schedule the next check."""
+        """Return whether the evaluation has used up its CPU time; if not, schedule the next check."""
         if self.started is None:
             self.started = thread_time()
         elif thread_time() - self.started > self.seconds:

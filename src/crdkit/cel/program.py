@@ -20,7 +20,11 @@ _CODEGEN_COST: Final = 10_000
 
 
 class Program:
-    """A thread-safe evaluator for one expression. It calls ``generate`` once the expression has been used enough."""
+    """A thread-safe evaluator for one CEL expression.
+
+    The expression is interpreted until its cumulative cost reaches a threshold; then ``generate`` compiles it to
+    Python.
+    """
 
     __slots__ = ("_cost_until_codegen", "_generate", "_generated", "_interpretable")
 

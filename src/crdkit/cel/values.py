@@ -146,13 +146,13 @@ class MapValue(ABC):
 
 
 class ConcatList(list[Value]):
-    """The result of concatenating two lists, which cel-go converts to native values differently."""
+    """The result of ``list + list``. It has its own class because its conversion to JSON differs from other lists'."""
 
     __slots__ = ()
 
 
 class StringList(list[Value]):
-    """A list of strings returned by a string function, which cel-go converts to native values differently."""
+    """The result of ``split`` or ``findAll``, whose conversion to JSON differs from that of other lists."""
 
     __slots__ = ()
 

@@ -91,7 +91,10 @@ def _fixed_notation(sign: str, digits: str, exponent: int) -> str:
 
 
 def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
-    """Format a float as ``%v`` does, with an exponent below ``10**low`` and from ``10**high``: ``1e-07``, ``1e+06``."""
+    """Format a float as Go's ``%v`` does.
+
+    Magnitudes below ``10**low``, or of ``10**high`` and above, use scientific notation: ``1e-07``, ``1e+06``.
+    """
     if math.isnan(value):
         return "NaN"
     if math.isinf(value):
@@ -104,7 +107,7 @@ def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
 
 
 def json_float(value: float) -> str:
-    """Format a float as encoding/json does, with an exponent below ``1e-6`` and from ``1e+21``."""
+    """Format a float as encoding/json does: in scientific notation if its magnitude is < 1e-6 or >= 1e21."""
     formatted = format_float(value, low=-6, high=21)
     if "e-0" in formatted:
         formatted = formatted.replace("e-0", "e-")

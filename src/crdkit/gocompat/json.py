@@ -86,7 +86,7 @@ def encode(value: Any, *, sort: bool = False) -> bytes:
 
 
 def encode_checked(value: Any, *, sort: bool = False) -> tuple[bytes, bool]:
-    """Encode a value like `encode`, and report whether the result is certain to decode to an identical value."""
+    """Return ``(data, exact)``: the result of `encode`, and whether it is certain to decode to an identical value."""
     option = orjson.OPT_SORT_KEYS if sort else None
     try:
         data = orjson.dumps(value, option=option)
@@ -100,7 +100,7 @@ def encode_checked(value: Any, *, sort: bool = False) -> tuple[bytes, bool]:
 
 
 def encode_without_floats(value: Any, *, sort: bool = False) -> bytes:
-    """Encode a value that is known to have no floats, such as ObjectMeta, skipping the search for them."""
+    """Encode a value that has no floats, such as ObjectMeta, as JSON. Faster than `encode`, which looks for floats."""
     try:
         return orjson.dumps(value, option=orjson.OPT_SORT_KEYS if sort else None)
     except orjson.JSONEncodeError:
@@ -115,7 +115,10 @@ def unsigned_zeros(data: bytes) -> bytes:
 
 
 def _may_have_floats(data: bytes) -> bool:
-    """Return whether `_NON_GO_FLOAT` may match, in a tenth of the time that searching for it takes."""
+    """Return whether JSON may contain a float that Go formats differently, such as ``1.0``.
+
+    This check is about ten times faster than searching with `_NON_GO_FLOAT`.
+    """
     if b".0" in data and (b".0," in data or b".0}" in data or b".0]" in data):
         return True
     digits = data.translate(_DIGITS_TO_ZERO)

@@ -38,9 +38,10 @@ def encode_varint(number: int) -> bytes:
 
 
 def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payload]]:
-    """Yield the number, wire type and payload of each field. Raises `ProtobufError`, which may name ``message``.
+    """Yield ``(field number, wire type, payload)`` for each field of an encoded message. Raises `ProtobufError`.
 
-    Groups and 32-bit fixed fields are skipped, because no Kubernetes or etcd message has them.
+    ``message`` is the type name to use in errors. Groups and 32-bit fixed fields are skipped, because no Kubernetes
+    or etcd message has them.
     """
     offset, end = 0, len(data)
     while offset < end:

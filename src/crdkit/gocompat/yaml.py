@@ -48,9 +48,10 @@ class Document(NamedTuple):
 
 
 def decode(data: bytes) -> tuple[Any, list[str]]:
-    """Return the value and the duplicate keys of the first document. Raises `YamlError`.
+    """Return the value of the first YAML document and a message for each duplicate key. Raises `YamlError`.
 
-    This takes milliseconds per 10 kB, except for single-line JSON, which is what most clients send to apply.
+    Decoding takes milliseconds per 10 kB. Single-line JSON, which most clients send for server-side apply, is
+    faster.
     """
     line = data.rstrip(b"\n")
     if line.startswith(b"{") and not _differs_in_yaml(line):
@@ -64,7 +65,10 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
 
 
 def _differs_in_yaml(data: bytes) -> bool:
-    """Return whether JSON has line breaks, non-ASCII bytes, spaces after a key or surrogates, unlike simple YAML."""
+    """Return whether a YAML parser might read a JSON document differently than a JSON parser does.
+
+    The signs are bytes other than printable ASCII, a space before a colon, and escaped surrogates.
+    """
     return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
 
 

@@ -16,7 +16,7 @@ _in_value = re.compile(r'duplicate field "\[(\d+)\]\.value(.+)"').fullmatch
 
 
 def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
-    """Translate the duplicate field messages of a patch to paths in the patched document.
+    """Return the ``duplicate field`` messages of a JSON Patch, with their paths rewritten for the patched document.
 
     A value that a later operation changed is skipped, because changing it removes its duplicates.
     """

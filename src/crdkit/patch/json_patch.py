@@ -199,7 +199,7 @@ def _pop(parent: Json, key: str) -> Json:
 
 
 def _same_literals(left: Json, right: Json) -> bool:
-    """Compare values whose scalars may be `Rendered` literals, which equal the value that Go encodes the same way."""
+    """Return whether two JSON values are equal. A `Rendered` literal equals a value with the same JSON encoding."""
     if type(left) is not type(right):
         return Rendered in (type(left), type(right)) and to_json(left) == to_json(right)
     if type(left) is dict:

@@ -31,7 +31,10 @@ _ESCAPED_IN_HTML: Final = re.compile("[<>&\u2028\u2029]")
 
 
 def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *, typed: bool) -> str:
-    """Return the raw JSON of an object after a merge patch. ``typed`` means that the object is a Go struct."""
+    """Return the JSON that kube-apiserver gets from a merge patch, with literals as written in the request ``body``.
+
+    ``typed`` means that ``original`` is a Go struct, whose untouched parts keep their field order.
+    """
     raw = _decode_raw(body, escape_html=True)
     patched = merge_patch.apply_patch(original, patch if raw is None else raw)
     return fmt.to_json(_order_untouched(patched, original) if typed else patched)
@@ -40,7 +43,11 @@ def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *
 def render_json_patched(
     body: bytes, operations: list[JsonObject], original: JsonObject, patched: JsonObject, *, typed: bool
 ) -> str:
-    """Return the raw JSON of ``patched``, the result of a JSON Patch on ``original``, which may be modified."""
+    """Return the JSON that kube-apiserver gets from a JSON Patch, with literals as written in the request ``body``.
+
+    ``patched`` is the decoded result of the patch. ``typed`` means that ``original`` is a Go struct, whose untouched
+    parts keep their field order. May modify ``original``.
+    """
     raw = _decode_raw(body, keep_order=True, escape_html=True)
     if raw is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):
         raw_operations = [
@@ -80,7 +87,7 @@ def _visited_paths(operations: list[JsonObject]) -> _PathTree:
 
 
 def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
-    """Keep the field order of the objects that no operation descended into."""
+    """Return ``patched`` with each object that no operation entered wrapped in `Ordered`, to keep its field order."""
     if type(patched) is list:
         return [_order_unvisited(item, (visited or {}).get(str(index))) for index, item in enumerate(patched)]
     if type(patched) is not dict:
@@ -90,7 +97,7 @@ def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
 
 
 def _order_untouched(patched: Any, original: Any) -> Any:
-    """Keep the field order of the objects that a merge patch did not touch."""
+    """Return ``patched`` with each object that the merge patch left alone wrapped in `Ordered`, to keep its order."""
     if type(patched) is list:
         return [_order_untouched(item, item) for item in patched] if patched is original else patched
     if type(patched) is not dict:

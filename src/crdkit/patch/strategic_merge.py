@@ -35,9 +35,10 @@ class MalformedPatch(BadPatch):
 
 
 def apply_patch(target: Json, patch: JsonObject, keys: MergeKeys, path: str = "") -> JsonObject:
-    """Return the patched target, which shares the untouched parts with it. Raises `BadPatch`.
+    """Apply a strategic merge patch to ``target`` and return the result. Raises `BadPatch`.
 
-    The target is not modified, but directives are removed from the patch.
+    ``target`` is not modified and shares its untouched parts with the result. ``$`` directives are removed from
+    ``patch``. ``path`` is the dotted path of ``target``, used to look up merge keys in ``keys``.
     """
     if _PATCH in patch:
         if patch[_PATCH] not in ("replace", "delete"):
@@ -138,7 +139,10 @@ def _apply_list_directives(old: list[Json], patch: list[Json], key: str) -> tupl
 
 
 def _merge_with_order(result: JsonObject, patch: JsonObject, name: str, keys: MergeKeys, path: str) -> None:
-    """Merge a list that has a ``$setElementOrder`` directive, and remove both from the patch."""
+    """Merge the list field ``name`` into ``result``, in the order given by its ``$setElementOrder`` directive.
+
+    The list and the directive are removed from ``patch``.
+    """
     key = keys.get(path, "")
     order, old, items = map(
         _require_list, (patch.pop(_SET_ORDER + name, []), result.get(name, []), patch.pop(name, []))
@@ -162,7 +166,10 @@ def _require_list(value: Json) -> list[Json]:
 
 
 def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
-    """Sort the items listed in ``order``; put each other item before the first one that followed it in ``old``."""
+    """Return the items of a merged list in the sequence given by ``order``.
+
+    An item that ``order`` omits goes before the first listed item that followed it in the unpatched list ``old``.
+    """
     new_positions, old_positions = _positions(order, key), _positions(old, key)
 
     def old_position(item: Json) -> int:
@@ -179,12 +186,12 @@ def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) ->
 
 
 def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
-    """Map each identity in a list to the index of its first item."""
+    """Map each item's `_identity` (its merge key value, or the item itself) to the index where it first occurs."""
     return {_identity(items[index], key): index for index in reversed(range(len(items)))}
 
 
 def _identity(item: Json, key: str = "") -> Hashable:
-    """Return a hashable form of an object's merge key, or of any other item itself."""
+    """Return a hashable ID for a list item: from the merge key field ``key`` of an object, else from the whole item."""
     value: Json = item.get(key) if type(item) is dict else item
     return type(value).__name__, fmt.to_json(value) if type(value) in (dict, list) else value
 

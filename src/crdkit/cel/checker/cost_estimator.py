@@ -176,7 +176,7 @@ class _Estimator:
         return total
 
     def index_size(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
-        """Return the result size of an index operation and record its path; return ``size`` for other calls."""
+        """Return the estimated size of ``a[b]`` and record its path for size hints; return ``size`` for other calls."""
         step = _INDEX_STEPS.get(overload.id)
         if step is None:
             return size

@@ -112,7 +112,7 @@ class Substitutions:
         return left == right
 
     def _unify(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
-        """Try to bind a parameter to a type; return whether that succeeded and whether it was already bound."""
+        """Try to bind a type parameter to ``type_``, and return ``(succeeded, was_already_bound)``."""
         if type_ == parameter:
             return True, True
         bound = self._bindings.get(parameter.name)

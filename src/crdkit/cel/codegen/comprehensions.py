@@ -19,13 +19,13 @@ class Emitter(Protocol):
     writer: CodeWriter
 
     def node(self, node: Node) -> Operand:
-        """Emit a node."""
+        """Emit the code that evaluates a syntax tree node, and return the variable that holds its value."""
 
     def condition(self, node: Node) -> Operand:
-        """Emit a node that must have type bool."""
+        """Emit the code for a node of type bool, and return the variable that holds its value."""
 
     def bind(self, variable: str, var: Operand) -> AbstractContextManager[None]:
-        """Bind an iteration variable within the context."""
+        """Make the CEL name ``variable`` refer to the Python variable ``var`` inside a ``with`` block."""
 
 
 @record
@@ -69,7 +69,7 @@ class _Loop:
         return var
 
     def emit_if(self, node: Node, then: Callable[[], None]) -> None:
-        """Emit ``then`` under the condition ``node``."""
+        """Emit an ``if`` statement that tests the CEL expression ``node``; ``then`` emits its body."""
         generator = self.generator
         predicate = generator.condition(node)
         with generator.writer.block(f"if {predicate.name}:"):
@@ -108,7 +108,7 @@ class _Loop:
         return Operand(result, BOOL)
 
     def count(self) -> Operand:
-        """Emit ``exists_one``."""
+        """Emit the loop of the ``exists_one`` macro, which counts the matching elements."""
         step = self.node.step
         if not isinstance(step, Call) or step.function != "_?_:_":
             raise Unsupported
@@ -124,7 +124,7 @@ class _Loop:
         return Operand(writer.let(f"{counted} == 1"), BOOL)
 
     def collect(self, type_: Type) -> Operand:
-        """Emit ``map`` or ``filter``."""
+        """Emit the loop of the ``map`` or ``filter`` macro, which builds a list."""
         writer, element = self.generator.writer, self.element()
         collected = writer.let("[]")
         step, predicate = self.node.step, None
@@ -145,7 +145,7 @@ class _Loop:
 
 
 def _appended(step: Node) -> Node:
-    """Return the ``t`` of the step ``accumulator + [t]``."""
+    """Return the expression ``element`` from a loop step of the form ``accumulator + [element]``."""
     if isinstance(step, Call) and step.function == "_+_" and isinstance(step.arguments[1], ListLiteral):
         elements = step.arguments[1]
         if len(elements.elements) == 1 and not elements.optional and _is_accumulator(step.arguments[0]):

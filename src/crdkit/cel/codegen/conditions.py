@@ -28,7 +28,7 @@ Bind: TypeAlias = Callable[[Json, Json], Mapping[str, Value]]
 
 @record
 class Condition:
-    """A named boolean expression. A transition condition is skipped if there is no old value."""
+    """A named boolean CEL expression. With ``is_transition``, it is skipped if there is no old value (``oldSelf``)."""
 
     name: object
     checked: Checked
@@ -50,12 +50,15 @@ class Variables:
 
 
 def generate_conditions(conditions: Sequence[Condition], variables: Variables, *, limit: int) -> EvaluateConditions:
-    """Return a function that evaluates all conditions; it falls back if a loop exceeds the cost ``limit``."""
+    """Generate one Python function that evaluates all conditions; see `EvaluateConditions` for how to call it.
+
+    If a loop exceeds the cost ``limit``, the function raises and the caller must use the interpreter.
+    """
     return _ConditionsGenerator(variables).write(conditions, limit)
 
 
 def _record_failure(failed: list[Any], result: object, name: object) -> None:
-    """Record a false condition, or fall back if its result is not a boolean."""
+    """Append a condition's ``name`` to ``failed`` if its result is False; raise `Fallback` for any other result."""
     if result is not False:
         raise Fallback
     failed.append(name)

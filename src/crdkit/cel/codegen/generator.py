@@ -100,13 +100,13 @@ class Generator:
 
     @contextmanager
     def bind(self, variable: str, var: Operand) -> Iterator[None]:
-        """Bind a comprehension variable to an operand within the context."""
+        """Make the CEL name ``variable`` refer to the Python variable ``var`` inside a ``with`` block."""
         self._locals.setdefault(variable, []).append(var)
         yield
         self._locals[variable].pop()
 
     def condition(self, node: Node) -> Operand:
-        """Emit a node that must have type bool. Raises `Unsupported`."""
+        """Emit the code for a node of type bool, and return the variable with its value. Raises `Unsupported`."""
         var = self.node(node)
         if var.type != BOOL:
             raise Unsupported
@@ -172,21 +172,24 @@ class Generator:
         return isinstance(node, Call) and len(overloads) == 1 and overloads[0].id in _INDEXES
 
     def _attribute(self, node: Node) -> Operand:
-        """Emit an attribute and charge for it."""
+        """Emit an access such as ``a.b[0]``, adding its base cost to the cost of each field selection and index."""
         var = self.resolve(node)
         if not (isinstance(node, Select) and node.test_only) and not self._selects_from_conditional(node):
             self.writer.charge(1)
         return var
 
     def _selects_from_conditional(self, node: Node) -> bool:
-        """Return whether an attribute starts with ``(c ? a : b)``; such an attribute is not charged itself."""
+        """Return whether a node has the form ``(c ? a : b).x[0]``, an access that has no base cost."""
         while isinstance(node, Select) or (isinstance(node, Call) and self._is_index(node)):
             node = node.operand if isinstance(node, Select) else node.arguments[0]
         overloads = self._checked.overloads.get(node.id, ())
         return len(overloads) == 1 and overloads[0].id == "conditional"
 
     def resolve(self, node: Node) -> Operand:
-        """Emit an attribute, charging only for its qualifiers, as in a conditional's branch or an index."""
+        """Emit an access such as ``a.b[0]``, adding only the cost of each field selection and index.
+
+        The base cost of 1 does not apply to an access that is a branch of ``? :`` or is used as an index.
+        """
         if isinstance(node, Ident):
             stack = self._locals.get(node.name)
             found = stack[-1] if stack else self.globals.get(node.name)

@@ -84,7 +84,7 @@ class CodeWriter:
         return value
 
     def fall_back_if(self, condition: str) -> None:
-        """Emit a fallback to the interpreter under a Python condition."""
+        """Emit code that raises `Fallback` if the Python expression ``condition`` is true."""
         self.line(f"if {condition}: raise Fallback")
 
     def check_limits(self) -> None:
@@ -94,11 +94,11 @@ class CodeWriter:
         self.line("check_time()")
 
     def charge(self, cost: int) -> None:
-        """Add a constant to the pending cost."""
+        """Add a constant to the CEL cost that the next `flush_cost` writes into the generated code."""
         self._cost += cost
 
     def flush_cost(self) -> None:
-        """Emit the pending cost. This must precede every branch."""
+        """Emit ``cost += n`` for the `charge` calls since the last flush. Call this before emitting any branch."""
         if self._cost:
             self.line(f"cost += {self._cost}")
             self._cost = 0

@@ -170,7 +170,7 @@ def _format_string(value: Value, clause: Clause) -> str:
 
 
 def _format_scalar(value: Value) -> str | None:
-    """Format a value that looks the same inside a list, apart from quotes; return None for other values."""
+    """Format a string, bytes, int, uint, bool, null or type without quotes; return None for any other value."""
     kind = value.__class__
     if kind is str:
         return str(value)

@@ -12,7 +12,7 @@ from crdkit.cel.values import LISTS, MAPS, Value, elements_or_errors, find_or_er
 
 
 def _estimate(site: CallSite) -> Interval:
-    """Estimate 1 for each element, plus the traversal of string elements. Any other target counts as a string."""
+    """Estimate the cost of searching a string or list. Each list element costs 1, plus its traversal if a string."""
     target = site[0]
     if not target.type.parameters:
         return target.size.scaled(0.1)

@@ -26,7 +26,7 @@ from crdkit.cel.values import MISSING, NONE, Optional, Value
 
 
 def variable(slot: int, name: str, initialize: Evaluator | None = None) -> Attribute:
-    """Plan a variable reference. An accumulator has ``initialize``, which is evaluated on first use."""
+    """Plan the lookup of the variable in ``slot``. For a loop's accumulator, ``initialize`` sets it on first use."""
 
     def evaluate(frame: Frame) -> Value:
         value = frame.slots[slot]
@@ -42,7 +42,7 @@ def variable(slot: int, name: str, initialize: Evaluator | None = None) -> Attri
 
 
 def qualify(plan: Plan, qualifier: Qualifier) -> Plan:
-    """Return a plan with one more qualifier."""
+    """Return ``plan`` extended by one field selection or index, such as ``a.b`` from ``a``."""
     if isinstance(plan, Attribute):
         return Attribute(plan.root, (*plan.qualifiers, qualifier))
     if isinstance(plan, Conditional):
@@ -58,7 +58,10 @@ def evaluator(plan: Plan) -> Evaluator:
 
 
 def resolver(plan: Plan, qualifiers: tuple[Qualifier, ...] = ()) -> Evaluator:
-    """Return an evaluator that does not charge for an attribute itself, as needed for an index or a branch."""
+    """Return an evaluator for ``plan`` followed by ``qualifiers``, without the base cost of an access like ``a.b``.
+
+    The base cost of 1 does not apply to an access that is a branch of ``? :`` or is used as an index.
+    """
     match plan:
         case Conditional():
             return _conditional(plan, plan.qualifiers + qualifiers)
@@ -104,7 +107,7 @@ def _qualified(root: Evaluator, qualifiers: tuple[Qualifier, ...]) -> Evaluator:
 
 
 def _select_optional(value: Value, qualifiers: tuple[Qualifier, ...], frame: Frame) -> Value:
-    """Apply qualifiers until one finds nothing; return an optional, or a boolean for a presence test."""
+    """Apply field selections and indexes until one finds nothing; return an optional, or a boolean for ``has()``."""
     for qualifier in qualifiers:
         key = qualifier.key if qualifier.compute_key is None else check_key(qualifier.compute_key(frame))
         value = select_if_present(value, key)

@@ -189,7 +189,10 @@ def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> P
 
 
 def _unwrap(value: Value, key: Value = MISSING) -> Value:
-    """Return the content of a list element, or of the entry for ``key``, that is marked ``?``; `MISSING` if empty."""
+    """Return the value inside the optional ``x`` of a literal ``[?x]`` or ``{?key: x}``; `MISSING` if it is empty.
+
+    Raises `EvaluationError` if ``value`` is not an optional.
+    """
     if value.__class__ is not Optional:
         subject = "list element" if key is MISSING else f"entry '{describe_value(key)}'"
         raise EvaluationError(f"cannot initialize optional {subject} from non-optional value {describe_value(value)}")

@@ -30,7 +30,10 @@ def _masked_comparison(size: int) -> int:
 
 
 def _contains_cost(rule: Callable[[int], int], *, parsed: bool) -> Cost:
-    """Return the cost of comparing with a network, plus that of parsing the argument if it is ``parsed``."""
+    """Return the cost rule for ``containsIP`` or ``containsCIDR``.
+
+    ``rule`` maps the network's size in bytes to a cost. ``parsed`` adds the cost of parsing a string argument.
+    """
     bytes_cost = Interval(rule(_ADDRESS_BYTES.low), rule(_ADDRESS_BYTES.high))
 
     def estimate(site: CallSite) -> Interval:

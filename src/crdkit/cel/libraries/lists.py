@@ -83,5 +83,5 @@ def last_index_of(values: Value, target: Value) -> int:
 
 @INCLUDES.member("includes", (DYN, DYN), BOOL, cost=INCLUDES_COST)
 def includes(values: Value, target: Value) -> bool:
-    """Return whether a list contains a value. Anything else counts as a list of itself: ``"a".includes("a")``."""
+    """Return whether a list contains ``target``. A non-list counts as a one-element list: ``"a".includes("a")``."""
     return index_of(values if isinstance(values, LISTS) else [values], target) >= 0

@@ -61,7 +61,10 @@ def is_quantity(string: str) -> bool:
 
 @LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT)
 def compare(left: QuantityValue, right: QuantityValue) -> int:
-    """Return -1, 0 or 1. As in kube-apiserver, comparing with an arbitrary-precision value converts ``left`` too."""
+    """Return -1, 0 or 1 as the quantity ``left`` is less than, equal to or greater than ``right``.
+
+    As in kube-apiserver, if ``right`` has arbitrary precision, ``left`` is switched to that representation in place.
+    """
     left.quantity.is_int64 &= right.quantity.is_int64
     return left.quantity.compare(right.quantity)
 

@@ -58,7 +58,7 @@ class DeclType:
             pending += current.fields.values() if current.element is None else [current.element]
 
     def step(self, part: str) -> DeclType | None:
-        """Return the type that one element of a cost estimation path leads to, or None."""
+        """Return the nested type for a field name, ``@items``, ``@keys`` or ``@values``; None if there is none."""
         if part in ("@items", "@values"):
             return self.element
         if part == "@keys":
@@ -201,7 +201,10 @@ class DeclTypeProvider:
         return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
-        """Return the size bounds of a path. As in kube-apiserver, any first element refers to the root."""
+        """Return the bounds on ``size()`` of the value at a path such as ``("self", "ports")``, or None if unknown.
+
+        As in kube-apiserver, the variable name that starts the path is ignored: it always means the root type.
+        """
         if not path:
             return None
         decl_type: DeclType | None = self._root

@@ -70,7 +70,7 @@ class SetList(UnstructuredList):
         return all(_hash_key(value) in present for value in other)
 
     def plus(self, other: Value) -> Value:
-        """Return this list followed by the elements of the other that it lacks."""
+        """Return the union: this list, followed by the elements of ``other`` that are not in this list."""
         result = list(self)
         seen = {_hash_key(value) for value in result}
         for value in other:

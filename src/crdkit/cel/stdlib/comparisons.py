@@ -34,7 +34,7 @@ LIBRARY.operator("_==_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} == 
 
 @LIBRARY.operator("_!=_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} != {1}"))
 def not_equals(left: Value, right: Value) -> bool:
-    """Return whether two values differ; values that cannot be compared do."""
+    """Return whether two values differ. Values that cannot be compared count as different."""
     return not equal_or_false(left, right)
 
 

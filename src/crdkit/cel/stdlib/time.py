@@ -43,7 +43,7 @@ def string_to_duration(string: str) -> Duration:
 
 @LIBRARY.function("duration", (INT,), DURATION)
 def int_to_duration(value: int) -> Duration:
-    """Fail: cel-go declares this overload but does not implement it."""
+    """Raise an error for ``duration(int)``, which cel-go declares but does not implement."""
     raise conversion_error(value, DURATION)
 
 
