@@ -64,7 +64,7 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "pattern-alternation": (
         field(type="string", pattern="^on|off$"),
-        [(f"{SPEC}.properties[a].pattern", "an alternative in '^on|off$' of .spec.a is not anchored")],
+        [(f"{SPEC}.properties[a].pattern", "an alternative in '^on|off$' is not anchored")],
         field(type="string", pattern=r"^(on|off)$|(^[|(]\|$)|^$"),
     ),
     "enum-type": (
@@ -188,8 +188,10 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     "conversion-loses-fields": (
         make_crd(version_with("a"), version_with("b", "v2", storage=False)),
         [
-            ("spec.versions[1].schema", "storing as v1 drops these v2 fields: .spec.b"),
-            ("spec.versions[1].schema", "writing through v2 drops these v1 fields: .spec.a"),
+            (
+                "spec.versions[1].schema",
+                "storing as v1 drops these v2 fields: .spec.b; writing through v2 drops these v1 fields: .spec.a",
+            ),
         ],
         make_crd(version_with("a"), version_with("a", "v2", storage=False)),
     ),
@@ -228,6 +230,36 @@ def test_accepts_a_conforming_crd(rule: str) -> None:
 def test_accepts_safe_field_access(crd: dict[str, Any]) -> None:
     assert not linted(crd).has_errors
     assert violations("rule-reads-optional-field", crd) == []
+
+
+@pytest.mark.parametrize(
+    ("expression", "count"),
+    [
+        ("!has(self.c) || self.b == 'x'", 0),
+        ("!has(self.c) || self.b != ''", 0),
+        ("!has(self.c) || self.b.size() >= 1", 0),
+        ("has(self.c) ? size(self.b) > 0 : true", 0),
+        ("size(self.b) > 0 || size(self.c) > 0", 0),
+        ("!has(self.c) || size(self.b) == 0", 1),
+        ("self.b == 'x' ? has(self.c) : true", 1),
+        ("self.b != 'x' || has(self.c)", 1),
+    ],
+)
+def test_conditionally_required_fields_need_no_guard(expression: str, count: int) -> None:
+    crd = field(type="object", properties={"b": STRING, "c": STRING}, **cel(expression))
+    assert not linted(crd).has_errors
+    assert len(violations("rule-reads-optional-field", crd)) == count
+
+
+def test_accepts_an_optional_object_whose_absence_is_documented() -> None:
+    assert violations("default-under-optional", parent({"default": 1}, description="Off if omitted.")) == []
+
+
+def test_reports_a_repeated_mistake_once() -> None:
+    switch = {"type": "string", "pattern": "^on|off$"}
+    openapi = schema({"type": "object", "properties": {"a": switch, "b": switch}})
+    crd = make_crd(version("v1", openapi), version("v2", openapi, storage=False))
+    assert [path for path, _ in violations("pattern-alternation", crd)] == [f"{SPEC}.properties[a].pattern"]
 
 
 def test_reports_a_short_name_used_by_another_crd() -> None:

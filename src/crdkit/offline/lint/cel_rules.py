@@ -24,6 +24,8 @@ def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
         # Another rule may require the field under the same condition, as in a discriminated union.
         guards = terms if term[0] in _CONDITIONALS else [term]
         tested = {field for guard in guards for field in _tested_fields(guard, node)}
+        if term[0] in _CONDITIONALS:
+            tested.update(child.field for part in _required_values(term) if (child := _resolve(part, node)))
         selected = (_resolve(part, node) for part in subterms(term) if part[0] == "field")
         if fields := {child.field for child in selected if child and child.may_be_absent} - tested:
             path = f"{node.path}.x-kubernetes-validations[{index}]"
@@ -64,6 +66,24 @@ def _tested_fields(term: Term, node: Node) -> Iterator[str]:
             yield child.field
         elif any(inner[0] == "_?._" for inner in subterms(part)) and (child := _resolve(part, node)):
             yield child.field  # every selection after .? is optional too
+
+
+def _required_values(term: Term) -> Iterator[Term]:
+    """Yield the values that a rule's conclusion requires to be non-empty. Rejecting their absence is intended."""
+    match term:
+        case ("_?_:_", _, *operands) | ("_&&_", *operands):
+            for operand in operands:
+                yield from _required_values(operand)
+        case ("_||_", left, right):
+            yield from _required_values(right)
+            if left[0] == right[0] == "_>_":  # at least one of two collections must be non-empty
+                yield from _required_values(left)
+        case ("_>_", ("size", value), ("const", _, _)) | ("_!=_", value, ("const", _, "")):
+            yield value
+        case ("_>=_" | "_==_", ("size", value), ("const", _, literal)) if literal:
+            yield value
+        case ("_==_", value, ("const", _, literal)) if literal:
+            yield value
 
 
 def _protects(term: Term, ancestor: Node, node: Node) -> bool:

@@ -59,13 +59,13 @@ def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
     for index, version in enumerate(crd.versions):
         if version is storage or not version.served:
             continue
-        path = f"spec.versions[{index}].schema"
+        losses = []
         if lost := _pruned_fields(version, storage):
-            yield Violation(path, f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
+            losses.append(f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
         if hidden := _pruned_fields(storage, version):
-            yield Violation(
-                path, f"writing through {version.name} drops these {storage.name} fields: {abbreviate(hidden)}"
-            )
+            losses.append(f"writing through {version.name} drops these {storage.name} fields: {abbreviate(hidden)}")
+        if losses:
+            yield Violation(f"spec.versions[{index}].schema", "; ".join(losses))
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:

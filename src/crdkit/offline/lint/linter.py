@@ -49,7 +49,12 @@ def lint(
 
 
 def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+    """Yield each distinct violation once, since versions and fields often share a generated schema."""
+    reported: set[tuple[str, str]] = set()
     for rule, path, message in violations:
+        if (rule.id, message) in reported:
+            continue
+        reported.add((rule.id, message))
         line = valid.document.line(path)
         yield Finding(valid.subject, line, rule.severity, path, message, rule.id, rule.why, rule.fix)
 

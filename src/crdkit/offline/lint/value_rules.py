@@ -13,6 +13,9 @@ from crdkit.offline.report.formats import abbreviate
 _PATTERN_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*+\]|.", re.DOTALL)
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
+_DOCUMENTED_ABSENCE: Final = re.compile(
+    r"\b(?:defaults?|omitted|unset|not\s+(?:set|specified)|mutually\s+exclusive)\b", re.IGNORECASE
+)
 _JSON_TYPES: Final[dict[str, tuple[type, ...]]] = {
     "string": (str,),
     "boolean": (bool,),
@@ -38,7 +41,7 @@ def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns that are anchored at both ends, but have an alternative that is not."""
     pattern = node.schema.get("pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, _alternatives(pattern))):
-        yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} of {node.field} is not anchored")
+        yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} is not anchored")
 
 
 def _is_anchored(pattern: str) -> bool:
@@ -87,7 +90,7 @@ def empty_range(node: Node) -> Iterator[Violation]:
 @rule(
     "default-under-optional",
     why="Defaults inside an object are not applied if the object itself is omitted.",
-    fix="Add default: {} to the object, unless omitting it is meant to disable a feature.",
+    fix="Add default: {} to the object, or describe what happens when it is omitted.",
 )
 def default_under_optional(node: Node) -> Iterator[Violation]:
     """Report optional objects directly in spec that consist of optional fields, at least half with a default.
@@ -96,6 +99,8 @@ def default_under_optional(node: Node) -> Iterator[Violation]:
     zero value make no difference to a controller.
     """
     if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
+        return
+    if _DOCUMENTED_ABSENCE.search(node.schema.get("description") or ""):
         return
     children = list(node.children())
     defaulted = [child.name for child in children if child.name and child.schema.get("default")]
