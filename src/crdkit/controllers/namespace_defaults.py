@@ -58,7 +58,10 @@ class NamespaceDefaultsController(Controller):
                 await self._ensure(namespace, CONFIG_MAP, _ROOT_CA, {"data": {"ca.crt": self._root_ca}})
 
     async def _ensure(self, namespace: Entry, kind: BuiltinKind, name: str, content: JsonObject) -> None:
-        """Create an object with the given top-level fields, or restore them."""
+        """Create an object with the top-level fields in ``content``.
+
+        If the object exists, reset those fields instead, unless other servers share the store.
+        """
         resource = self.registry.resource_of(kind)
         metadata = {"name": name, "namespace": namespace.key.removeprefix(self.prefix)}
         key = resource.info.key(metadata["namespace"], name)

@@ -26,7 +26,10 @@ _VOLUME: Final = find_kind("v1", "PersistentVolume")
 
 
 class _ProtectionController(Controller):
-    """Releases a terminating object of ``kind`` once no object of ``user_kinds`` uses it. Keys are storage keys."""
+    """Removes the protection finalizer of a terminating object of ``kind`` once no object of ``user_kinds`` uses it.
+
+    The work queue holds storage keys.
+    """
 
     kind: ClassVar[BuiltinKind]
     user_kinds: ClassVar[tuple[BuiltinKind, ...]]
@@ -39,7 +42,7 @@ class _ProtectionController(Controller):
 
     @abstractmethod
     def uses(self, user: JsonObject, obj: JsonObject) -> bool:
-        """Return whether ``user`` keeps the terminating ``obj`` in use."""
+        """Return whether the object ``user``, such as a pod, still uses the terminating ``obj``, such as a claim."""
 
     @override
     async def start(self) -> None:

@@ -38,7 +38,11 @@ class WorkQueue:
         return len(self._ready) + len(self._processing) + len(self._timers)
 
     def start(self) -> None:
-        """Start processing. Workers inherit this caller's context, and so its storage fence, whoever adds a key."""
+        """Start processing keys.
+
+        Workers inherit this caller's context variables, including any leadership precondition on writes (see
+        `crdkit.storage.fencing`), regardless of which task adds a key.
+        """
         self._context = copy_context()
         self._spawn_workers()
 

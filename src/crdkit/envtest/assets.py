@@ -24,7 +24,7 @@ _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 @record
 class Assets:
-    """The configuration of the stand-ins, which is written into their shell scripts."""
+    """The settings written into the shell scripts that envtest runs in place of kube-apiserver and etcd."""
 
     version: str
     """The Kubernetes version as the user spelled it. The patch level only appears in a directory name."""

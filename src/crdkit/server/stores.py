@@ -69,7 +69,7 @@ def create_controllers(
 
 
 class ElectedControllers:
-    """Runs a controller manager while this server is the leader. A fence rejects its writes after that."""
+    """Runs a controller manager while this server is the leader. Its writes are rejected once leadership is lost."""
 
     def __init__(self, registry: Registry, driver: EtcdDriver, create: Callable[[], ControllerManager]) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector

@@ -158,7 +158,10 @@ class Cache:
         return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
 
     def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
-        """Return what `list` would as chunk slices, valid until the next await, and the number of entries remaining."""
+        """Return (the entries that `list` selects, as slices of the cache; the number of entries beyond ``limit``).
+
+        The slices are valid only until the next await.
+        """
         return self._sorted.slices(prefix, after, limit)
 
     async def list_at(self, prefix: str, *, at: Revision, after: str = "", limit: int = 0) -> Page:
@@ -212,7 +215,10 @@ class Cache:
         self._history = History(self._revision, count=count, size=size)
 
     async def _commit(self, write: Awaitable[Revision]) -> Revision:
-        """Await a write until it is visible. On a conflict, wait for its cause instead, so that a retry sees it."""
+        """Await a write, and return its revision once reads from the cache reflect it.
+
+        Before raising `Conflict`, wait for the conflicting write to reach the cache, so that a retry sees it.
+        """
         try:
             revision = await write
         except Conflict as conflict:

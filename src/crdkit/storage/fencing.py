@@ -31,13 +31,13 @@ def fence(precondition: Precondition) -> Iterator[None]:
 
 
 def fenced(preconditions: Sequence[Precondition]) -> Sequence[Precondition]:
-    """Return a write's preconditions together with the current fence, if any."""
+    """Return a write's preconditions plus the leadership precondition set by an enclosing `fence`, if any."""
     precondition = _fence.get()
     return preconditions if precondition is None else (*preconditions, precondition)
 
 
 def check(conflict: Conflict) -> None:
-    """Raise `FenceLost` if the current fence caused the conflict."""
+    """Raise `FenceLost` if a write failed on the leadership precondition set by an enclosing `fence`."""
     precondition = _fence.get()
     if precondition is not None and conflict.key == precondition.key:
         raise FenceLost from conflict

@@ -63,5 +63,5 @@ class History:
 
 
 def _retained_bytes(event: Event) -> int:
-    """Return the bytes charged to an event. Its new value is charged to the event that replaces it."""
+    """Return the bytes that keeping an event in the history costs: the value it replaced, plus a fixed overhead."""
     return OVERHEAD if event.previous is None else OVERHEAD + len(event.previous.value)

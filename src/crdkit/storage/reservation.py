@@ -31,7 +31,7 @@ class RevisionReservation:
         self._reserve(self.start)
 
     def cover(self, revision: Revision) -> None:
-        """Extend the reservation if it does not include ``revision``."""
+        """Reserve another block of revision numbers if ``revision`` has reached the recorded upper bound."""
         if revision < self._bound:
             return
         try:

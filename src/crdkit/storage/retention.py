@@ -45,7 +45,7 @@ class CompactionSchedule:
 
     @property
     def due(self) -> bool:
-        """Whether `INTERVAL` has passed since the last mark."""
+        """Whether `mark` has not been called in the last `INTERVAL` seconds."""
         return not self._marks or self._clock() >= self._marks[-1][0] + INTERVAL
 
     def mark(self, newest: Revision) -> Revision:

@@ -30,7 +30,7 @@ class Chunk:
         """A cache for values computed from these entries. It is replaced whenever an entry changes."""
 
     def invalidate(self) -> str:
-        """Invalidate the derived values and return the last key.
+        """Discard the values cached in ``derived``, and return the key of the chunk's last entry.
 
         The dictionary is replaced, not cleared, since a reader of the old entries may still add to it.
         """

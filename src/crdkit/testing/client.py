@@ -181,7 +181,10 @@ class Client:
         return None if response.code == 404 else _checked(response)
 
     def _describe(self, obj: JsonObject | None, name: str) -> str:
-        """Describe an object with the events of its owners, and of any object whose name starts with its own."""
+        """Format an object and related Events for a timeout message.
+
+        Related Events are those of its owners, and of objects named ``name`` or ``name-*``.
+        """
         owners = [owner["uid"] for owner in obj["metadata"].get("ownerReferences", ())] if obj else []
         events = [
             event
@@ -215,7 +218,10 @@ class Client:
         return merged
 
     def _established_crd(self, name: str) -> JsonObject:
-        """Return a CRD that was just written, or raise if its names conflict. The write waited for its status."""
+        """Return a CRD that was just written. Raises `Rejected` if NamesAccepted or Established is not True.
+
+        No polling is needed, because writing a CRD waits for its status to be updated.
+        """
         crd = self.get(CUSTOM_RESOURCE_DEFINITION.plural, name)
         for condition in crd["status"].get("conditions") or ():
             if condition["type"] in ("NamesAccepted", "Established") and condition["status"] != "True":

@@ -69,7 +69,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, object, object]:
-    """Redirect the teardown of a shared fixture whose setup is redirected, since it may follow an unrelated test."""
+    """Point clients at the test server during the teardown of a shared fixture that uses `apiserver_session`.
+
+    The teardown may run after an unrelated test, for which clients are not redirected.
+    """
     server = request.config.stash.get(_SERVER, None)
     if server is None or request.scope == "function" or "apiserver_session" not in request.fixturenames:
         return (yield)

@@ -77,7 +77,7 @@ def _hide_pod_credentials_from_lightkube(stack: ExitStack) -> None:
 
 
 def _refresh_kopf_login() -> None:
-    """Choose kopf's default login handlers again. It does that on import, when there may have been no kubeconfig."""
+    """Recompute kopf's default login handlers, which kopf chose on import, possibly before there was a kubeconfig."""
     if kopf := _imported("kopf"):
         registry = kopf.get_default_registry()
         handlers = registry._activities._handlers

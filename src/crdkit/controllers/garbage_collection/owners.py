@@ -24,7 +24,10 @@ class OwnerResolver:
         self._decoded: LRUCache[tuple[str, int], tuple[str, OwnerState]] = LRUCache(_MAX_CACHED_BYTES)
 
     def state(self, reference: JsonObject, namespace: str) -> OwnerState | None:
-        """Return the state of the owner of an object in ``namespace``, or None if the owner's kind is not served."""
+        """Return the state of the owner that an owner reference names, or None if its kind is not served.
+
+        ``namespace`` is the dependent's, and is empty for a cluster-scoped dependent.
+        """
         location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
         if location is not None and location.namespaced and not namespace:
             return OwnerState.INVALID

@@ -87,7 +87,10 @@ class DeploymentSimulator(WorkloadSimulator):
 
 
 def _annotated_template(deployment: JsonObject) -> JsonObject:
-    """Return a Deployment with its template's annotations added, so that it has the outcome of its new pods."""
+    """Return a copy of a Deployment with its pod template's annotations merged into its own.
+
+    Calling `outcome` on the copy gives the simulated outcome of the Deployment's new pods.
+    """
     metadata = deployment["metadata"]
     annotations = metadata.get("annotations", {}) | deployment["spec"]["template"]["metadata"].get("annotations", {})
     return deployment | {"metadata": metadata | {"annotations": annotations}}

@@ -26,7 +26,10 @@ WORKLOADS: Final = (DEPLOYMENT, REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB)
 
 
 def key_of(kind: BuiltinKind, neighbor: JsonObject, name: str = "") -> str:
-    """Return the storage key of a name in the namespace of ``neighbor``, or without a name the prefix of such keys."""
+    """Return the storage key of the object ``name`` of a kind, in the same namespace as the object ``neighbor``.
+
+    Without a name, return the key prefix of all objects of the kind in that namespace.
+    """
     namespace = kind.namespaced and neighbor["metadata"].get("namespace")
     return f"{kind.prefix}{namespace}/{name}" if namespace else kind.prefix + name
 

@@ -83,7 +83,7 @@ class StatefulSetSimulator(WorkloadSimulator):
                 return
 
     async def _prepare_pod(self, owner: JsonObject, ordinal: int, revision: str) -> JsonObject:
-        """Create the claims of an ordinal, and return the pod that uses them."""
+        """Create the PersistentVolumeClaims for one StatefulSet replica, and return the manifest of its pod."""
         spec, name = owner["spec"], f"{owner['metadata']['name']}-{ordinal}"
         identity = {"statefulset.kubernetes.io/pod-name": name, "apps.kubernetes.io/pod-index": str(ordinal)}
         pod = new_pod(owner, {_REVISION: revision, **identity})

@@ -89,7 +89,11 @@ class Simulator(Controller):
             await self.warn(obj, reason, str(error))
 
     async def outcome(self, obj: JsonObject) -> str:
-        """Return the value of `ANNOTATION` on an object, or else on its nearest workload, or else on its namespace."""
+        """Return the outcome to simulate for an object, by default ``succeed``.
+
+        The outcome is the value of `ANNOTATION` on the object, or else on its nearest owning workload, or else on
+        its namespace. An invalid value causes a Warning Event and counts as ``pending``.
+        """
         sources = [obj]
         while len(sources) < 3 and (key := controller_key(sources[-1], WORKLOADS)) and (owner := self.get(key)):
             sources.append(owner)

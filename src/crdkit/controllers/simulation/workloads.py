@@ -57,7 +57,11 @@ class WorkloadSimulator(Simulator):
         return sorted(owned, key=lambda obj: obj["metadata"]["creationTimestamp"])
 
     async def create_pods(self, owner: JsonObject, pods: Sequence[JsonObject], desired: int = 0) -> str | None:
-        """Create pods until one is rejected, and return the reason if ``owner`` cannot have its ``desired`` number."""
+        """Create a workload's pods, stopping at the first failure.
+
+        Return an error message if a pod is rejected or the ``desired`` pod count exceeds `MAX_PODS`. Return None on
+        success, and after a conflict, which is retried.
+        """
         try:
             async for pod in time_sliced(pods):
                 self._require_current(owner)

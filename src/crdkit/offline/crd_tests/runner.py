@@ -24,7 +24,7 @@ from crdkit.patch import merge_patch
 
 
 class Runner:
-    """One run of test files. Each case is a checked subject in ``report``. ``advance`` is called after each."""
+    """Runs CRD test files and records their results in ``report``. Calls ``advance`` after each case, for progress."""
 
     def __init__(self, kube: KubeVersion, advance: Callable[[], None]) -> None:
         self.report = Report()

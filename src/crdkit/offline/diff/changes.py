@@ -96,5 +96,5 @@ class Difference:
 
 
 def compatible_if(safe: object) -> Verdict:
-    """Return the verdict for a change that has not been proven breaking."""
+    """Return `COMPATIBLE` if ``safe`` is true, and otherwise `REVIEW`."""
     return Verdict.COMPATIBLE if safe else Verdict.REVIEW

@@ -61,7 +61,10 @@ class Constraints:
     def _difference(
         self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
     ) -> Difference:
-        """Return a difference with a probe for values that the new ``attributes`` alone reject."""
+        """Return the `Difference` for a change to the schema keywords named in ``attributes``.
+
+        Its probe searches for a value that the old schema would reject if only those keywords were changed.
+        """
         old, new = self._old, self._new
         keywords = {name: getattr(new.schema, name) for name in attributes}
         changed = old.replace(validations=(), **keywords)

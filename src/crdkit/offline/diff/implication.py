@@ -32,7 +32,7 @@ _UNKNOWN: Final = _Result.UNKNOWN
 
 
 class _Undecided(Exception):
-    """Evaluation needs an assumption about which of ``options`` a term has as its value."""
+    """Raised when evaluation cannot continue until ``term`` is assumed to have one of the values in ``options``."""
 
     def __init__(self, term: Term, options: Sequence[Any]) -> None:
         self.term = term
@@ -45,7 +45,10 @@ def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
 
 
 def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
-    """Check each case, consuming one item of ``budget``, which nested loops share."""
+    """Return whether the premises imply a rule under every combination of assumptions.
+
+    Each combination consumes one item of ``budget``, which recursive calls share.
+    """
     if rule[:2] == ("all", SELF) and len(rule) == 4:
         loops = [premise for premise in premises if premise[:3] == rule[:3]]
         return _is_implied(_for_any_item(rule), [*premises, *map(_for_any_item, loops)], node, budget)
@@ -189,7 +192,10 @@ class _Case:
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
-        """Assume a value that stands for all those that compare in the same way with each literal."""
+        """Return the value assumed for a field or its size, chosen from a few representative values.
+
+        One value represents all those that compare in the same way with every literal in the rules.
+        """
         is_size = term[0] == "size"
         node = self._resolve(term[1] if is_size else term)
         if not isinstance(node, Node):

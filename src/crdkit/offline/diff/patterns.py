@@ -23,7 +23,11 @@ _MATCH: Final = 0
 
 
 class Inclusion(NamedTuple):
-    """Whether inclusion was proven, or a shortest string that refutes it. Neither if the patterns are too complex."""
+    """The result of checking that a new pattern matches every string that an old one matches.
+
+    ``counterexample`` is a shortest string that only the old pattern matches. If the patterns are too complex to
+    compare, it is None and ``proven`` is False.
+    """
 
     proven: bool
     counterexample: str | None = None

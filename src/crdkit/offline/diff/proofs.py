@@ -37,7 +37,10 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
 
 
 def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
-    """Yield pairs of a value and its predecessor (None on create) that the old node accepts and the change may not."""
+    """Yield (value, previous value) pairs that the old schema node accepts and the new one may reject or prune.
+
+    The previous value is None for a create.
+    """
     sized = () if probe.size is None else (old.generator.sized(node, probe.size),)
     candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
     valid, invalid = [], []
@@ -59,7 +62,7 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
 
 
 def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
-    """Yield values that run into the change, after satisfying the other rules of the old node."""
+    """Edit invalid values until the old schema node accepts them while ``violates`` stays true, and yield them."""
 
     def condition(value: Json) -> bool:
         return violates(value, None)
@@ -83,7 +86,10 @@ def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> I
 
 
 def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationResult) -> str:
-    """Describe how the new CRD breaks a write that the old one ``stored``; return "" if it does not."""
+    """Return ``rejected: ...`` or ``pruned: ...`` if the new CRD breaks a write, and otherwise an empty string.
+
+    ``stored`` is the object that the old CRD stored, and ``after`` is the result under the new CRD.
+    """
     # The example may also run into other changes; their errors would only distract.
     prefix = format_path(probe.path).replace("[*]", "[0]")
     errors = [error for error in after.errors if error.path.startswith(prefix)] or after.errors

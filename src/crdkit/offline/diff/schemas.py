@@ -76,7 +76,10 @@ class _Comparison:
         return self._observer(self._field_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
-        """Return a probe for values that both the new node and a partly changed old node reject."""
+        """Return a `Probe` that searches for values rejected by the new schema node, and by ``changed`` if given.
+
+        ``changed`` is the old node with only the change under test applied.
+        """
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 

@@ -78,7 +78,7 @@ class DryRunWrite:
         return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
-        """Decode the object, and supply the metadata that a client would take from its context."""
+        """Return the decoded object, with the namespace, generated name or resourceVersion that the write needs."""
         self._decode(ctx)
         meta = metadata.metadata_of(self.obj)
         metadata.ensure_namespace(meta, ctx.info, meta.get("namespace") or DEFAULT_NAMESPACE)

@@ -24,7 +24,10 @@ _TIMEOUT_SECONDS: Final = 300
 
 
 class Layout(NamedTuple):
-    """Input files by their role. Files that a chart or kustomization uses are left out."""
+    """Input files, divided into plain manifests, charts and kustomizations to render, and unused files.
+
+    Files that a chart or kustomization uses are left out.
+    """
 
     manifests: list[str]
     roots: list[Path]
@@ -34,7 +37,10 @@ class Layout(NamedTuple):
 
 
 def classify(files: Sequence[str], named: Sequence[str] = ()) -> Layout:
-    """Sort files by their role. Those that the user ``named`` are never considered unused. Raises `NoInput`."""
+    """Divide files into plain manifests, charts and kustomizations to render, and unused files.
+
+    Files in ``named``, which the user gave explicitly, never count as unused. Raises `NoInput`.
+    """
     paths = {file: Path(file).resolve() for file in files}
     charts = {path.parent for path in paths.values() if path.name == _CHART}
     kustomizations = [path for path in paths.values() if _is_kustomization(path) and charts.isdisjoint(path.parents)]

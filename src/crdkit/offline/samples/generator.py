@@ -117,9 +117,10 @@ class Generator:
         attempts: int = _MAX_REPAIR_ATTEMPTS,
         condition: Callable[[Json], bool] | None = None,
     ) -> Json:
-        """Edit a value until it is valid, continuing from the edits with the fewest errors.
+        """Return an edited value that ``node`` accepts, or the original if ``attempts`` edits do not produce one.
 
-        The part at ``keep`` is left alone, and ``condition`` stays true.
+        The search continues from the edits with the fewest errors. Edits must leave the part at the path ``keep``
+        unchanged and satisfy ``condition``.
         """
         if not node.relates_children or node.accepts(value):
             return value

@@ -39,12 +39,12 @@ class Hints:
 
     @property
     def numbers(self) -> list[float]:
-        """The distinct numeric constants and their neighbours."""
+        """The distinct values of n, n + 1 and n - 1 for each numeric constant n."""
         numbers = [value for value in self.constants if type(value) in (int, float)]
         return list(dict.fromkeys(number + offset for number in numbers for offset in (0, 1, -1)))
 
     def sizes(self, limit: int) -> list[int]:
-        """Return the numbers that can be a length of at most ``limit``, in ascending order."""
+        """Return lengths worth trying: the `numbers` from 0 to ``limit``, as integers in ascending order."""
         return sorted({int(number) for number in self.numbers if 0 <= number <= limit})
 
     def _add_keywords(self, schema: Structural) -> None:

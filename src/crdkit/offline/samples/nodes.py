@@ -120,7 +120,7 @@ class Node:
 
     @cached_property
     def hints(self) -> Hints:
-        """The hints from this node's own keywords."""
+        """The field names, constants and patterns that this node's schema mentions, excluding its child nodes."""
         return Hints.of(self.schema)
 
     @cached_property

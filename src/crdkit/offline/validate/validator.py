@@ -158,7 +158,7 @@ class _Validator:
             self._add_finding(update, "apiVersion", f"validated as a create, not an update: {problem}")
 
     async def _store_old(self, step: Step, new_api_version: str) -> str:
-        """Store the previous state of an input. Return the reason if that is impossible."""
+        """Store the existing object that an input manifest updates. Return an error message, or "" if there is none."""
         old = step.document.value
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message

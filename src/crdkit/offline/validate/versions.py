@@ -10,7 +10,10 @@ from crdkit.offline.report.findings import Finding, Report
 
 
 def combine(reports: Mapping[KubeVersion, Report]) -> Report:
-    """Return one report for the same input, in which a finding names its versions unless it applies to all."""
+    """Merge the reports for one input under several Kubernetes versions.
+
+    A finding that occurs in only some versions has those versions appended to its message.
+    """
     combined = Report()
     versions_of: dict[Finding, list[str]] = {}
     for kube, report in reports.items():

@@ -86,7 +86,10 @@ class DiscoveryHandler:
 
 
 def _negotiate(accept: str, parameters: Mapping[str, str]) -> str | None:
-    """Return the preferred media type among the clauses whose ``g``, ``v`` and ``as`` equal ``parameters``."""
+    """Return the preferred media type in an Accept header, or None if none is supported.
+
+    Only clauses whose ``g``, ``v`` and ``as`` (group, version and kind) equal those in ``parameters`` count.
+    """
     for clause in negotiation.parse_accept(accept or JSON):
         if all(clause.parameters.get(name) == parameters.get(name) for name in _AGGREGATED):
             for media_type in OBJECT_TYPES:

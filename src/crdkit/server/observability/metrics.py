@@ -34,9 +34,10 @@ class RequestLabels(NamedTuple):
 
 
 class Metrics:
-    """Request histograms. A name from a request becomes a label only if it is served, so clients cannot add series.
+    """Collects request latency histograms.
 
-    ``is_served`` is called with a group, version and resource.
+    A request's group, version and resource become labels only if ``is_served`` returns True for them, so that
+    clients cannot create arbitrary time series.
     """
 
     def __init__(self, is_served: Callable[[str, str, str], bool]) -> None:

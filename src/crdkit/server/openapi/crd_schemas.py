@@ -117,7 +117,10 @@ def _describe(schema: JsonObject, key: str) -> JsonObject:
 
 
 def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
-    """Return the schemas of apiVersion, kind and metadata. The arguments select the first two descriptions."""
+    """Return the schemas of apiVersion, kind and metadata.
+
+    The arguments are the keys under which the descriptions of apiVersion and kind are looked up.
+    """
     return {
         "apiVersion": _describe({"type": "string"}, api_version_key),
         "kind": _describe({"type": "string"}, kind_key),
@@ -126,7 +129,7 @@ def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
 
 
 def _as_root(schema: JsonObject) -> JsonObject:
-    """Replace the schemas of apiVersion, kind and metadata with the standard ones, unless `_as_embedded` did."""
+    """Return a root schema with the standard apiVersion, kind and metadata. Embedded resources already have them."""
     if schema.get("x-kubernetes-embedded-resource"):
         return schema
     return {**schema, "properties": schema.get("properties", {}) | _standard_properties("apiVersion", "kind")}

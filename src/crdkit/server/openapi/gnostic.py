@@ -46,7 +46,7 @@ def _wrap(number: int, codec: Codec) -> Codec:
 
 
 def _named(number: int, codec: Codec) -> Codec:
-    """Return a message of name-value pairs, which have the same encoding as a protobuf map."""
+    """Return the codec for a message of name-value pairs, which are encoded like a protobuf map."""
     return wrapper(MapField("value", number, codec))
 
 

@@ -35,7 +35,10 @@ _REASONS: Final = {
 
 @dataclass(eq=False)
 class Fault:
-    """A fault for the next ``times`` matching requests, or for all if None. Raises `ValueError` if it is invalid."""
+    """An error, delay or dropped response to inject into the next ``times`` matching requests (None for all).
+
+    The constructor raises `ValueError` for invalid settings.
+    """
 
     matcher: RequestMatcher
     times: int | None = 1

@@ -15,7 +15,10 @@ class ValueDecoder(Protocol):
     """Selects and decodes the values in an etcd that other API servers may write to."""
 
     def handles(self, key: str) -> bool:
-        """Return whether a key can belong to a served resource. Keys in one directory must agree."""
+        """Return whether a key can belong to a served resource.
+
+        The result must be the same for all keys that differ only after their last slash.
+        """
 
     def decode(self, key: str, value: bytes) -> bytes:
         """Convert a stored value to JSON. Raises `ValueError` if that is not possible."""
@@ -45,7 +48,10 @@ class Keyspace:
         return directory + b"\xff" if directory.count(b"/", len(self.prefix)) > 1 else last
 
     def entry(self, pair: KeyValue, *, is_current: bool = False) -> Entry | None:
-        """Decode a pair, or return None if it is ignored or unreadable. A current pair updates `unreadable`."""
+        """Convert an etcd key-value pair to an entry, or return None if it is ignored or cannot be decoded.
+
+        With ``is_current`` (the pair is not from history), a decoding error is recorded in `unreadable`.
+        """
         key = self._key(pair.key)
         if key is None:
             return None
@@ -59,7 +65,10 @@ class Keyspace:
         return Entry(key, value, Revision(pair.revision))
 
     def change(self, event: WatchEvent, *, is_current: bool = False) -> Change | None:
-        """Decode a watch event, or return None if it is ignored or unreadable. A current event updates `unreadable`."""
+        """Convert an etcd watch event to a change, or return None if it is ignored or cannot be decoded.
+
+        With ``is_current`` (the event is not from history), the key's error in `unreadable` is set or cleared.
+        """
         key = self._key(event.entry.key)
         if key is None:
             return None

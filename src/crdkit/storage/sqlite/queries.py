@@ -83,7 +83,10 @@ def migrate(connection: sqlite3.Connection) -> int:
 
 
 def _initial_checksum(key: bytes, value: bytes, deleted: bool) -> int | None:
-    """Return the checksum for a row that has none yet, or None to mark it corrupt if it is not an object."""
+    """Return the checksum for a row that has none yet.
+
+    Return None, which marks the row as corrupt, if it holds neither a deletion nor a Kubernetes object.
+    """
     try:
         key.decode()
         is_intact = deleted or "name" in json.decode(value)["metadata"]
