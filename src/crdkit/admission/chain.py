@@ -26,7 +26,10 @@ P = TypeVar("P", bound=Policy)
 
 
 class _Instances(Generic[T]):
-    """The runtime form of each object of one kind. Unchanged objects keep theirs, with its compiled expressions."""
+    """A cache of the policies, bindings or webhooks built from the stored objects of one kind.
+
+    An entry is rebuilt only when its object changes, so compiled CEL expressions are reused.
+    """
 
     def __init__(self, kind: kinds.BuiltinKind, build: Callable[[JsonObject, KubeVersion], T]) -> None:
         self._kind, self._build = kind, build
@@ -57,7 +60,7 @@ class _Phase(Generic[P]):
         self.webhooks: Sequence[Webhook] = ()
 
     def refresh(self, configurations: Configurations, kube: KubeVersion) -> None:
-        """Catch up with changes to the configuration. A policy without a binding is not active."""
+        """Rebuild the active policies and webhooks if their objects changed. Policies without a binding are omitted."""
         if self._generation == configurations.generation:
             return
         bindings: dict[str, list[Binding]] = {}

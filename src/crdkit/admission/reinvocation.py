@@ -24,11 +24,14 @@ class Reinvocation:
             self.record_change()
 
     def end(self, obj: JsonObject | None) -> None:
-        """Finish a pass. Mutations replace the object instead of modifying it, so it needs no copy."""
+        """Remember the object as this plugin left it, so that `begin` can detect changes by other plugins.
+
+        No copy is needed, because mutations replace the object instead of modifying it.
+        """
         self._output = obj
 
     def record_change(self) -> None:
-        """Schedule everything invoked so far for reinvocation."""
+        """Record an object change, and schedule the ``IfNeeded`` webhooks or policies run so far to run again."""
         self.changed = True
         self._pending |= self._invoked
         self._invoked.clear()

@@ -86,7 +86,10 @@ def _parse_headers(headers: Sequence[tuple[str, str]]) -> User:
 
 
 def _constrained_modes(user: User, target: User) -> Sequence[str]:
-    """Return the constrained modes that can apply. Nodes and service accounts may be impersonated by name only."""
+    """Return the constrained impersonation modes, such as ``user-info``, in which ``user`` could act as ``target``.
+
+    There are none if the target is a node or a ServiceAccount and also has a UID, groups or extras.
+    """
     node = _node_name(target)
     if not node and not split_service_account(target.name):
         return ("user-info",)
@@ -104,7 +107,7 @@ def _node_name(user: User) -> str:
 
 
 def _identity_checks(target: User, verb: str, api_group: str) -> dict[str, list[ResourceAttributes]]:
-    """Return the permissions needed to assume each part of an identity, by resource."""
+    """Return the permissions needed to impersonate a user's name, UID, groups and extras, keyed by RBAC resource."""
     account = split_service_account(target.name)
     resource, (namespace, name) = ("serviceaccounts", account) if account else ("users", ("", target.name))
     return {

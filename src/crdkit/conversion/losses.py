@@ -14,7 +14,7 @@ _ANY: Final = Structural(preserve_unknown_fields=True)
 
 
 class Loss(NamedTuple):
-    """A field that was ``removed``, or else has another value."""
+    """A field whose data was lost. ``removed`` is true if the field is gone, and false if its value changed."""
 
     path: str
     removed: bool

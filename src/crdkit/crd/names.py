@@ -40,7 +40,11 @@ def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> Jso
 def _resolve_conflicts(
     requested: JsonObject, current: JsonObject, in_group: list[JsonObject]
 ) -> tuple[JsonObject, Condition]:
-    """Accept each field whose names are free or already ours. The condition reports only the last conflict."""
+    """Return the new ``status.acceptedNames`` and the NamesAccepted condition.
+
+    A field keeps its current value if another CRD of the group uses a requested name. The condition reports only the
+    last conflict.
+    """
     accepted, condition = dict(requested), _ACCEPTED
     for reasons in _NAMESPACES:
         in_use = {name for names in in_group for field in reasons for name in _names(names, field)}

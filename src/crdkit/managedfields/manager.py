@@ -172,12 +172,15 @@ def without_managed_fields(obj: JsonObject) -> JsonObject:
 
 
 def _content(obj: JsonObject, *, shared_with: JsonObject) -> JsonObject:
-    """Return the top-level fields that came from a request, except metadata, to which decoding gave the right types."""
+    """Return the top-level fields of ``obj`` whose values are not the same Python objects as in ``shared_with``.
+
+    These came from the request. Metadata is left out, because decoding has already checked its types.
+    """
     return {name: value for name, value in obj.items() if name != "metadata" and value is not shared_with.get(name, ())}
 
 
 def _differing_content(obj: JsonObject, validated: JsonObject) -> JsonObject:
-    """Return the top-level fields of a stored object, except metadata, that differ in an already validated one."""
+    """Return the top-level fields of ``obj``, except metadata, whose values differ from those in ``validated``."""
     return {name: value for name, value in obj.items() if name != "metadata" and value != validated.get(name)}
 
 
@@ -187,7 +190,7 @@ def _set_managed_fields(obj: JsonObject, managed: ManagedFields) -> None:
 
 
 def _has_managed_fields(config: JsonObject) -> bool:
-    """Return whether a configuration has a list of entries, even an empty one. Other values are schema mismatches."""
+    """Return whether an applied configuration sets ``metadata.managedFields`` to a list of objects, even if empty."""
     metadata = config.get("metadata")
     value = metadata.get("managedFields") if isinstance(metadata, dict) else None
     return isinstance(value, list) and all(isinstance(entry, dict) for entry in value)

@@ -31,7 +31,10 @@ class Pruner(NamedTuple):
         return await self._convert(pruned, merged.api_version, "") or merged
 
     async def _add_back_owned(self, merged: TypedObject, pruned: TypedObject, managed: ManagedFields) -> TypedObject:
-        """Restore every field that has a manager. The objects' own version is first, since conversion may need it."""
+        """Return ``pruned`` with every field that still has a field manager restored from ``merged``.
+
+        Fields owned in the object's own API version are restored first, since conversion may need them.
+        """
         by_version: dict[str, FieldSet] = {}
         for owned in sorted(managed.values(), key=lambda owned: owned.api_version != merged.api_version):
             by_version[owned.api_version] = sets.union(by_version.get(owned.api_version, EMPTY), owned.fields)

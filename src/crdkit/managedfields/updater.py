@@ -106,7 +106,10 @@ class Updater(NamedTuple):
     async def _take_from_others(
         self, old: TypedObject, new: TypedObject, change: _Change, managed: ManagedFields, writer: ManagerId
     ) -> Conflicts:
-        """Remove the changed fields from the other entries of ``managed``, and return those that were overwritten."""
+        """Remove the changed fields from every field manager in ``managed`` except ``writer``, in place.
+
+        Returns the conflicts: for each field manager, the fields it owned that the change overwrote.
+        """
         by_version = {old.api_version: change}
         conflicts: Conflicts = {}
         for manager, (fields, api_version, time) in managed.items():

@@ -20,7 +20,7 @@ def deep_copy(value: Json) -> Json:
 
 
 def fingerprint(value: Json) -> bytes | None:
-    """Return bytes that only strictly equal values share, or None for a value too deep or malformed to encode."""
+    """Encode a value as JSON with sorted keys for fast comparison. Return None if it is too deep or malformed."""
     try:
         return orjson.dumps(value, option=orjson.OPT_SORT_KEYS)
     except orjson.JSONEncodeError:
@@ -28,7 +28,7 @@ def fingerprint(value: Json) -> bytes | None:
 
 
 def same_fingerprint(left: Json, right: Json) -> bool:
-    """Return whether two values have the same fingerprint, which is much faster than walking them."""
+    """Return whether two values encode to the same key-sorted JSON, which is much faster than walking them."""
     return (encoded := fingerprint(left)) is not None and encoded == fingerprint(right)
 
 

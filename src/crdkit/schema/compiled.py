@@ -185,7 +185,7 @@ class CompiledSchema:
 
     @property
     def has_cold_rules(self) -> bool:
-        """Whether `rules` has yet to be loaded, which should happen off the event loop."""
+        """Whether the schema has CEL rules that are not loaded yet. Loading them should happen off the event loop."""
         return self.has_rules and "rules" not in self.__dict__
 
     @staticmethod

@@ -67,7 +67,7 @@ class Defaulter:
         return budget
 
     def apply_at(self, parent: Json, key: str | int, budget: int, *, missing: bool = False) -> int:
-        """Default ``parent[key]``, which this node describes, and everything inside it. Return the budget left."""
+        """Apply defaults to ``parent[key]`` and everything inside it. Return how many bytes of ``budget`` are left."""
         schema = self._schema
         if missing or (parent[key] is None and schema.has_default and not schema.nullable):
             budget -= self._size

@@ -28,7 +28,10 @@ class ErrorBudget:
         self._remaining = _MAX_INLINE_BYTES if inline else MAX_BYTES
 
     def spend(self, message: str = "") -> bool:
-        """Charge for one error and return whether more may follow. An inline budget raises `BudgetExceeded` instead."""
+        """Subtract the size of one error from the budget, and return whether more errors may be reported.
+
+        An ``inline`` budget raises `BudgetExceeded` instead of returning False.
+        """
         self._remaining -= _OVERHEAD_BYTES + len(message)
         if self._remaining < 0 and self._inline:
             raise BudgetExceeded

@@ -48,12 +48,18 @@ def _validate_map_list(items: list[Json], keys: Sequence[str], at: FieldPath) ->
 
 
 def _key_part(value: Json) -> object:
-    """Return the identity of one of several keys. Unlike a single key they compare as JSON, where 1 equals 1.0."""
+    """Return a hashable form of one key field in a map list that has several key fields.
+
+    These fields are compared as JSON, where 1 equals 1.0. The field of a list with a single key is not.
+    """
     return value if type(value) is str or value is ABSENT else (fmt.to_json(value),)
 
 
 def duplicate_indexes(items: Iterable[Json]) -> list[int]:
-    """Return where items occur for the second time. Scalars compare by type and value, lists and objects as JSON."""
+    """Return the index of the second occurrence of each duplicated item.
+
+    Scalars are compared by type and value, lists and objects as JSON.
+    """
     counts: dict[object, int] = {}
     indexes = []
     for index, item in enumerate(items):

@@ -135,7 +135,10 @@ _DESCRIPTIVE: Final = frozenset(("type", "format", "description"))
 
 
 def is_unconstrained_scalar(schema: JsonObject) -> bool:
-    """Return whether a node only has a scalar type, format and description. Most do, and they are valid properties."""
+    """Return whether a schema node has nothing but a scalar type, a format and a description.
+
+    Most nodes are this simple, and are always valid as properties.
+    """
     return schema.get("type") in _SCALAR_TYPES and _DESCRIPTIVE.issuperset(schema)
 
 

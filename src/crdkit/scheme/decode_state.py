@@ -125,7 +125,10 @@ class DecodeState:
 
 
 def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[int, frozenset[str]]:
-    """Return the offset after a path step, and the duplicate field messages that have this step at ``offset``."""
+    """Select the "duplicate field" messages whose field path continues with ``step`` at character ``offset``.
+
+    Returns the offset after the step, and the selected messages.
+    """
     quoted = fmt.quote(_format_step(step))[1:-1]
     if offset == _DUPLICATE_PATH_OFFSET:
         quoted = quoted.removeprefix(".")

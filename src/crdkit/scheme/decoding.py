@@ -145,7 +145,11 @@ def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:
 
 
 def _decode_schema_or_array(value: Json, state: DecodeState) -> Json:
-    """Decode ``items``. Go turns a scalar into a set but empty value, which ``keep_empty`` represents as True."""
+    """Decode the ``items`` keyword, which holds a schema or a list of schemas.
+
+    Go decodes a scalar here to a non-nil but empty struct. That becomes True with ``keep_empty``, and None
+    otherwise.
+    """
     if isinstance(value, dict):
         return _nested(_SCHEMA, value, state)
     decoded = _nested(f"[]{_SCHEMA}", value, state) if isinstance(value, list) else True

@@ -51,7 +51,7 @@ class _Invocation(NamedTuple):
 
     @property
     def key(self) -> Hashable:
-        """The identity of this invocation across passes."""
+        """The policy name, binding name and parameter namespace and name, used to track reinvocation."""
         metadata = (self.param or {}).get("metadata") or {}
         return self.policy.name, self.binding.name, metadata.get("namespace", ""), metadata.get("name", "")
 

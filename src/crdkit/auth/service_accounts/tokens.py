@@ -46,7 +46,10 @@ class ServiceAccountTokens:
     async def issue(
         self, account: JsonObject, bound: Mapping[str, JsonObject], audiences: Sequence[str], seconds: int
     ) -> JsonObject:
-        """Return the status of a TokenRequest, given the metadata of the account and of the bound objects by kind."""
+        """Issue a ServiceAccount token that expires after ``seconds``, and return it as a TokenRequest's status.
+
+        ``account`` is the ServiceAccount's metadata. ``bound`` maps the kind of each bound object to its metadata.
+        """
         now = int(self._clock())
         references = {
             kind.lower(): {field: metadata[field] for field in ("name", "uid") if field in metadata}

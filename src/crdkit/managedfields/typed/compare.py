@@ -93,7 +93,7 @@ def _compare_lists(list_: ListType, old: list[Json], new: list[Json]) -> _Nodes:
 
 
 def _parent_nodes(changes: dict[Element, _Nodes]) -> _Nodes:
-    """Combine the nodes of the children of a map or list into its own."""
+    """Build the (removed, modified, added) field sets of a map or list from those of its children."""
     if not changes:
         return _UNCHANGED
     removed, modified, added = {}, {}, {}
@@ -115,7 +115,7 @@ def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]
 
 
 def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
-    """Compare the items that have one key. Duplicates count as a single atomic value."""
+    """Compare the old and the new list items that share a key. Duplicates count as a single atomic value."""
     if len(old) == len(new) == 1:
         return _compare(type_, old[0], new[0])
     if len(old) > 1 and len(new) > 1:
@@ -130,7 +130,7 @@ def _item_fields(type_: Type, items: list[Json]) -> FieldSet | None:
 
 
 def _all_fields(type_: Type, value: Json) -> FieldSet:
-    """Return the node of an added or removed value, which has the value itself and everything inside it."""
+    """Return the field set that contains an added or removed value and everything inside that value."""
     node: FieldSet = {SELF: LEAF}
     if type(value) is dict and (map_ := type_.map) and not map_.atomic:
         fields, undeclared = map_.fields, map_.values or UNTYPED_ATOMIC

@@ -52,7 +52,10 @@ class Type:
     map: MapType | None = None
 
     def atom(self, value: Json) -> Atom:
-        """Return the alternative that fits a value. For null or a mismatch, prefer map, then scalar, then list."""
+        """Return this type's map, list or scalar definition, whichever matches the JSON type of the value.
+
+        For null or a mismatch, return the first that is defined of map, scalar and list.
+        """
         kind = type(value)
         fitting = self.map if kind is dict or value is None else self.list if kind is list else self.scalar
         atom = fitting or self.map or self.scalar or self.list

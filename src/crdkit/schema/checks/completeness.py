@@ -1,4 +1,4 @@
-"""The requirement that fields used in the root's junctors are also specified outside them."""
+"""The requirement that fields used in the root's allOf, anyOf, oneOf and not are also specified outside them."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from crdkit.schema.structural import Structural
 
 
 def check_completeness(root: Structural, at: FieldPath) -> Iterator[FieldError]:
-    """Report the outermost properties and items that only a junctor specifies. kube-apiserver checks only the root."""
+    """Report the outermost properties and items that are specified only inside allOf, anyOf, oneOf or not.
+
+    kube-apiserver checks this only for the root of the schema.
+    """
     yield from _check_junctors(root, root, at, at)
 
 

@@ -17,10 +17,10 @@ _INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
 
 
 def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the junctors and the pattern of a node.
+    """Validate the junctors (allOf, anyOf, oneOf and not) and the pattern of a schema node.
 
-    As an exception, ``anyOf: [{type: integer}, {type: string}]`` is allowed on the node or in its first allOf
-    branch.
+    Branches may not set a type, except for ``anyOf: [{type: integer}, {type: string}]`` on the node or in its first
+    allOf branch.
     """
     in_first_branch = bool(node.all_of) and _is_int_or_string(node.all_of[0].any_of, kube)
     yield from _check_junctors(node, at, kube, skip=_is_int_or_string(node.any_of, kube), skip_in_first=in_first_branch)

@@ -32,7 +32,10 @@ _FIXED_SIZE_FORMATS: Final = frozenset(("date", "date-time", "duration"))
 
 @record
 class Suggestion:
-    """Size limits, and the largest value for all of them at which an expression stays within a cost limit."""
+    """Size keywords to set, such as maxItems, so that a CEL expression stays within its cost limit.
+
+    ``max_value`` is the largest value that all of the ``bounds`` can have at the same time.
+    """
 
     bounds: tuple[Bound, ...]
     max_value: int
@@ -111,7 +114,11 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
 
 @record
 class _Candidate:
-    """Limits to try: on the value at ``path`` below ``self``, or without a path on the containers around the rule."""
+    """Size keywords, such as maxItems, that might lower the cost of a rule.
+
+    They limit the value at ``path`` below ``self``. If ``path`` is None, they limit the lists and maps that contain
+    ``self``.
+    """
 
     bounds: tuple[Bound, ...]
     path: tuple[str, ...] | None = None
@@ -157,7 +164,10 @@ class _Estimator:
         return per_evaluation * count
 
     def suggest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
-        """Find limits that are enough: a single one if possible, then all missing ones, then all of them."""
+        """Return size limits that bring the expression within its cost limits, or None if no candidates do.
+
+        Each candidate is tried alone first, then all those that the schema does not set yet, then all together.
+        """
         singles = sorted(([candidate] for candidate in candidates), key=self.cost)
         missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
         for group in (*singles, missing, candidates):

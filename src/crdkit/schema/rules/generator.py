@@ -20,7 +20,7 @@ _MAX_COST: Final = 20_000
 
 
 def generate_rules(rules: Sequence[CompiledRule], to_cel: Callable[[Json], Value]) -> GeneratedRules | None:
-    """Generate the function for a node's rules, or return None if one of them cannot be translated."""
+    """Generate one Python function that evaluates a node's CEL rules, or return None if a rule is untranslatable."""
     conditions = []
     for index, rule in enumerate(rules):
         expression = rule.expression

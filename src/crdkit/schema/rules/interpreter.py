@@ -62,7 +62,10 @@ class RuleResults:
 
 @record
 class Correlation:
-    """A value's link to the old object: its own old value if it has one, and the nearest ancestor that has one."""
+    """A value's counterpart in the old object, used for oldSelf and for ratcheting.
+
+    ``current`` is None if the value has no counterpart; ``ancestor`` is then the nearest enclosing value with one.
+    """
 
     current: Correlated | None
     ratchets: bool

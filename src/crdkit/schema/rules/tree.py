@@ -98,7 +98,10 @@ class RuleNode:
 
     @cached_property
     def uses_old_self(self) -> bool:
-        """Whether one of this node's rules uses oldSelf. Only then is it bound, even for message expressions."""
+        """Whether one of this node's rules uses oldSelf.
+
+        If none does, a messageExpression cannot read oldSelf either.
+        """
         return any(rule.compiled.uses_old_self for rule in self.rules)
 
     @cached_property
@@ -106,7 +109,10 @@ class RuleNode:
         return generate_rules([rule.compiled for rule in self.rules], self.to_cel)
 
     def run_generated(self, value: Json, old: Json) -> int | None:
-        """Return the cost of this node's rules if generated code shows that all pass, or None to interpret them."""
+        """Run this node's rules as generated Python code, and return their CEL cost if all of them pass.
+
+        None means that the caller must run the rules in the interpreter.
+        """
         self._interpreted_runs_left -= 1
         if self._interpreted_runs_left >= 0 or self._generated is None:
             return None
