@@ -22,9 +22,9 @@ from crdkit.offline.rules import expressions
 from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
 
 _HINTS: Final = {
-    "no such attribute.*: self$": "set self with --self VALUE",
-    "no such attribute.*: oldSelf$": "set oldSelf with --old VALUE",
-    "undeclared reference to '(object|oldObject|params|request|namespaceObject|variables)'": (
+    re.compile("no such attribute.*: self$"): "set self with --self VALUE",
+    re.compile("no such attribute.*: oldSelf$"): "set oldSelf with --old VALUE",
+    re.compile("undeclared reference to '(object|oldObject|params|request|namespaceObject|variables)'"): (
         r"set \1 with --var \1=VALUE"
     ),
 }
@@ -75,7 +75,7 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
     except CelError as error:
         click.echo(str(error), err=True)
         for pattern, hint in _HINTS.items():
-            if match := re.search(pattern, str(error)):
+            if match := pattern.search(str(error)):
                 click.echo(f"hint: {match.expand(hint)}", err=True)
         sys.exit(1)
     click.echo(json.encode(result) if output == "json" else _as_text(result))

@@ -10,7 +10,7 @@ from typing import Final
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
 from crdkit.offline.report.formats import abbreviate
 
-_PATTERN_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*+\]|.", re.DOTALL)
+_PATTERN_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*+\]?|.", re.DOTALL)
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
 _DOCUMENTED_ABSENCE: Final = re.compile(

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from typing import Final
 
 from crdkit.offline.dry_run.crd import KIND, is_crd
 from crdkit.offline.manifests import documents, sources
 from crdkit.offline.manifests.documents import Document, Input, NoInput
 from crdkit.offline.manifests.identity import GroupKind, defined_kind
+
+_KIND_FIELD: Final = re.compile(rb"""kind["']?\s*+:\s*+["']?([\w-]++)""")
 
 
 class CRDLibrary:
@@ -32,15 +35,14 @@ class CRDLibrary:
 
     def find(self, wanted: GroupKind) -> list[Input]:
         """Return the CRDs for a kind. If there are none, return the other CRDs and the parse errors of its group."""
-        likely = re.compile(rb"""kind["']?: *["']?%b\b""" % re.escape(wanted.kind.encode()))
-        found = [item for item in self._search(wanted.group, likely) if _defines(item) == wanted]
-        return found or list(self._search(wanted.group, re.compile(KIND.encode())))
+        found = [item for item in self._search(wanted.group, wanted.kind) if _defines(item) == wanted]
+        return found or list(self._search(wanted.group, KIND))
 
-    def _search(self, group: str, pattern: re.Pattern[bytes]) -> Iterator[Input]:
+    def _search(self, group: str, kind: str) -> Iterator[Input]:
         name_suffix = f".{group}".encode()
         for file, data in self._files.items():
             for part, line in documents.split(data) if name_suffix in data else ():
-                if name_suffix in part and pattern.search(part):
+                if name_suffix in part and kind.encode() in _KIND_FIELD.findall(part):
                     yield from (item for item in self._parse(file, part, line) if _may_define_group(item, group))
 
     def _parse(self, file: str, part: bytes, line: int) -> list[Input]:
