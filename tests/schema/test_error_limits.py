@@ -88,3 +88,13 @@ def test_defaults_cannot_inflate_an_object_without_bound():
 def test_large_enums_are_not_searched_for_each_item():
     schema = map_of_lists({"type": "integer", "enum": list(range(50_000))})
     assert schema.validate({"spec": {"k": [49_999] * 50_000}}) == []
+
+
+@pytest.mark.parametrize("mode", ["always", "never"])
+@pytest.mark.parametrize("values", [["a" * 20_000 + "c"], ["a" * 1001 + "c"] * 20], ids=["one", "many"])
+def test_long_pattern_matches_leave_the_event_loop(monkeypatch, mode, values):
+    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
+    schema = map_of_lists({**STRING, "pattern": "a[ab]{1000}c"})
+    with pytest.raises(BudgetExceeded):
+        schema.validate({"spec": {"k": values}}, inline=True)
+    assert schema.validate({"spec": {"k": values}}) == []

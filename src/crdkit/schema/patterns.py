@@ -20,7 +20,9 @@ _NO_MATCH: Final = (-1, -1)
 class CachedMatcher:
     """A string predicate that remembers a bounded number of short matches, since the same values tend to recur."""
 
-    def __init__(self, predicate: Callable[[str], bool]) -> None:
+    def __init__(self, predicate: Callable[[str], bool], steps_per_character: int = 1) -> None:
+        self.steps_per_character = steps_per_character
+        """The worst-case work for each character of a string."""
         self._predicate = predicate
         self._matched: set[str] = set()
 
@@ -56,7 +58,9 @@ def compile_pattern(pattern: str) -> CachedMatcher:
         encoded = string.encode("utf-8", "surrogatepass")
         return bool(program.Match(anchor, encoded, 0, len(encoded))[0] != _NO_MATCH)
 
-    matcher = _IN_USE[pattern] = CachedMatcher(search if program.ok() else lambda _: False)
+    matcher = _IN_USE[pattern] = (
+        CachedMatcher(search, program.ProgramSize()) if program.ok() else CachedMatcher(lambda _: False)
+    )
     return matcher
 
 

@@ -19,6 +19,8 @@ Predicate: TypeAlias = Callable[[Json], bool]
 
 _MAX_PROPERTIES: Final = 200
 """Generated code looks up every property of the schema, so wider objects are faster to interpret."""
+_MAX_MATCH_STEPS: Final = 10_000
+"""Longer pattern matches are left to the interpreter, which limits their total on the event loop."""
 
 _inline_total: Final[ContextVar[Report | None]] = ContextVar("inline_total", default=None)
 """Counts the values visited by all calls to the interpreter during `run_inline`."""
@@ -125,6 +127,8 @@ class _Function:
         yield f"type(child) is {kind.__name__}"
         if kind is str:
             yield from self._length_tests("child", node.schema.min_length, node.schema.max_length)
+            if node.pattern is not None:
+                yield from self._length_tests("child", None, _MAX_MATCH_STEPS // node.pattern.steps_per_character)
             yield from (f"{self._constant(check.matches)}(child)" for check in (node.pattern, node.format) if check)
         elif kind is int:
             yield f"child in {self._constant(node.numbers.valid_integers)}"

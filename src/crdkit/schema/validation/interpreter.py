@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import cached_property, partial
+from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
@@ -19,6 +20,8 @@ from crdkit.schema.validation.junctors import validate_junctors
 from crdkit.schema.validation.numbers import NumberConstraint
 from crdkit.schema.validation.report import Location, Report, ReportFull
 from crdkit.schema.validation.types import TypeConstraint
+
+_MATCH_STEPS_PER_VISIT: Final = 1000
 
 
 class NodeValidator:
@@ -96,6 +99,8 @@ class NodeValidator:
     def _validate_string(self, value: str, location: Location, report: Report) -> None:
         schema = self.schema
         report.score += 1
+        if self.pattern is not None:  # A match cannot be interrupted, so charge for it in advance.
+            report.count_visits(len(value) * self.pattern.steps_per_character // _MATCH_STEPS_PER_VISIT)
         # Only the first of these three violations is reported.
         if (limit := schema.max_length) is not None and len(value) > limit:
             report.add(location, lambda at, _: errors.too_long(at, limit, self.kube))
