@@ -76,5 +76,5 @@ def test_conflicting_options() -> None:
 def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
     monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
-    with pytest.raises(StorageError, match=r"pip install 'crdkit\[etcd\]'"):
+    with pytest.raises(StorageError, match=r"pip install '\.\[etcd\]'"):
         importlib.import_module("crdkit.storage.etcd.client")
