@@ -19,7 +19,10 @@ _RECHECK_SECONDS: Final = 5.0
 
 
 class PodTerminationController(Controller):
-    """Ends a pod's grace period at once, since it has no containers to stop. Keys are storage keys."""
+    """Deletes terminating pods at once, unless their node has a Lease and thus a kubelet to do it.
+
+    The work queue holds the pods' storage keys.
+    """
 
     prefix = _POD.prefix
     workers = 4

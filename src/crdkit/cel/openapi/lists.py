@@ -36,7 +36,10 @@ class UnstructuredList(ListValue, Unstructured):
         return map(self.adapt, self.raw)
 
     def equals(self, other: Value) -> bool:
-        """Compare element by element. Unlike for CEL's own lists, a failed comparison is an error."""
+        """Return whether two lists have equal elements in order.
+
+        Raises `EvaluationError` if they cannot be compared.
+        """
         if not isinstance(other, LISTS):
             raise no_such_overload()
         return len(self.raw) == len(other) and all(map(equal, self, other))

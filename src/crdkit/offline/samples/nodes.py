@@ -26,7 +26,7 @@ _STRING: Final = Structural(type="string")
 
 
 class Element(enum.Enum):
-    """A path step into a list, or into a field that is not among the properties."""
+    """A wildcard step in a schema path: any list item, or any map value or undeclared field."""
 
     ITEM = "[*]"
     VALUE = ".*"

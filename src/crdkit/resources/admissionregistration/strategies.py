@@ -52,7 +52,7 @@ class _ConfigurationStrategy(BuiltinStrategy):
 
 
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
-    """The rules of ValidatingWebhookConfigurations."""
+    """The strategy for ValidatingWebhookConfigurations."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -78,7 +78,7 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
 
 
 class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
-    """The rules of MutatingWebhookConfigurations, which add a reinvocation policy."""
+    """The strategy for MutatingWebhookConfigurations, which add a reinvocation policy."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -118,7 +118,7 @@ class _PolicyStrategy(_ConfigurationStrategy):
 
 
 class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
-    """The rules of ValidatingAdmissionPolicies."""
+    """The strategy for ValidatingAdmissionPolicies."""
 
     counted_field = "validations"
     status_resets_metadata = True
@@ -137,7 +137,7 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
-    """The rules of MutatingAdmissionPolicies."""
+    """The strategy for MutatingAdmissionPolicies."""
 
     counted_field = "mutations"
 
@@ -178,7 +178,7 @@ class _BindingStrategy(_ConfigurationStrategy):
 
 
 class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
-    """The rules of ValidatingAdmissionPolicyBindings."""
+    """The strategy for ValidatingAdmissionPolicyBindings."""
 
     policy_kind = VALIDATING_POLICY
 
@@ -188,7 +188,7 @@ class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
-    """The rules of MutatingAdmissionPolicyBindings."""
+    """The strategy for MutatingAdmissionPolicyBindings."""
 
     policy_kind = MUTATING_POLICY
 

@@ -25,7 +25,7 @@ _MAX_INLINE_SCHEMA_NODES: Final = 200
 
 
 class CustomResourceDefinitionStrategy(BuiltinStrategy):
-    """The rules of CRDs."""
+    """The strategy for CRDs."""
 
     allow_unconditional_update = False
 

@@ -24,7 +24,7 @@ _CONDITION_STATUSES: Final = ("True", "False", "Unknown")
 
 
 class APIServiceStrategy(BuiltinStrategy):
-    """The rules of APIServices. One without a Service is local, and is available from the start."""
+    """The strategy for APIServices. One without a Service is local, and is available from the start."""
 
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)

@@ -17,7 +17,7 @@ from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrate
 
 
 class ControllerRevisionStrategy(BuiltinStrategy):
-    """The rules of ControllerRevisions. Their data is compared as JSON, where kube-apiserver compares its bytes."""
+    """The strategy for ControllerRevisions. Their data is compared as JSON, where kube-apiserver compares its bytes."""
 
     metadata_rules = CORE_METADATA_RULES
 

@@ -41,7 +41,7 @@ _STATUS_COUNTS: Final = (
 
 
 class DaemonSetStrategy(WorkloadStrategy):
-    """The rules of DaemonSets."""
+    """The strategy for DaemonSets."""
 
     warns_about_name = False
 

@@ -26,7 +26,7 @@ _ROLLING_UPDATE: Final = SPEC / "strategy" / "rollingUpdate"
 
 
 class DeploymentStrategy(WorkloadStrategy):
-    """The rules of Deployments."""
+    """The strategy for Deployments."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

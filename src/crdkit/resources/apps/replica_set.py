@@ -16,7 +16,7 @@ from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 
 
 class ReplicaSetStrategy(WorkloadStrategy):
-    """The rules of ReplicaSets."""
+    """The strategy for ReplicaSets."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

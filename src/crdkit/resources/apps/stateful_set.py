@@ -35,7 +35,7 @@ _IMMUTABLE_FIELDS: Final = {
 
 
 class StatefulSetStrategy(WorkloadStrategy):
-    """The rules of StatefulSets."""
+    """The strategy for StatefulSets."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

@@ -27,7 +27,7 @@ _DEFAULT_CPU_UTILIZATION: Final = 80
 
 
 class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
-    """The rules of HorizontalPodAutoscalers."""
+    """The strategy for HorizontalPodAutoscalers."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 

@@ -31,7 +31,7 @@ _MAX_NAME_LENGTH: Final = 52
 
 
 class CronJobStrategy(WorkloadStrategy):
-    """The rules of CronJobs. The job template gets the defaults of pods, but not those of Jobs."""
+    """The strategy for CronJobs. The job template gets the defaults of pods, but not those of Jobs."""
 
     template_path = _JOB_SPEC / "template"
 

@@ -43,7 +43,7 @@ _STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarg
 
 
 class JobStrategy(WorkloadStrategy):
-    """The rules of Jobs. Unless ``manualSelector`` is set, the server generates the selector and its labels."""
+    """The strategy for Jobs. Unless ``manualSelector`` is set, the server generates the selector and its labels."""
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN

@@ -22,7 +22,7 @@ from crdkit.resources.certificates.validation import DECISIONS, conditions_of
 
 
 class CertificateSigningRequestStrategy(BuiltinStrategy):
-    """The rules of CertificateSigningRequests. The spec records who created the request, and never changes."""
+    """The strategy for CertificateSigningRequests. The spec records who created the request, and never changes."""
 
     metadata_rules = CORE_METADATA_RULES
     unowned_fields = ("spec",)

@@ -22,7 +22,7 @@ _HOLDER_DESCRIPTION: Final = (
 
 
 class LeaseStrategy(BuiltinStrategy):
-    """The rules of Leases. The fields of coordinated leader election, which is disabled by default, are dropped."""
+    """The strategy for Leases. The fields of coordinated leader election, which is disabled by default, are dropped."""
 
     allow_create_on_update = True
     allow_unconditional_update = False

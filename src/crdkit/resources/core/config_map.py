@@ -27,7 +27,7 @@ _DATA_DESCRIPTION: Final = (
 
 
 class ConfigMapStrategy(BuiltinStrategy):
-    """The rules of ConfigMaps."""
+    """The strategy for ConfigMaps."""
 
     metadata_rules = CORE_METADATA_RULES
 

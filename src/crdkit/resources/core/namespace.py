@@ -36,7 +36,7 @@ _FINALIZERS: Final = ROOT / "spec" / "finalizers"
 
 
 class NamespaceStrategy(BuiltinStrategy):
-    """The rules of Namespaces. One is removed only when its metadata and its spec have no finalizers left."""
+    """The strategy for Namespaces. One is removed only when its metadata and its spec have no finalizers left."""
 
     metadata_rules = CORE_METADATA_RULES
 

@@ -35,7 +35,7 @@ _RESOURCE_LISTS: Final = ("capacity", "allocatable")
 
 
 class NodeStrategy(BuiltinStrategy):
-    """The rules of Nodes."""
+    """The strategy for Nodes."""
 
     metadata_rules = CORE_METADATA_RULES
     keeps_status_on_create = True

@@ -26,7 +26,7 @@ _TEMPLATE: Final = ROOT / "template"
 
 
 class PodTemplateStrategy(BuiltinStrategy):
-    """The rules of PodTemplates."""
+    """The strategy for PodTemplates."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     tracks_generation = True

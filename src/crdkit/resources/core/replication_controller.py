@@ -21,7 +21,7 @@ from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
 
 
 class ReplicationControllerStrategy(WorkloadStrategy):
-    """The rules of ReplicationControllers, whose selector is a map of labels and may change."""
+    """The strategy for ReplicationControllers, whose selector is a map of labels and may change."""
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN

@@ -42,7 +42,7 @@ _DATA_DESCRIPTION: Final = (
 
 
 class SecretStrategy(BuiltinStrategy):
-    """The rules of Secrets. ``stringData`` is merged into ``data`` and never stored."""
+    """The strategy for Secrets. ``stringData`` is merged into ``data`` and never stored."""
 
     metadata_rules = CORE_METADATA_RULES
 

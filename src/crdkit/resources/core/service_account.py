@@ -29,7 +29,7 @@ _SECRETS_DESCRIPTION: Final = (
 
 
 class ServiceAccountStrategy(BuiltinStrategy):
-    """The rules of ServiceAccounts. References to Secrets keep only their name."""
+    """The strategy for ServiceAccounts. References to Secrets keep only their name."""
 
     metadata_rules = CORE_METADATA_RULES
     return_deleted_object = True

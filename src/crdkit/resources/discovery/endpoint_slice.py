@@ -96,7 +96,7 @@ _SLICE: Final = struct(
 
 
 class EndpointSliceStrategy(BuiltinStrategy):
-    """The rules of EndpointSlices."""
+    """The strategy for EndpointSlices."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)

@@ -25,7 +25,7 @@ class _FlowControlStrategy(BuiltinStrategy):
 
 
 class FlowSchemaStrategy(_FlowControlStrategy):
-    """The rules of FlowSchemas."""
+    """The strategy for FlowSchemas."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -44,7 +44,7 @@ class FlowSchemaStrategy(_FlowControlStrategy):
 
 
 class PriorityLevelConfigurationStrategy(_FlowControlStrategy):
-    """The rules of PriorityLevelConfigurations."""
+    """The strategy for PriorityLevelConfigurations."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

@@ -101,7 +101,7 @@ _SPEC: Final = struct(
 
 
 class IngressStrategy(BuiltinStrategy):
-    """The rules of Ingresses."""
+    """The strategy for Ingresses."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

@@ -58,7 +58,7 @@ _SPEC: Final = struct(
 
 
 class IngressClassStrategy(BuiltinStrategy):
-    """The rules of IngressClasses."""
+    """The strategy for IngressClasses."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

@@ -108,7 +108,7 @@ _SPEC: Final = struct(
 
 
 class NetworkPolicyStrategy(BuiltinStrategy):
-    """The rules of NetworkPolicies."""
+    """The strategy for NetworkPolicies."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

@@ -27,7 +27,7 @@ _PARENT: Final = SPEC / "parentRef"
 
 
 class ServiceCIDRStrategy(BuiltinStrategy):
-    """The rules of ServiceCIDRs. The only allowed change is to add a range of the other IP family."""
+    """The strategy for ServiceCIDRs. The only allowed change is to add a range of the other IP family."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     status_resets_metadata = True
@@ -65,7 +65,7 @@ class ServiceCIDRStrategy(BuiltinStrategy):
 
 
 class IPAddressStrategy(BuiltinStrategy):
-    """The rules of IPAddresses, which are named after their address."""
+    """The strategy for IPAddresses, which are named after their address."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 

@@ -39,7 +39,7 @@ _FIELDS: Final = rules.struct(
 
 
 class RuntimeClassStrategy(BuiltinStrategy):
-    """The rules of RuntimeClasses."""
+    """The strategy for RuntimeClasses."""
 
     allow_create_on_update = True
     allow_unconditional_update = False

@@ -25,7 +25,7 @@ _BOUNDS: Final = ("minAvailable", "maxUnavailable")
 
 
 class PodDisruptionBudgetStrategy(BuiltinStrategy):
-    """The rules of PodDisruptionBudgets."""
+    """The strategy for PodDisruptionBudgets."""
 
     tracks_generation = True
     allow_unconditional_update = False

@@ -19,7 +19,7 @@ from crdkit.resources.rbac.strategy import RbacStrategy
 
 
 class RoleStrategy(RbacStrategy):
-    """The rules of Roles."""
+    """The strategy for Roles."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -58,7 +58,7 @@ class RoleStrategy(RbacStrategy):
 
 
 class ClusterRoleStrategy(RoleStrategy):
-    """The rules of ClusterRoles, which may aggregate other ClusterRoles."""
+    """The strategy for ClusterRoles, which may aggregate other ClusterRoles."""
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:

@@ -24,7 +24,7 @@ _SUBJECT_KINDS: Final = ("ServiceAccount", "User", "Group")
 
 
 class RoleBindingStrategy(RbacStrategy):
-    """The rules of RoleBindings."""
+    """The strategy for RoleBindings."""
 
     role_kinds: tuple[str, ...] = ("Role", "ClusterRole")
     role_scope = "reference a Role in the current namespace or"
@@ -93,7 +93,7 @@ class RoleBindingStrategy(RbacStrategy):
 
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
-    """The rules of ClusterRoleBindings."""
+    """The strategy for ClusterRoleBindings."""
 
     role_kinds = ("ClusterRole",)
     role_scope = "only reference"

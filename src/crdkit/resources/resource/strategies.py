@@ -33,13 +33,13 @@ class _ImmutableSpecStrategy(_ResourceStrategy):
 
 
 class DeviceClassStrategy(_ResourceStrategy):
-    """The rules of DeviceClasses."""
+    """The strategy for DeviceClasses."""
 
     tracks_generation = True
 
 
 class ResourceClaimStrategy(_ImmutableSpecStrategy):
-    """The rules of ResourceClaims."""
+    """The strategy for ResourceClaims."""
 
     status_resets_metadata = True
 
@@ -53,7 +53,7 @@ class ResourceClaimStrategy(_ImmutableSpecStrategy):
 
 
 class ResourceClaimTemplateStrategy(_ImmutableSpecStrategy):
-    """The rules of ResourceClaimTemplates."""
+    """The strategy for ResourceClaimTemplates."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -61,7 +61,7 @@ class ResourceClaimTemplateStrategy(_ImmutableSpecStrategy):
 
 
 class ResourceSliceStrategy(_ResourceStrategy):
-    """The rules of ResourceSlices."""
+    """The strategy for ResourceSlices."""
 
     tracks_generation = True
 

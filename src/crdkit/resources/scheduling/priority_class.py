@@ -24,7 +24,7 @@ _FIELDS: Final = rules.struct(preemptionPolicy=rules.Required(rules.one_of("Pree
 
 
 class PriorityClassStrategy(BuiltinStrategy):
-    """The rules of PriorityClasses."""
+    """The strategy for PriorityClasses."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 

@@ -98,7 +98,7 @@ _ATTRIBUTES_CLASS: Final = struct(
 
 
 class StorageClassStrategy(BuiltinStrategy):
-    """The rules of StorageClasses."""
+    """The strategy for StorageClasses."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
@@ -143,7 +143,7 @@ class StorageClassStrategy(BuiltinStrategy):
 
 
 class VolumeAttributesClassStrategy(BuiltinStrategy):
-    """The rules of VolumeAttributesClasses."""
+    """The strategy for VolumeAttributesClasses."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES

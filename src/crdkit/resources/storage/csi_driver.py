@@ -48,7 +48,7 @@ _SPEC: Final = struct(
 
 
 class CSIDriverStrategy(BuiltinStrategy):
-    """The rules of CSIDrivers, which have no generation until their spec first changes."""
+    """The strategy for CSIDrivers, which have no generation until their spec first changes."""
 
     allow_unconditional_update = False
     return_deleted_object = True

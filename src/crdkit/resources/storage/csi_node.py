@@ -52,7 +52,7 @@ def _drivers(obj: JsonObject) -> list[JsonObject]:
 
 
 class CSINodeStrategy(BuiltinStrategy):
-    """The rules of CSINodes. Drivers can be added and removed, but not changed."""
+    """The strategy for CSINodes. Drivers can be added and removed, but not changed."""
 
     allow_unconditional_update = False
     return_deleted_object = True

@@ -30,7 +30,7 @@ _CAPACITY: Final = struct(
 
 
 class CSIStorageCapacityStrategy(BuiltinStrategy):
-    """The rules of CSIStorageCapacities."""
+    """The strategy for CSIStorageCapacities."""
 
     allow_unconditional_update = False
     metadata_rules = CORE_METADATA_RULES

@@ -66,7 +66,7 @@ _STATUS: Final = struct(attachError=_VOLUME_ERROR, detachError=_VOLUME_ERROR)
 
 
 class VolumeAttachmentStrategy(BuiltinStrategy):
-    """The rules of VolumeAttachments."""
+    """The strategy for VolumeAttachments."""
 
     allow_unconditional_update = False
     return_deleted_object = True

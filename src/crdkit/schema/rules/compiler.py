@@ -90,9 +90,9 @@ _CACHE: Final[LRUCache[bytes, RuleTypes]] = LRUCache(8 << 20)
 
 
 def types_of(schema: JsonObject) -> RuleTypes:
-    """Return the types for a schema, shared with equal schemas.
+    """Return the CEL types and compiled rules of a schema, reusing those of an identical schema.
 
-    Rules are compiled when a CRD is validated and again when it is served, and its versions often repeat them.
+    This avoids compiling the same rules again for CRD validation, for serving and for each version.
     """
     types = RuleTypes(schema)
     return _CACHE.get(types.digest) or types

@@ -45,7 +45,7 @@ _SELECTABLE: Final = (
 
 
 class PodStrategy(BuiltinStrategy):
-    """The rules of Pods."""
+    """The strategy for Pods."""
 
     metadata_rules = CORE_METADATA_RULES
     tracks_generation = True

@@ -62,7 +62,7 @@ _ORDER: Final = (
 
 
 class LimitRangeStrategy(BuiltinStrategy):
-    """The rules of LimitRanges."""
+    """The strategy for LimitRanges."""
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)

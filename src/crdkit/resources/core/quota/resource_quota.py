@@ -38,7 +38,7 @@ _SCOPES_WITH_VALUES: Final = ("PriorityClass", "VolumeAttributesClass")
 
 
 class ResourceQuotaStrategy(BuiltinStrategy):
-    """The rules of ResourceQuotas."""
+    """The strategy for ResourceQuotas."""
 
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)

@@ -51,7 +51,7 @@ _SUBSETS: Final = each(_require_addresses, struct(addresses=_ADDRESSES, notReady
 
 
 class EndpointsStrategy(BuiltinStrategy):
-    """The rules of Endpoints. Subsets are stored as they are sent, without sorting or merging."""
+    """The strategy for Endpoints. Subsets are stored as they are sent, without sorting or merging."""
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES

@@ -47,7 +47,7 @@ logger = logging.getLogger(__name__)
 
 
 class ServiceStrategy(BuiltinStrategy):
-    """The rules of Services."""
+    """The strategy for Services."""
 
     allow_create_on_update = True
     return_deleted_object = True

@@ -112,7 +112,7 @@ _STATUS: Final = struct(
 
 
 class PersistentVolumeClaimStrategy(BuiltinStrategy):
-    """The rules of PersistentVolumeClaims."""
+    """The strategy for PersistentVolumeClaims."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES

@@ -116,7 +116,7 @@ def _keeps_affinity(spec: JsonObject, old: JsonObject) -> bool:
 
 
 class PersistentVolumeStrategy(BuiltinStrategy):
-    """The rules of PersistentVolumes."""
+    """The strategy for PersistentVolumes."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
