@@ -80,7 +80,7 @@ class Feature(enum.Enum):
     BINDING_COPIES_LABELS = "1.35", "A Binding's labels are copied to the pod."
     BINDING_CLEARS_NOMINATION = "1.35", "A pod that is bound to a node has no nominatedNodeName."
     POD_ERROR_WORDING = "1.35", "Some errors about tolerations, resize policies and CSI driver names are reworded."
-    EVICTION_CAUSES = "1.35", "A blocked eviction explains why a budget with enough healthy pods has no room."
+    EVICTION_CAUSES = "1.35", "A blocked eviction explains why a budget with enough healthy pods denies it."
     RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
