@@ -13,19 +13,22 @@ from crdkit.storage.cache import Cache
 
 @record
 class Params:
-    """Resolves a policy's paramKind. ``find_kind`` returns the resource for an apiVersion and kind."""
+    """Looks up the objects that admission policies use as parameters, by the policy's ``paramKind``.
+
+    ``find_kind`` returns the REST resource that serves an apiVersion and kind, or None.
+    """
 
     cache: Cache
     find_kind: Callable[[str, str], Resource | None]
 
     def find(self, api_version: str, kind: str) -> ParamObjects | None:
-        """Return a reader for a kind, or None if it is not served."""
+        """Return an object that gets and lists the objects of a kind, or None if the kind is not served from storage."""
         resource = self.find_kind(api_version, kind)
         return ParamObjects(self.cache, resource) if resource and resource.info.prefix else None
 
 
 class ParamObjects:
-    """Reads the stored objects of one kind."""
+    """Gets and lists the stored objects of one kind, for use as the parameters of an admission policy."""
 
     def __init__(self, cache: Cache, resource: Resource) -> None:
         self._cache = cache

@@ -51,16 +51,19 @@ _RESOURCE_HANDLERS: Final[Mapping[str, _Handler]] = {
 
 
 class CRDReconciler(Protocol):
-    """The controllers that establish and finalize CRDs: `crdkit.controllers.manager.CRDControllers`."""
+    """The interface to the controllers that mark CRDs as established and clean up after deleted ones.
+
+    `crdkit.controllers.manager.CRDControllers` implements it.
+    """
 
     async def start(self) -> None:
-        """Start the controllers."""
+        """Start reconciling the status and finalizers of CRDs in the background."""
 
     async def sync(self) -> None:
         """Wait until the status of every CRD is up to date."""
 
     async def stop(self) -> None:
-        """Stop the controllers."""
+        """Stop reconciling CRDs."""
 
 
 class Registry:
@@ -147,12 +150,12 @@ class Registry:
         return None
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
-        """Return the names of the resource that `find_kind` finds."""
+        """Return the description (group, plural, scope and so on) of the resource for a kind, or None if not served."""
         resource = self.find_kind(api_version, kind)
         return resource.info if resource else None
 
     def resource_of(self, kind: BuiltinKind) -> BuiltinResource:
-        """Return the resource of a served built-in kind."""
+        """Return the REST resource that serves a built-in kind. Raises `KeyError` if the kind is not enabled."""
         return self._builtin[kind.group, kind.version, kind.plural]
 
     def builtin(self) -> list[Resource]:
@@ -173,7 +176,11 @@ class Registry:
         return [resource for resource in (*self.builtin(), *custom) if resource and resource.info.namespaced]
 
     async def handle(self, request: Request) -> Response | WatchResponse:
-        """Handle an authorized request. Raises `StatusError` or `PlainTextError`."""
+        """Route an authorized request to the handler for its resource and verb, and return the response.
+
+        The request is retried if its CRD or namespace changes meanwhile. Raises `StatusError` for an API error, or
+        `PlainTextError` (404) for an unknown resource.
+        """
         earlier_warnings = len(request.warnings)
         for _ in range(_MAX_ATTEMPTS):
             del request.warnings[earlier_warnings:]
@@ -188,12 +195,18 @@ class Registry:
         raise StatusError(failure(503, "ServiceUnavailable", message))
 
     def check_read(self, request: Request) -> None:
-        """Validate ListOptions, in the releases that do so before checking the Accept header. Raises `StatusError`."""
+        """Raise `StatusError` if a list or watch has invalid query parameters and that takes precedence over a 406.
+
+        Older Kubernetes releases check these parameters before the Accept header. In newer ones this does nothing.
+        """
         if request.verb in ("list", "watch") and not self.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.kube)
 
     async def check_options(self, request: Request) -> None:
-        """Validate update or deletecollection options before the Content-Type is rejected. Raises `StatusError`."""
+        """Raise `StatusError` if an update or deletecollection request has invalid query parameters.
+
+        Call this before rejecting a request's Content-Type, because kube-apiserver reports these errors first.
+        """
         resource = self.find(request.group, request.version, request.resource)
         if request.verb == "update":
             write_options(request, self.kube)

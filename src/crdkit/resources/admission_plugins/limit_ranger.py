@@ -13,7 +13,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
 from crdkit.resources.admission_plugins.common import list_objects, rejection
-from crdkit.resources.builtin.resource_lists import divide, milli_value, quantity
+from crdkit.resources.builtin.field_types.resource_lists import divide, milli_value, quantity
 from crdkit.resources.core.pod.compute import pod_limits, pod_requests
 from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.scheme.kinds import find_kind

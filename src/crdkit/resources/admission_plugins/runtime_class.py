@@ -13,7 +13,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
 from crdkit.resources.admission_plugins.common import get_object, rejection
-from crdkit.resources.builtin.resource_lists import ResourceList
+from crdkit.resources.builtin.field_types.resource_lists import ResourceList
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.kinds import find_kind
 

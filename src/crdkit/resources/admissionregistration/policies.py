@@ -14,7 +14,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
-from crdkit.resources.builtin.conditions import validate_conditions
+from crdkit.resources.builtin.field_types.conditions import validate_conditions
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
 _PATCH_FIELDS: Final[Mapping[str, str]] = {"ApplyConfiguration": "applyConfiguration", "JSONPatch": "jsonPatch"}

@@ -1,4 +1,4 @@
-"""Tracks the stored CRDs and creates the resources that serve them."""
+"""Keeps an up-to-date index of the stored CRDs, and creates the REST resource for each of their served versions."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ WATCH_GRACE_SECONDS: Final = 1.0
 
 
 class _ServingState(NamedTuple):
-    """The resources of a CRD by version, created on first use. They survive changes to its metadata and conditions."""
+    """The objects that serve one CRD: its version converter, and a REST resource for each version used so far.
+
+    They are kept while only the CRD's metadata or conditions change, so that watches are not interrupted.
+    """
 
     crd: CRD
     converter: Converter
@@ -36,7 +39,10 @@ class _ServingState(NamedTuple):
 
 
 class CRDIndex:
-    """The current CRDs by name. ``generation`` increases with every change, so that users can invalidate caches."""
+    """An index of the stored CRDs by name, which follows changes in storage.
+
+    ``generation`` increases whenever a CRD changes, so callers can tell when data derived from the CRDs is stale.
+    """
 
     def __init__(self, cache: Cache, crd_resource: CRDResource, converters: ConverterFactory) -> None:
         self._cache = cache
@@ -55,7 +61,7 @@ class CRDIndex:
             self._put(entry)
 
     def stop(self) -> None:
-        """Unsubscribe and end all watches on custom resources."""
+        """Stop following changes to CRDs, and end all watches on custom resources."""
         if self._unsubscribe is not None:
             self._unsubscribe()
         for resource in (*self._closing, *self.active_resources()):
@@ -74,9 +80,10 @@ class CRDIndex:
         return sorted((crd for crd in self._by_name.values() if crd.served), key=lambda crd: crd.name)
 
     def resource(self, group: str, version: str, plural: str) -> CustomResource | None:
-        """Return the resource of a served CRD version, or None.
+        """Return the REST resource for a custom resource's group, version and plural, or None if no CRD serves it.
 
-        Raises `StatusError` (500) if the CRD lacks an accepted name or its conversion webhook's CA bundle is invalid.
+        Raises `StatusError` (500) if the CRD lacks an accepted name or its conversion webhook's CA bundle is
+        invalid.
         """
         crd = self._by_name.get(f"{plural}.{group}")
         if crd is None or not crd.served:
@@ -92,7 +99,10 @@ class CRDIndex:
         return state.resources[version]
 
     def active_resources(self) -> list[CustomResource]:
-        """Return the resources of current CRDs that have been used so far."""
+        """Return the REST resources created so far for the current CRDs.
+
+        A CRD version gets one when it is first used.
+        """
         return [resource for state in self._serving.values() for resource in state.resources.values()]
 
     def converter(self, crd: CRD) -> Converter:
@@ -125,6 +135,7 @@ class CRDIndex:
         self.generation += 1
 
     def _retire(self, state: _ServingState) -> None:
+        """Stop writes through the REST resources of a changed or deleted CRD, and end their watches shortly afterward."""
         for resource in state.resources.values():
             resource.retired = True
             if resource.watches:

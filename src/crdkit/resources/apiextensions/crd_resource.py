@@ -56,7 +56,10 @@ class CRDResource(BuiltinResource):
         return decode_crd(json.decode(entry.value), self.info.kube)
 
     def normalize(self, crd: JsonObject) -> JsonObject:
-        """Return a CRD as it is stored and served. A spec that came from `decode_shared` is reused as it is."""
+        """Return a CRD without its empty optional fields, which is the form that is stored and sent to clients.
+
+        If its spec is the very object cached from the last write, the spec is already in that form and is skipped.
+        """
         recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
         if recent is not None and recent[1]["spec"] is crd["spec"]:
             return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}

@@ -1,4 +1,4 @@
-"""CustomResourceDefinition (apiextensions.k8s.io/v1). The rules themselves are in `crdkit.crd`."""
+"""Connects the CRD defaulting and validation in `crdkit.crd` to the customresourcedefinitions endpoints."""
 
 from __future__ import annotations
 
@@ -90,7 +90,10 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
 
 
 class _StatusStrategy(SubresourceStrategy):
-    """The /status subresource of CRDs. It accepts metadata changes even in releases whose managedFields omit them."""
+    """The /status subresource of CRDs.
+
+    As in kube-apiserver, it can also change metadata, although older releases do not record that in managedFields.
+    """
 
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent)

@@ -16,9 +16,9 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import percentages
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
+from crdkit.resources.builtin.field_types import percentages
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy

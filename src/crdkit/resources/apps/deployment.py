@@ -14,8 +14,8 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
 from crdkit.resources.apps.replica_set import validate_selector_and_template
-from crdkit.resources.builtin import percentages
 from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
+from crdkit.resources.builtin.field_types import percentages
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.resources.builtin.strategy import StatusStrategy
 from crdkit.resources.core.workloads import columns, validation

@@ -16,9 +16,13 @@ from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import percentages
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, non_negative, one_of
-from crdkit.resources.builtin.claim_spec import claim_spec_warnings, set_claim_spec_defaults, validate_claim_spec
+from crdkit.resources.builtin.checks import SPEC, STATUS, enum_field, immutable, non_negative
+from crdkit.resources.builtin.field_types import percentages
+from crdkit.resources.builtin.field_types.claim_spec import (
+    claim_spec_warnings,
+    set_claim_spec_defaults,
+    validate_claim_spec,
+)
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
@@ -161,7 +165,7 @@ def _validate_policies(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldErr
         value = error_value("apps.v1.RollingUpdateStatefulSetStrategy", strategy["rollingUpdate"], kube)
         yield errors.invalid(path / "rollingUpdate", value, "only allowed for updateStrategy 'RollingUpdate'")
     for name in ("whenDeleted", "whenScaled"):
-        yield from one_of(spec[_RETENTION], SPEC / _RETENTION, name, ["Retain", "Delete"])
+        yield from enum_field(spec[_RETENTION], SPEC / _RETENTION, name, ["Retain", "Delete"])
 
 
 def _validate_rolling_update(limits: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:

@@ -10,7 +10,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.quantity import parse_quantity
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.checks import SPEC, one_of
+from crdkit.resources.builtin.checks import SPEC, enum_field
 from crdkit.resources.builtin.fields import set_missing
 
 _DEFAULT_POLICIES: Final = {"scaleUp": {"Pods": 4, "Percent": 100}, "scaleDown": {"Percent": 100}}
@@ -33,7 +33,7 @@ def validate_behavior(behavior: JsonObject) -> Iterator[FieldError]:
         if (window := rules.get("stabilizationWindowSeconds", 0)) < 0:
             yield errors.invalid(path / "stabilizationWindowSeconds", window, "must be greater than or equal to zero")
         yield from _at_most(window, path / "stabilizationWindowSeconds", _MAX_WINDOW_SECONDS)
-        yield from one_of(rules, path, "selectPolicy", ["Disabled", "Max", "Min"])
+        yield from enum_field(rules, path, "selectPolicy", ["Disabled", "Max", "Min"])
         for position, policy in enumerate(rules["policies"]):
             yield from _validate_policy(policy, (path / "policies").index(position))
         if parse_quantity(rules.get("tolerance", "0")).sign() < 0:
@@ -41,7 +41,7 @@ def validate_behavior(behavior: JsonObject) -> Iterator[FieldError]:
 
 
 def _validate_policy(policy: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    yield from one_of(policy, path, "type", ["Percent", "Pods"])
+    yield from enum_field(policy, path, "type", ["Percent", "Pods"])
     for name in ("value", "periodSeconds"):
         if policy[name] <= 0:
             yield errors.invalid(path / name, policy[name], "must be greater than zero")

@@ -13,8 +13,8 @@ from crdkit.meta.quantity import parse_quantity
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import one_of
-from crdkit.resources.builtin.resource_lists import validate_container_resource_name
+from crdkit.resources.builtin.checks import enum_field
+from crdkit.resources.builtin.field_types.resource_lists import validate_container_resource_name
 from crdkit.scheme.error_values import error_value
 
 SOURCES: Final = {
@@ -85,7 +85,7 @@ def validate_metric(metric: JsonObject, path: FieldPath, kube: KubeVersion) -> I
     """Validate a MetricSpec, which must have exactly the source that its type names."""
     if not metric["type"]:
         yield errors.required(path / "type", "must specify a metric source type")
-    type_errors = list(one_of(metric, path, "type", sorted(SOURCES)))
+    type_errors = list(enum_field(metric, path, "type", sorted(SOURCES)))
     yield from type_errors
     expected, present = SOURCES.get(metric["type"]), [name for name in SOURCES.values() if name in metric]
     for name in present[:1]:

@@ -20,7 +20,7 @@ from crdkit.resources.batch.job_spec import (
     validate_job_spec,
 )
 from crdkit.resources.batch.schedule import validate_schedule, validate_time_zone
-from crdkit.resources.builtin.checks import SPEC, non_negative, one_of
+from crdkit.resources.builtin.checks import SPEC, enum_field, non_negative
 from crdkit.resources.builtin.fields import set_missing, string_field
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
@@ -60,7 +60,7 @@ class CronJobStrategy(WorkloadStrategy):
         yield from non_negative(spec, SPEC, "startingDeadlineSeconds")
         if spec.get("timeZone") not in (None, old and old["spec"].get("timeZone")):
             yield from validate_time_zone(spec["timeZone"], SPEC / "timeZone")
-        yield from one_of(spec, SPEC, "concurrencyPolicy", ["Allow", "Forbid", "Replace"])
+        yield from enum_field(spec, SPEC, "concurrencyPolicy", ["Allow", "Forbid", "Replace"])
         yield from validate_job_spec(job_spec, _JOB_SPEC, self.kube)
         yield from self.validate_pod_template(obj, old)
         if "selector" in job_spec:

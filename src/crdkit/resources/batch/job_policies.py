@@ -13,7 +13,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.batch.indexes import IndexesError, parse_indexes
-from crdkit.resources.builtin.checks import non_negative, one_of
+from crdkit.resources.builtin.checks import enum_field, non_negative
 from crdkit.scheme.error_values import error_value
 
 _MAX_RULES: Final = 20
@@ -113,7 +113,7 @@ def _validate_success_rule(
 
 def _required_choice(struct: JsonObject, path: FieldPath, name: str, choices: Sequence[str]) -> Iterator[FieldError]:
     if struct[name]:
-        yield from one_of(struct, path, name, choices)
+        yield from enum_field(struct, path, name, choices)
     else:
         yield errors.required(path / name, f"valid values: [{' '.join(map(fmt.quote, choices))}]")
 

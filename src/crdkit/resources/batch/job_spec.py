@@ -12,7 +12,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.batch.job_policies import validate_failure_policy, validate_success_policy
-from crdkit.resources.builtin.checks import non_negative, one_of
+from crdkit.resources.builtin.checks import enum_field, non_negative
 from crdkit.resources.core.pod.template import template_warnings
 
 _COUNTS: Final = ("parallelism", "completions", "activeDeadlineSeconds", "backoffLimit", "ttlSecondsAfterFinished")
@@ -51,7 +51,7 @@ def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> I
     if "successPolicy" in spec:
         yield from validate_success_policy(spec, path, kube)
     replacement_policies = ["Failed"] if "podFailurePolicy" in spec else ["Failed", "TerminatingOrFailed"]
-    yield from one_of(spec, path, "podReplacementPolicy", replacement_policies)
+    yield from enum_field(spec, path, "podReplacementPolicy", replacement_policies)
     yield from _validate_restart_policy(spec, path / "template" / "spec" / "restartPolicy")
 
 
@@ -70,7 +70,7 @@ def _is_large(spec: JsonObject) -> bool:
 
 
 def _validate_completion_mode(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    yield from one_of(spec, path, "completionMode", ["NonIndexed", "Indexed"])
+    yield from enum_field(spec, path, "completionMode", ["NonIndexed", "Indexed"])
     mode = spec.get("completionMode", "NonIndexed")
     if mode == "Indexed":
         yield from _validate_indexed(spec, path)

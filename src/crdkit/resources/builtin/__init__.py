@@ -1,1 +1,4 @@
-"""The base strategy, codec and resource of built-in kinds, and the table of per-kind modules."""
+"""The code that all built-in kinds share: request decoding, the base strategy class and validation helpers.
+
+`strategies` lists the module that holds each kind's own defaults and validation.
+"""

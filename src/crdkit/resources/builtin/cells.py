@@ -1,4 +1,4 @@
-"""Formats for the table cells of built-in kinds."""
+"""Formats labels and long lists for the columns that ``kubectl get`` shows for built-in kinds."""
 
 from __future__ import annotations
 
@@ -17,6 +17,6 @@ def labels_cell(labels: Mapping[str, str] | None) -> str:
 
 
 def abbreviate(items: Iterable[str], count: int) -> str:
-    """Join the first few of ``count`` items, and say how many are left out."""
+    """Shorten a list for a table cell, as in ``a,b,c + 2 more...``. ``count`` is the total number of items."""
     shown = ",".join(itertools.islice(items, _MAX_ITEMS))
     return f"{shown} + {count - _MAX_ITEMS} more..." if count > _MAX_ITEMS else shown

@@ -1,4 +1,7 @@
-"""Checks that the fields of many built-in kinds share."""
+"""Common field checks for validation functions to call directly: non-negative, enumerated and immutable fields.
+
+To declare the checks of a whole struct instead of writing a function, use `rules`.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,7 @@ def non_negative(struct: JsonObject, path: FieldPath, *names: str) -> Iterator[F
             yield errors.invalid(path / name, struct[name], "must be greater than or equal to 0")
 
 
-def one_of(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[str]) -> Iterator[FieldError]:
+def enum_field(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[str]) -> Iterator[FieldError]:
     """Yield an error if a struct has the named field and its value is not supported."""
     if name in struct and struct[name] not in supported:
         yield errors.not_supported(path / name, struct[name], supported)
@@ -38,8 +41,12 @@ def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
     return list(field_errors) * 2
 
 
-def immutable(expression: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield an error if a field has changed. ``expression`` is its Go type, such as ``*meta.v1.LabelSelector``."""
-    pointer_changed = expression.startswith("*") and (new is None) != (old is None)
-    if pointer_changed or not semantic_equal(expression.removeprefix("*"), new, old, kube):
-        yield errors.invalid(path, error_value(expression, new, kube), "field is immutable")
+def immutable(go_type: str, new: Json, old: Json, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+    """Yield a "field is immutable" error if an update changes a field's value from ``old`` to ``new``.
+
+    ``go_type`` is the field's type in `crdkit.scheme`, such as ``*meta.v1.LabelSelector``. It determines how the
+    values are compared and printed. With a leading ``*`` (a pointer), an absent value differs from an empty one.
+    """
+    pointer_changed = go_type.startswith("*") and (new is None) != (old is None)
+    if pointer_changed or not semantic_equal(go_type.removeprefix("*"), new, old, kube):
+        yield errors.invalid(path, error_value(go_type, new, kube), "field is immutable")

@@ -1,4 +1,4 @@
-"""Decodes built-in kinds by their Go types in `crdkit.scheme`."""
+"""Decodes request bodies of built-in kinds: checks field types, drops unknown fields and applies defaults."""
 
 from __future__ import annotations
 
@@ -24,12 +24,19 @@ from crdkit.scheme.kinds import BuiltinKind, is_registered
 
 
 def internal_package(group: str) -> str:
-    """Return the Go package of a group's internal types, which some error messages name."""
+    """Return the name of kube-apiserver's Go package for an API group, such as ``core`` or ``rbac``.
+
+    Some error messages include it in type names such as ``core.Pod``.
+    """
     return "core" if group in ("", "events.k8s.io") else group.partition(".")[0]
 
 
 class BuiltinCodec(Codec):
-    """The codec of one endpoint of a built-in kind. Writers do not own the ``reset_fields``."""
+    """Decodes and defaults the objects that clients send to one built-in resource or subresource.
+
+    ``reset_fields`` are left out of managedFields, as ``status`` is for writes to the main resource. ``versions``
+    converts objects when managedFields has entries from another API version.
+    """
 
     def __init__(
         self,
@@ -96,15 +103,19 @@ class BuiltinCodec(Codec):
         return type_converter.from_builtin(self._builtin_kind.openapi_name, self.kube)
 
     def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
-        """Decode a parsed object into the kind's Go type. Raises `DecodeError`."""
+        """Check a parsed object's field types and drop its unknown fields. Raises `DecodeError` for a wrong type.
+
+        ``duplicates`` are the parser's messages about repeated keys. They are added to the result's strict field
+        validation errors.
+        """
         return decode(self.type_name, value, kube=self.kube, duplicates=duplicates)
 
     def has_version(self, api_version: str) -> bool:
-        """Return whether the kind also exists in another apiVersion."""
+        """Return whether the kind that this codec decodes also exists in ``api_version``."""
         return is_registered(api_version, self.kind, self.kube)
 
     def wrong_kind_message(self, kind: str, api_version: str) -> str:
-        """Return the message for an object of another kind."""
+        """Return the error message for a request body whose kind or apiVersion is not the one that the URL expects."""
         if is_registered(api_version, kind, self.kube):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to ({self.go_type}): unknown conversion"
         return bodies.not_registered(kind, api_version, SCHEME_NAMES[self.kube].builtin)

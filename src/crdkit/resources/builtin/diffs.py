@@ -1,4 +1,4 @@
-"""Shows what an update changed in an immutable struct."""
+"""Formats the diff that is appended to the error when an update changes an immutable spec."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ _MAX_CHANGES: Final = 20
 
 
 def describe_changes(new: JsonObject, old: JsonObject) -> str:
-    """List the first changed fields of a struct, where kube-apiserver shows a diff of its internal type."""
+    """Return a diff for an error message, with ``- path: old`` and ``+ path: new`` lines for up to 20 changed fields.
+
+    kube-apiserver prints a diff of Go structs in these messages, which this does not reproduce exactly.
+    """
     return "".join(islice(_changes(new, old, ROOT), _MAX_CHANGES))
 
 

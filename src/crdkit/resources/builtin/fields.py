@@ -28,7 +28,11 @@ def string_field(path: str) -> FieldGetter:
 
 
 def internal_struct(go_type: str, value: JsonObject, go_names: Mapping[str, str]) -> fmt.Typed:
-    """Return the error value for a struct of strings, which kube-apiserver shows with its Go field names."""
+    """Wrap an object of string fields so that an error message prints it as a Go struct, as kube-apiserver does.
+
+    ``go_type`` is the struct's name. ``go_names`` maps JSON field names to Go's, such as ``apiGroup`` to
+    ``APIGroup``.
+    """
     fields = {go_name: value.get(name, "") for name, go_name in go_names.items()}
     literal = ", ".join(f"{go_name}:{fmt.quote(string)}" for go_name, string in fields.items())
     return fmt.Typed(fmt.Ordered(fields), f"{go_type}{{{literal}}}")

@@ -1,4 +1,4 @@
-"""Serves a built-in kind, given its row in `crdkit.scheme.kinds` and its strategy."""
+"""Assembles the REST resource of a built-in kind: its endpoints, its storage encoding and its version conversion."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind, Subresource
 
 
 class BuiltinResource(Resource):
-    """One version of a built-in kind. Creating it is cheap: the strategy and types are loaded on first use."""
+    """The REST resource for one API version of a built-in kind, such as apps/v1 deployments.
+
+    Creating it is cheap, because the kind's validation code and type definitions are loaded on first use.
+    """
 
     patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
 
@@ -61,7 +64,7 @@ class BuiltinResource(Resource):
 
     @cached_property
     def strategy(self) -> BuiltinStrategy:
-        """The strategy of the main resource."""
+        """The object that implements this kind's defaults and validation. Its module is imported on first access."""
         return strategy_class(self.builtin_kind)(self.info, self.builtin_kind)
 
     @override
@@ -109,16 +112,20 @@ class BuiltinResource(Resource):
         for subresource in self.builtin_kind.subresources:
             name = subresource.name
             if name in actions:
-                yield ActionEndpoint(self, self._own_kind_codec(subresource), strategy, name, actions[name])
+                yield ActionEndpoint(self, self._subresource_codec(subresource), strategy, name, actions[name])
             elif name in strategies:
                 yield Endpoint(self, self.create_codec(name, strategies[name].reset_fields), strategies[name], name)
             elif name in STREAMING_SUBRESOURCES:
                 yield VirtualEndpoint(self, codec, strategy, name, reject_connection)
             elif name == "scale":
-                yield BuiltinScaleEndpoint(self, self._own_kind_codec(subresource), strategy)
+                yield BuiltinScaleEndpoint(self, self._subresource_codec(subresource), strategy)
 
     def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:
-        """Create the codec of an endpoint that accepts the resource's own kind."""
+        """Create the request decoder for the main resource (``subresource`` is "") or a subresource such as /status.
+
+        ``reset_fields`` are the fields that the endpoint ignores, such as ``spec`` for /status. They are left out of
+        the writer's managedFields entry.
+        """
         return BuiltinCodec(
             self.builtin_kind,
             self.info.kube,
@@ -128,7 +135,8 @@ class BuiltinResource(Resource):
             _ManagedFieldsVersions(self, self._versions),
         )
 
-    def _own_kind_codec(self, subresource: Subresource) -> Codec:
+    def _subresource_codec(self, subresource: Subresource) -> Codec:
+        """Create the request decoder for a subresource that takes another kind of object, such as Scale or Eviction."""
         group, _, version = (subresource.api_version or self.info.api_version).rpartition("/")
         kind = replace(self.builtin_kind, group=group, version=version, kind=subresource.kind or self.info.kind)
         return BuiltinCodec(kind, self.info.kube, subresource.name)

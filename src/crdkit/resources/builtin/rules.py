@@ -25,17 +25,20 @@ from crdkit.scheme.error_values import error_value
 
 @dataclass
 class Scope:
-    """The context passed to every check. A kind can subclass it to resolve references between fields."""
+    """The context that every validation check receives. It holds the Kubernetes version being emulated.
+
+    A subclass can add what checks must know about the rest of the object, such as the names of a pod's volumes.
+    """
 
     kube: KubeVersion
 
 
 Check: TypeAlias = Callable[[Json, FieldPath, Any], Iterable[FieldError]]
-"""The third argument is a `Scope`, of whichever subclass the kind uses."""
+"""A function that takes a value, its field path and a `Scope` (or a subclass), and returns the value's errors."""
 
 
 def all_of(*checks: Check) -> Check:
-    """Combine checks of the same value."""
+    """Return a check that runs all of ``checks`` on a value and reports all of their errors."""
 
     def validate(value: Json, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
         for check in checks:
@@ -45,37 +48,44 @@ def all_of(*checks: Check) -> Check:
 
 
 def first_failure(*checks: Check) -> Check:
-    """Run checks in order until one of them reports errors."""
+    """Return a check that runs ``checks`` in order and stops after the first one that reports errors."""
     return lambda value, path, scope: next(filter(None, (list(check(value, path, scope)) for check in checks)), [])
 
 
 def unless_empty(check: Check) -> Check:
-    """Accept an empty value, and run ``check`` on any other."""
+    """Return a check that accepts an empty value and runs ``check`` on any other."""
     return lambda value, path, scope: check(value, path, scope) if value else ()
 
 
 def not_empty(*checks: Check, detail: str = "") -> Check:
-    """Reject an empty value as missing, and run ``checks`` on any other."""
+    """Return a check that reports "Required value" with ``detail`` for an empty value, and otherwise runs ``checks``."""
     check = all_of(*checks)
     return lambda value, path, scope: check(value, path, scope) if value else (errors.required(path, detail),)
 
 
 class Always:
-    """Marks a field of a `struct` whose checks also run if it is absent. They then receive an empty string."""
+    """Makes a field's checks run even if the field is absent, as in ``struct(operator=Always(one_of("In")))``.
+
+    An absent field is validated as the empty string. Without this wrapper, it is skipped.
+    """
 
     def __init__(self, *checks: Check) -> None:
         self.check = all_of(*checks)
 
 
 class Required(Always):
-    """Marks a field of a `struct` that must be present and not empty."""
+    """Declares that a field must be present and not empty, as in ``struct(name=Required(DNS_LABEL))``."""
 
     def __init__(self, *checks: Check, detail: str = "") -> None:
         super().__init__(not_empty(*checks, detail=detail))
 
 
 def struct(*checks: Check, **fields: Check | Always) -> Check:
-    """Validate those of the named fields that are present, in order, then run ``checks`` on the whole struct."""
+    """Return a check that validates a JSON object field by field.
+
+    Each keyword gives the check for the field of that name. An absent field is skipped, unless its check is wrapped
+    in `Required` or `Always`. The positional ``checks`` run last and receive the whole object.
+    """
     rows = [(name, rule.check, "") if isinstance(rule, Always) else (name, rule, None) for name, rule in fields.items()]
 
     def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -89,7 +99,10 @@ def struct(*checks: Check, **fields: Check | Always) -> Check:
 
 
 def each(*checks: Check, indexed: bool = True) -> Check:
-    """Validate every item of a list. kube-apiserver reports the items of some lists without an index."""
+    """Return a check that runs ``checks`` on every item of a list.
+
+    With ``indexed=False``, error paths omit the item's ``[index]``, as kube-apiserver's do for some lists.
+    """
     check = all_of(*checks)
 
     def validate(values: list[Json], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -100,7 +113,11 @@ def each(*checks: Check, indexed: bool = True) -> Check:
 
 
 def reported_as(name: str, *checks: Check) -> Check:
-    """Report a field under another name, as kube-apiserver does for some. An empty name means the parent's path."""
+    """Return a check that runs ``checks`` with the last element of the field path replaced by ``name``.
+
+    kube-apiserver reports some errors under a name other than the field's own. An empty ``name`` reports them at the
+    parent object.
+    """
     check = all_of(*checks)
 
     def validate(value: Json, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
@@ -125,7 +142,10 @@ def distinct(values: list[Json], path: FieldPath, _scope: Scope) -> list[FieldEr
 
 
 def unique(name: str, *, at_item: bool = False) -> Check:
-    """Reject the items of a list that repeat the field ``name``. ``at_item`` leaves the field out of the path."""
+    """Return a check that no two objects in a list have the same value in their field ``name``.
+
+    A duplicate is reported at a path such as ``ports[1].name``, or at ``ports[1]`` if ``at_item`` is true.
+    """
     return lambda values, path, _: [
         errors.duplicate(path.index(index) if at_item else path.index(index) / name, value)
         for index, value in repeated(item.get(name) for item in values)
@@ -133,24 +153,27 @@ def unique(name: str, *, at_item: bool = False) -> Check:
 
 
 def max_items(limit: int) -> Check:
-    """Limit the length of a list."""
+    """Return a check that a list has at most ``limit`` items."""
     return lambda values, path, scope: (
         (errors.too_many(path, len(values), limit, scope.kube),) if len(values) > limit else ()
     )
 
 
 def max_bytes(limit: int) -> Check:
-    """Limit the length of a string."""
+    """Return a check that a string is at most ``limit`` bytes long in UTF-8."""
     return lambda value, path, scope: (errors.too_long(path, limit, scope.kube),) if len(value.encode()) > limit else ()
 
 
 def one_of(*supported: str) -> Check:
-    """Accept the values of an enumeration, which errors list in the given order."""
+    """Return a check that a value is one of ``supported``. The error lists them in the given order."""
     return lambda value, path, _: () if value in supported else (errors.not_supported(path, value, supported),)
 
 
 def invalid_if(predicate: Callable[[Json], object], detail: str, go_type: str = "") -> Check:
-    """Reject the values for which ``predicate`` is true. A composite value needs its ``go_type`` to be printed."""
+    """Return a check that reports "Invalid value" with the message ``detail`` if ``predicate(value)`` is true.
+
+    For a list or object, pass its Go type, such as ``[]string``, so that it is printed as kube-apiserver prints it.
+    """
 
     def validate(value: Json, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
         if not predicate(value):
@@ -161,27 +184,30 @@ def invalid_if(predicate: Callable[[Json], object], detail: str, go_type: str = 
 
 
 def between(low: int, high: int, detail: str = "") -> Check:
-    """Accept the integers from ``low`` to ``high``."""
+    """Return a check that an integer is from ``low`` to ``high``, inclusive. ``detail`` overrides the message."""
     return invalid_if(lambda value: not low <= value <= high, detail or f"must be between {low} and {high}, inclusive")
 
 
 def string_format(describe: Callable[[str], Iterable[str]]) -> Check:
-    """Report each message that a function such as `names.dns1123_label` returns for a string."""
+    """Return a check of a string's format, which reports an "Invalid value" error for each problem.
+
+    ``describe`` is a function, such as `names.dns1123_label`, that returns a message for each problem with a string.
+    """
     return lambda value, path, _: [errors.invalid(path, value, message) for message in describe(value)]
 
 
 def forbid(*fields: str, detail: str) -> Check:
-    """Reject each of the named fields that a struct has."""
+    """Return a check that reports "Forbidden" with the message ``detail`` for each of ``fields`` that an object sets."""
     return lambda obj, path, _: [errors.forbidden(path / name, detail) for name in fields if name in obj]
 
 
 def with_version(validate: Callable[[Json, FieldPath, KubeVersion], Iterable[FieldError]]) -> Check:
-    """Wrap ``validate(value, path, kube_version)`` as a `Check`."""
+    """Adapt a function ``validate(value, path, kube_version)`` for use as a check in `struct`, `each` and the like."""
     return lambda value, path, scope: validate(value, path, scope.kube)
 
 
 def since(feature: Feature, check: Check, before: Check | None = None) -> Check:
-    """Run ``check`` in the releases that have a feature, and ``before`` in the others."""
+    """Return a check that runs ``check`` in Kubernetes releases that have ``feature``, and ``before`` in older ones."""
     fallback = before or all_of()
     return lambda value, path, scope: (check if scope.kube.has(feature) else fallback)(value, path, scope)
 

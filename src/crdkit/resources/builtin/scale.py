@@ -15,7 +15,7 @@ from crdkit.resources.builtin.strategy import BuiltinStrategy
 
 
 class BuiltinScaleEndpoint(ScaleEndpoint):
-    """Scales a kind that has ``spec.replicas`` and ``status.replicas``."""
+    """The /scale subresource of a built-in kind with ``spec.replicas`` and ``status.replicas``, such as Deployment."""
 
     strategy: BuiltinStrategy
 

@@ -1,4 +1,4 @@
-"""The table of per-kind modules. A module is imported when its kind is first used."""
+"""Maps each built-in kind to the module with its defaults and validation, which is imported on first use."""
 
 from __future__ import annotations
 
@@ -133,6 +133,9 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
 
 
 def strategy_class(kind: BuiltinKind) -> type[BuiltinStrategy]:
-    """Import the strategy of a kind. A kind without a module gets type and metadata checks only."""
+    """Import and return the class that implements a kind's defaults and validation, such as ``PodStrategy``.
+
+    A kind without such a class gets the base class, which validates only metadata.
+    """
     module = STRATEGIES.get(kind.api_version, {}).get(kind.kind)
     return pkgutil.resolve_name(f"crdkit.resources.{module}:{kind.kind}Strategy") if module else BuiltinStrategy

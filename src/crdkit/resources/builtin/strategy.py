@@ -1,4 +1,7 @@
-"""The base strategies of built-in kinds and their subresources. ``docs/adding-a-kind.md`` shows how to extend them."""
+"""Base classes for strategies, which hold the defaults and validation of a built-in kind or subresource.
+
+``docs/adding-a-kind.md`` shows how to extend them.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,10 @@ from crdkit.scheme.kinds import BuiltinKind
 
 
 class MetadataRules(NamedTuple):
-    """The metadata checks that a kind runs besides the registry's. Each check reports its errors separately."""
+    """Selects the ObjectMeta checks that a kind runs in addition to those that run for every kind.
+
+    kube-apiserver's kinds differ in this. Where checks overlap, clients see the same error more than once.
+    """
 
     update_checks: bool = True
     """Whether an update's metadata is compared with the old metadata."""
@@ -46,9 +52,10 @@ CORE_METADATA_RULES: Final = MetadataRules(create_checks_on_update=True, standar
 
 
 class BuiltinStrategy(Strategy):
-    """The rules of a built-in kind. On its own it validates metadata and keeps spec and status apart.
+    """The base class for a built-in kind's defaults and validation. Each kind overrides the hooks that it needs.
 
-    Objects are decoded by `crdkit.scheme` before any hook sees them, so their fields have the right types.
+    The base class validates metadata and, if the kind has /status, ignores status in writes to the main resource.
+    Objects are decoded before any hook sees them, so their fields have the right types.
     """
 
     allow_unconditional_update = True
@@ -75,7 +82,10 @@ class BuiltinStrategy(Strategy):
         """Set or clear the fields of a new object that the server controls. The status is already reset."""
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        """Set or restore the fields of an update that the server controls. The old status is already copied."""
+        """Set or restore, in ``new``, the fields that the server controls.
+
+        The status is already copied from ``old``.
+        """
 
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
         """Return whether an update increments the generation, if the kind tracks one."""
@@ -97,7 +107,10 @@ class BuiltinStrategy(Strategy):
     # Hooks for subresources and versions
 
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        """Adjust a write to /status. The old spec is already copied."""
+        """Set or clear fields of ``new`` before a write to /status is validated.
+
+        Its spec is already reset to ``old``'s.
+        """
 
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate a write to /status, apart from its metadata."""
@@ -112,23 +125,33 @@ class BuiltinStrategy(Strategy):
         return structured_selectors.to_string(obj["spec"].get("selector") or {})
 
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
-        """Return the strategies of the subresources that update the object. /status has a default."""
+        """Return the strategy of each subresource that updates the object, by name, such as a Pod's ``resize``.
+
+        ``status`` needs an entry only to replace the default `StatusStrategy`.
+        """
         return {}
 
     def actions(self) -> Mapping[str, ActionHandler]:
-        """Return the handlers of POST requests that store no body, by subresource. "" is the resource itself."""
+        """Return the handlers for POST requests that perform an action instead of storing the posted object.
+
+        Keys are subresource names, such as ``eviction``. The key "" stands for the main resource, as for
+        TokenReview.
+        """
         return {}
 
     def virtual_handler(self) -> VirtualHandler | None:
-        """Return the handler of all requests, for a read-only kind whose objects are not stored."""
+        """Return a function that handles every request for this kind, or None to serve the kind from storage.
+
+        Override this for a read-only kind whose objects are computed on request, such as ComponentStatus.
+        """
         return None
 
     def to_storage(self, obj: JsonObject) -> JsonObject:
-        """Convert an object to the storage version, if that differs, without modifying it."""
+        """Return ``obj`` converted to the API version in which the kind is stored. ``obj`` must not be modified."""
         return obj
 
     def from_storage(self, obj: JsonObject) -> JsonObject:
-        """Convert an object from the storage version, if that differs, without modifying it."""
+        """Return a stored object converted to the API version that is being served. ``obj`` must not be modified."""
         return obj
 
     # The pipeline stages, in terms of the hooks
@@ -156,7 +179,7 @@ class BuiltinStrategy(Strategy):
         return [*self.validate_metadata_update(new, old), *repeated, *self.validate_update(new, old)]
 
     def validate_metadata(self, obj: JsonObject) -> Iterator[FieldError]:
-        """Validate an object's metadata as that of a new object."""
+        """Validate an object's name, namespace, labels and other metadata by the rules that apply on create."""
         yield from objectmeta.check_create(
             obj["metadata"],
             METADATA_PATH,
@@ -167,7 +190,7 @@ class BuiltinStrategy(Strategy):
         yield from self._validate_finalizers(obj)
 
     def validate_metadata_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        """Validate an object's metadata against the old object's, if `metadata_rules` ask for it."""
+        """Validate how an update changes metadata, such as the immutable UID, unless the kind opts out of this check."""
         if self.metadata_rules.update_checks:
             yield from objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
             yield from self._validate_finalizers(new)
@@ -189,7 +212,7 @@ class SubresourceStrategy(Strategy):
         self.allow_unconditional_update = parent.allow_unconditional_update
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        """Adjust an update whose `reset_fields` are already restored."""
+        """Set or clear fields of ``new`` before validation. Those that the subresource ignores are already restored."""
 
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate an update, apart from its metadata."""
@@ -214,7 +237,7 @@ class SubresourceStrategy(Strategy):
 
 
 class StatusStrategy(SubresourceStrategy):
-    """The /status subresource, which calls the status hooks of the kind's strategy."""
+    """The default behavior of /status: it ignores spec changes and leaves status validation to the kind's strategy."""
 
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent)
@@ -239,7 +262,10 @@ class ReviewStrategy(BuiltinStrategy, ABC):
 
     @abstractmethod
     def review(self, obj: JsonObject, user: User, access: AccessControl) -> JsonObject:
-        """Return the response to a valid review that ``user`` has sent. Raises `StatusError`."""
+        """Evaluate a review, such as a TokenReview, that ``user`` has sent, and return it with its status filled in.
+
+        ``obj`` has passed validation. Raises `StatusError` to reject the request.
+        """
 
     @override
     def actions(self) -> Mapping[str, ActionHandler]:
@@ -258,7 +284,10 @@ class ReviewStrategy(BuiltinStrategy, ABC):
 
 
 def check_storage_preconditions(info: ResourceInfo, metadata: JsonObject, options: DeleteOptions) -> None:
-    """Check a deletion's preconditions with the wording used for Namespaces and CRDs. Raises `StatusError` (409)."""
+    """Raise `StatusError` (409) if an object does not match a delete request's UID or resourceVersion precondition.
+
+    This is for Namespaces and CRDs, for which kube-apiserver words the error differently than for other kinds.
+    """
     if mismatch := options.failed_precondition(metadata):
         name, expected, actual = mismatch
         message = f"Precondition failed: {name} in precondition: {expected}, {name} in object meta: {actual}"

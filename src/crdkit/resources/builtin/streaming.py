@@ -12,7 +12,8 @@ from crdkit.registry.store import Store
 async def reject_connection(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Reject an attach, exec, log, portforward or proxy request with `StatusError` (501), since no nodes run.
 
-    kube-apiserver's earlier responses take precedence, such as 404, or 204 for the log of an unscheduled pod.
+    Cases that kube-apiserver handles without contacting a node get its usual response instead: 404 for a missing
+    object, 400 for an unknown container, or 204 for the log of an unscheduled pod.
     """
     info, name = endpoint.resource.info, request.name
     if endpoint.subresource == "proxy":

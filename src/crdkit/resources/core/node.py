@@ -23,9 +23,9 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn,
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.checks import SPEC, STATUS
-from crdkit.resources.builtin.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.field_types.resource_lists import round_up, validate_resource_quantity
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.resource_lists import round_up, validate_resource_quantity
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.resources.core.pod.validation.scheduling import TAINT_EFFECT
 from crdkit.scheme.error_values import error_value

@@ -22,7 +22,10 @@ from crdkit.schema.compiled import CompiledSchema
 
 
 class CustomCodec(Codec):
-    """The codec of a CRD version's main resource or /status. ``convert`` converts objects for managedFields."""
+    """Decodes, prunes and defaults the custom resources that clients send to one CRD version or its /status.
+
+    ``convert`` converts an object to another version of the CRD, for managedFields entries written in that version.
+    """
 
     def __init__(self, version: CRDVersion, convert: field_managers.Convert, subresource: str = "") -> None:
         self.kind, self.api_version = version.crd.names.kind, version.api_version
@@ -59,7 +62,10 @@ class CustomCodec(Codec):
 
     @override
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Default the result of a server-side apply in place. Nulls are not pruned, so validation can reject them."""
+        """Default the result of a server-side apply in place. Nulls are not pruned, so validation can reject them.
+
+        The result records the metadata, and any embedded resources, as they were before being normalized.
+        """
         schema = self._version.compiled
         applied = {} if self._subresource else {"metadata": obj.get("metadata")}
         if schema.has_embedded:
@@ -97,13 +103,16 @@ class CustomCodec(Codec):
         self._version.compiled.prune(obj)
 
     def _is_writable(self, field: str) -> bool:
-        """Return whether a top-level field is content that this endpoint can change."""
+        """Return whether this endpoint (the main resource or /status) may change a top-level field other than metadata."""
         if self._subresource:
             return field == "status"
         return field != "metadata" and not (field == "status" and self._version.has_status)
 
     def _schema_for(self, obj: JsonObject) -> CompiledSchema | None:
-        """Return the schema of the version that an object names, or None if it is of another kind."""
+        """Return the CRD's schema for an object's apiVersion, or None if the object's group or kind is not the CRD's.
+
+        A version that the CRD does not define gets an empty schema.
+        """
         group, _, name = (obj.get("apiVersion") or "").rpartition("/")
         if group != self._crd.group or obj.get("kind") != self.kind:
             return None

@@ -23,9 +23,10 @@ class _Call(NamedTuple):
 
 
 class ConversionBatcher:
-    """Converts each stored entry once, however many readers want it, and adds the result to ``cache``.
+    """Converts stored custom resources to the requested API version with as few webhook calls as possible.
 
-    A call runs to completion even if its readers go away. A failure is not cached.
+    Concurrent readers of an object share one call, which runs to completion even if they disconnect. ``serialize``
+    converts up to ``batch_size`` objects at a time. Results are added to ``cache``, but failures are not.
     """
 
     def __init__(
@@ -38,11 +39,14 @@ class ConversionBatcher:
         self._in_flight: dict[_EntryId, _Call] = {}
 
     async def convert(self, entry: Entry) -> Serialization:
-        """Return the served form of one entry. Raises `StatusError`."""
+        """Convert one stored object to the served API version and return its JSON. Raises `StatusError` on failure."""
         return (await self._convert_batch([entry]))[entry.key]
 
     async def convert_all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
-        """Return the served forms of entries by key. Raises the `StatusError` of the first entry that fails."""
+        """Convert stored objects to the served API version in concurrent batches, and return their JSON by storage key.
+
+        Raises the `StatusError` of the first object that fails.
+        """
         starts = deque(range(0, len(entries), self._batch_size))
         results: dict[str, Serialization] = {}
         failures: dict[int, StatusError] = {}
@@ -78,7 +82,11 @@ class ConversionBatcher:
         return results
 
     async def _call(self, entries: Sequence[Entry]) -> dict[_EntryId, Serialization] | StatusError:
-        """Convert entries. A failure is returned instead of raised, because no reader may be left to retrieve it."""
+        """Convert a batch of stored objects by webhook, cache the results and return them by (storage key, revision).
+
+        A failure is returned instead of raised. This runs as a task, and asyncio would log an unretrieved exception
+        if every request waiting for it had been canceled.
+        """
         try:
             served = await self._serialize(entries)
         except StatusError as error:

@@ -28,7 +28,10 @@ from crdkit.storage.types import Entry, Precondition, Revision
 
 
 class CustomResource(Resource):
-    """One version of a CRD. It is replaced when the CRD's spec or accepted names change."""
+    """The REST resource that serves the custom resources of one CRD version.
+
+    A new instance replaces it when the CRD's spec or accepted names change.
+    """
 
     def __init__(self, version: CRDVersion, find_crd: FindCRD, converter: Converter | None = None) -> None:
         crd = version.crd
@@ -145,7 +148,10 @@ class CustomResource(Resource):
         return obj
 
     async def _convert_and_prune(self, objects: list[JsonObject], version: CRDVersion) -> list[JsonObject]:
-        """Convert objects of one apiVersion to ``version``, consuming them. Raises `StatusError`."""
+        """Convert custom resources that share an apiVersion to ``version``, and prune them by that version's schema.
+
+        The input objects may be modified. Raises `StatusError` if the conversion fails.
+        """
         if objects[0]["apiVersion"] == version.api_version:
             return objects
         try:
@@ -164,7 +170,10 @@ class CustomResource(Resource):
         return converted
 
     async def _serialize_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
-        """Return the served form of each entry, with one webhook call per stored version."""
+        """Convert stored objects to this API version and encode them as JSON, in the given order.
+
+        The conversion webhook is called once for each other version in which they are stored.
+        """
         by_version: dict[str, dict[int, JsonObject]] = {}
         async for index, entry in time_sliced(enumerate(entries)):
             obj = await run_in_thread_if(is_large(entry.value), self._decode_stored, entry.value)

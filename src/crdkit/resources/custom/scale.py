@@ -1,4 +1,7 @@
-"""The /scale subresource of custom resources. kube-apiserver decodes these Scales differently from built-in ones."""
+"""The /scale subresource of custom resources.
+
+It has its own decoder for Scale objects, because kube-apiserver's errors here differ from those for built-in kinds.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +40,7 @@ _UNSET_REPLICAS: Final = -(1 << 31)
 
 
 class CustomScaleEndpoint(ScaleEndpoint):
-    """Scales a custom resource through the paths in its CRD."""
+    """The /scale subresource of a custom resource, backed by the fields that its CRD names, such as specReplicasPath."""
 
     def __init__(self, resource: Resource, strategy: Strategy, crd: CRD, paths: Scale) -> None:
         replica_paths = {
@@ -83,7 +86,11 @@ class CustomScaleEndpoint(ScaleEndpoint):
 
 
 class _ScaleCodec(Codec):
-    """Decodes Scales. An admission patch leaves one unstructured, with sorted keys, until it is converted back."""
+    """Decodes the autoscaling/v1 Scale objects that clients send to a custom resource's /scale.
+
+    After a mutating admission patch, kube-apiserver holds the Scale as an untyped map and checks its field types
+    only later. This class does the same, so that error messages and the order of JSON keys match.
+    """
 
     kind = "Scale"
     api_version = "autoscaling/v1"
@@ -170,7 +177,10 @@ def _sort_keys(obj: JsonObject) -> JsonObject:
 
 
 def _truncate_replicas(part: Json) -> Json:
-    """Return a Scale's spec or status with a whole-number replicas value cut to 32 bits, as Go's converter does."""
+    """Return a Scale's spec or status with ``replicas`` wrapped around to an int32, as Go's integer conversion does.
+
+    The input is returned unchanged if ``replicas`` is not a whole number.
+    """
     replicas = part.get("replicas") if isinstance(part, dict) else None
     if type(replicas) is int or (type(replicas) is float and replicas.is_integer()):
         return {**part, "replicas": (int(replicas) + (1 << 31)) % (1 << 32) - (1 << 31)}

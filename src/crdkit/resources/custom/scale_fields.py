@@ -24,7 +24,7 @@ T = TypeVar("T", int, str)
 
 
 class AccessError(ValueError):
-    """A field on a scale path has the wrong type. The message is kube-apiserver's."""
+    """A field that a CRD maps to /scale, or one of its parents, has the wrong type in a custom resource."""
 
 
 def get_int(obj: JsonObject, path: str) -> int | None:
@@ -33,12 +33,19 @@ def get_int(obj: JsonObject, path: str) -> int | None:
 
 
 def get_selector(obj: JsonObject, paths: Scale) -> str:
-    """Return an object's label selector string, which may be empty. Raises `AccessError`."""
+    """Return the string at the CRD's labelSelectorPath, or "" if there is none.
+
+    Raises `AccessError` for other types.
+    """
     return (paths.label_selector_path and _get(obj, paths.label_selector_path, str)) or ""
 
 
 def with_value(obj: JsonObject, path: str, value: Json) -> JsonObject:
-    """Return an object with a value set, copying or creating only the maps on the path. Raises `AccessError`."""
+    """Return a copy of ``obj`` with ``value`` set at a path such as ``.spec.replicas``.
+
+    Only the dicts along the path are copied, and missing ones are created. Raises `AccessError` if the path leads
+    through something other than a dict.
+    """
     *parents, leaf = _split(path)
     result = current = dict(obj)
     for depth, name in enumerate(parents, 1):
@@ -67,7 +74,7 @@ def validate_replicas(obj: JsonObject, path: str) -> Iterator[FieldError]:
 
 
 def validate_status(obj: JsonObject, paths: Scale) -> Iterator[FieldError]:
-    """Validate the actual replicas and the label selector."""
+    """Validate the fields of a custom resource that its CRD names as statusReplicasPath and labelSelectorPath."""
     yield from validate_replicas(obj, paths.status_path)
     try:
         get_selector(obj, paths)

@@ -1,4 +1,4 @@
-"""The strategies of custom resources and their /status: generation, schema validation and CEL rules."""
+"""Prepares and validates writes to custom resources: sets metadata.generation, and checks the schema and CEL rules."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ FindCRD: TypeAlias = Callable[[str], CRD | None]
 
 
 class CustomStrategy(Strategy):
-    """The rules of one CRD version."""
+    """Prepares and validates the custom resources of one CRD version, and supplies their printer columns."""
 
     def __init__(self, info: ResourceInfo, version: CRDVersion, find_crd: FindCRD) -> None:
         super().__init__(info)
@@ -116,7 +116,11 @@ class CustomStrategy(Strategy):
     def _validate_rules(
         self, ctx: WriteContext, new: JsonObject, old: JsonObject | None, earlier: list[FieldError]
     ) -> list[FieldError]:
-        """Evaluate x-kubernetes-validations, unless ``earlier`` errors show wrong types or sizes."""
+        """Evaluate the CRD's CEL rules (x-kubernetes-validations) and return their errors.
+
+        The rules are skipped if ``earlier``, the errors found so far, include ones such as a wrong type or size.
+        Raises `BudgetExceeded` if the work is too slow for the event loop and must be redone in a thread.
+        """
         schema = self._version.compiled
         if schema.has_rules and schema.blocks_rules(earlier):
             message = (
@@ -153,7 +157,10 @@ class CustomStatusStrategy(CustomStrategy):
 
 
 def _field_getter(json_path: str) -> FieldGetter:
-    """Return the getter of a selectable field. A missing value or an unusable path gives the empty string."""
+    """Return a function that reads one of a CRD's selectableFields from an object, as a string for field selectors.
+
+    That function returns "" if the field is absent or ``json_path`` is invalid.
+    """
     try:
         path = JSONPath(json_path)
     except JSONPathError:

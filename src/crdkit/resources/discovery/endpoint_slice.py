@@ -16,14 +16,14 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.cells import abbreviate
+from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.field_types.addresses import (
     IP_ADDRESS,
     ip_warnings,
     parse_ip,
     validate_canonical_ip,
 )
-from crdkit.resources.builtin.cells import abbreviate
-from crdkit.resources.builtin.checks import immutable
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,

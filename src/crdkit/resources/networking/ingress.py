@@ -14,11 +14,11 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import (
-    PORT,
-)
 from crdkit.resources.builtin.cells import abbreviate
 from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.field_types.addresses import (
+    PORT,
+)
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     Always,

@@ -15,11 +15,11 @@ from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.checks import SPEC, twice
+from crdkit.resources.builtin.field_types.addresses import (
     PORT,
 )
-from crdkit.resources.builtin.checks import SPEC, twice
-from crdkit.resources.builtin.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.resources.builtin.rules import (
     LABEL_SELECTOR,
     Required,

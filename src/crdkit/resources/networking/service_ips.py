@@ -16,9 +16,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import validate_canonical_ip
 from crdkit.resources.builtin.checks import SPEC, immutable
-from crdkit.resources.builtin.cidrs import parse_cidr, validate_canonical_cidr
+from crdkit.resources.builtin.field_types.addresses import validate_canonical_ip
+from crdkit.resources.builtin.field_types.cidrs import parse_cidr, validate_canonical_cidr
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.scheme.error_values import error_value
 

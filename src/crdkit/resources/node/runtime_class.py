@@ -16,8 +16,8 @@ from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table,
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.validation.requirements import validate_overhead
 from crdkit.resources.core.pod.validation.scheduling import TOLERATIONS

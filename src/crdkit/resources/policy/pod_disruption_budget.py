@@ -14,9 +14,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import percentages
-from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative, one_of
-from crdkit.resources.builtin.conditions import validate_conditions
+from crdkit.resources.builtin.checks import SPEC, STATUS, enum_field, non_negative
+from crdkit.resources.builtin.field_types import percentages
+from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.workloads.columns import count_column
 from crdkit.scheme.error_values import error_value
@@ -45,7 +45,7 @@ class PodDisruptionBudgetStrategy(BuiltinStrategy):
             yield from percentages.validate(spec, SPEC, name, self.kube)
             yield from percentages.validate_at_most_100(spec, SPEC, name, self.kube)
         yield from structured_selectors.validate(spec.get("selector", {}), SPEC / "selector", self.kube)
-        yield from one_of(spec, SPEC, "unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"])
+        yield from enum_field(spec, SPEC, "unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"])
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

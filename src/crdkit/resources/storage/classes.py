@@ -15,8 +15,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import NAME, Table
 from crdkit.resources.builtin.checks import immutable, twice
+from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.rules import (
     QUALIFIED_NAME,
     Required,

@@ -11,8 +11,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.checks import immutable
-from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS
-from crdkit.resources.builtin.resource_lists import quantity
+from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.resources.builtin.field_types.resource_lists import quantity
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     LABEL_SELECTOR,

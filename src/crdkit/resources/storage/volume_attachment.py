@@ -15,7 +15,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Column, Table
 from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
-from crdkit.resources.builtin.claim_spec import ACCESS_MODES
+from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,

@@ -17,7 +17,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.table import NAME, Table
-from crdkit.resources.builtin.conditions import validate_conditions
+from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 RUNNING: Final = "Running"

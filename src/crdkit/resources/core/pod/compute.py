@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.resource_lists import HUGE_PAGES, ResourceList, add_lists, max_lists, quantity
+from crdkit.resources.builtin.field_types.resource_lists import HUGE_PAGES, ResourceList, add_lists, max_lists, quantity
 
 CPU_AND_MEMORY: Final = ("cpu", "memory")
 

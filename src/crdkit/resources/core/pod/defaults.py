@@ -10,8 +10,8 @@ from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.claim_spec import set_claim_spec_defaults
-from crdkit.resources.builtin.resource_lists import HUGE_PAGES, round_up
+from crdkit.resources.builtin.field_types.claim_spec import set_claim_spec_defaults
+from crdkit.resources.builtin.field_types.resource_lists import HUGE_PAGES, round_up
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, container_total, is_pod_level_resource
 from crdkit.resources.core.pod.traversal import HOOKS, PROBES, all_containers
 

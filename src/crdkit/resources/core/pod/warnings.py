@@ -9,10 +9,10 @@ from crdkit.gocompat import fmt
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.addresses import ip_warnings
-from crdkit.resources.builtin.claim_spec import claim_spec_warnings
-from crdkit.resources.builtin.node_selectors import DEPRECATED_LABELS, term_warnings
-from crdkit.resources.builtin.resource_lists import fractional_byte_warnings
+from crdkit.resources.builtin.field_types.addresses import ip_warnings
+from crdkit.resources.builtin.field_types.claim_spec import claim_spec_warnings
+from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS, term_warnings
+from crdkit.resources.builtin.field_types.resource_lists import fractional_byte_warnings
 from crdkit.resources.builtin.rules import repeated
 from crdkit.resources.core.pod.overlapping_files import overlapping_file_warnings
 from crdkit.resources.core.pod.traversal import (

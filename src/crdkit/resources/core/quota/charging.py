@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.resource_lists import ResourceList, add_lists, milli_value, subtract_lists
+from crdkit.resources.builtin.field_types.resource_lists import ResourceList, add_lists, milli_value, subtract_lists
 from crdkit.resources.core.quota.scopes import CPU_AND_MEMORY_QUOTAS, in_scope
 from crdkit.resources.core.quota.usage import consumer_of, usage_of
 

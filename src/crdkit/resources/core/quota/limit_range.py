@@ -17,7 +17,7 @@ from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.resource_lists import (
+from crdkit.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     divide,
     is_native,

@@ -17,7 +17,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, STATUS
-from crdkit.resources.builtin.resource_lists import (
+from crdkit.resources.builtin.field_types.resource_lists import (
     COMPUTE_RESOURCES,
     ResourceList,
     is_standard,

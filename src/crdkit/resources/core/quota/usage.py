@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.resource_lists import (
+from crdkit.resources.builtin.field_types.resource_lists import (
     COMPUTE_RESOURCES,
     HUGE_PAGES,
     ResourceList,

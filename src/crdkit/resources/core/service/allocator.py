@@ -24,7 +24,7 @@ from typing import Final, NamedTuple
 from crdkit.gocompat import json
 from crdkit.registry.context import WriteContext
 from crdkit.registry.resource import ResourceChanged
-from crdkit.resources.builtin.addresses import parse_ip
+from crdkit.resources.builtin.field_types.addresses import parse_ip
 from crdkit.resources.core.service.spec import allocated_node_ports
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import ABSENT, Conflict, Event, Precondition

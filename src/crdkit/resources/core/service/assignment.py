@@ -16,8 +16,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.status import GroupResource, StatusError, internal_error, invalid, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
-from crdkit.resources.builtin.addresses import parse_ip
 from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.field_types.addresses import parse_ip
 from crdkit.resources.core.service.allocator import NODE_PORT, Allocator, Slot
 from crdkit.resources.core.service.ip_families import resolve_ip_families
 from crdkit.resources.core.service.spec import (

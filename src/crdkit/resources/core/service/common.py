@@ -13,12 +13,12 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.checks import STATUS
+from crdkit.resources.builtin.field_types.addresses import (
     IP_ADDRESS,
     ip_warnings,
     parse_ip,
 )
-from crdkit.resources.builtin.checks import STATUS
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     Check,

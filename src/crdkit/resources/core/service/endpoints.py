@@ -14,12 +14,12 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.cells import abbreviate
+from crdkit.resources.builtin.field_types.addresses import (
     IP_ADDRESS,
     PORT,
     ip_warnings,
 )
-from crdkit.resources.builtin.cells import abbreviate
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     DNS_SUBDOMAIN,

@@ -13,8 +13,8 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.addresses import parse_ip, validate_ip
-from crdkit.resources.builtin.checks import SPEC, one_of
+from crdkit.resources.builtin.checks import SPEC, enum_field
+from crdkit.resources.builtin.field_types.addresses import parse_ip, validate_ip
 from crdkit.resources.core.service.spec import HEADLESS, is_headless, uses_cluster_ip
 from crdkit.scheme.error_values import error_value
 
@@ -82,7 +82,7 @@ def _validate_fields(spec: JsonObject) -> Iterator[FieldError]:
         if family in seen:
             yield errors.duplicate((SPEC / "ipFamilies").index(index), family)
         seen.add(family)
-    yield from one_of(spec, SPEC, "ipFamilyPolicy", ("PreferDualStack", "RequireDualStack", "SingleStack"))
+    yield from enum_field(spec, SPEC, "ipFamilyPolicy", ("PreferDualStack", "RequireDualStack", "SingleStack"))
 
 
 def _validate_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:

@@ -18,12 +18,12 @@ from crdkit.registry.request import Request
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.addresses import (
-    ip_warnings,
-)
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.cidrs import cidr_warnings
+from crdkit.resources.builtin.field_types.addresses import (
+    ip_warnings,
+)
+from crdkit.resources.builtin.field_types.cidrs import cidr_warnings
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.service.allocator import Allocator

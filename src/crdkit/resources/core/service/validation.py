@@ -11,12 +11,12 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.field_types.addresses import (
     IP_ADDRESS,
     PORT,
 )
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.cidrs import validate_cidr
+from crdkit.resources.builtin.field_types.cidrs import validate_cidr
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     DNS_SUBDOMAIN,

@@ -18,10 +18,14 @@ from crdkit.registry.strategy import FieldGetter, copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
-from crdkit.resources.builtin.claim_spec import claim_spec_warnings, set_claim_spec_defaults, validate_claim_spec
 from crdkit.resources.builtin.diffs import describe_changes
+from crdkit.resources.builtin.field_types.claim_spec import (
+    claim_spec_warnings,
+    set_claim_spec_defaults,
+    validate_claim_spec,
+)
+from crdkit.resources.builtin.field_types.resource_lists import is_native, quantity, round_up
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.resource_lists import is_native, quantity, round_up
 from crdkit.resources.builtin.rules import (
     QUALIFIED_NAME,
     Scope,

@@ -12,8 +12,8 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import column
+from crdkit.resources.builtin.field_types.resource_lists import milli_value, quantity
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.resource_lists import milli_value, quantity
 from crdkit.resources.builtin.rules import (
     Scope,
 )

@@ -16,11 +16,11 @@ from crdkit.meta.values import deep_copy
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import SPEC, immutable, twice
-from crdkit.resources.builtin.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.diffs import describe_changes
+from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES
+from crdkit.resources.builtin.field_types.node_selectors import term_warnings, validate_node_selector
+from crdkit.resources.builtin.field_types.resource_lists import quantity, round_up
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.node_selectors import term_warnings, validate_node_selector
-from crdkit.resources.builtin.resource_lists import quantity, round_up
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     Always,

@@ -11,7 +11,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, non_negative, one_of
+from crdkit.resources.builtin.checks import SPEC, STATUS, enum_field, immutable, non_negative
 from crdkit.resources.core.workloads.strategy import TEMPLATE
 from crdkit.scheme.error_values import error_value
 
@@ -59,7 +59,7 @@ def validate_selector_unchanged(new: JsonObject, old: JsonObject, kube: KubeVers
 def validate_long_running(spec: JsonObject, kind: str) -> Iterator[FieldError]:
     """Validate that the template's pods are always restarted and have no deadline. ``kind`` appears in the message."""
     pod_spec, path = spec["template"]["spec"], TEMPLATE / "spec"
-    yield from one_of(pod_spec, path, "restartPolicy", ["Always"])
+    yield from enum_field(pod_spec, path, "restartPolicy", ["Always"])
     if "activeDeadlineSeconds" in pod_spec:
         yield errors.forbidden(path / "activeDeadlineSeconds", f"activeDeadlineSeconds in {kind} is not Supported")
 

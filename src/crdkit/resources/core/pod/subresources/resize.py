@@ -14,7 +14,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import copy_field
 from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.resource_lists import ResourceList, milli_value
+from crdkit.resources.builtin.field_types.resource_lists import ResourceList, milli_value
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar, qos_class
 from crdkit.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
 from crdkit.resources.core.pod.traversal import items

@@ -13,8 +13,8 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import copy_field
-from crdkit.resources.builtin.addresses import IP_ADDRESS, ip_warnings, parse_ip
 from crdkit.resources.builtin.checks import STATUS
+from crdkit.resources.builtin.field_types.addresses import IP_ADDRESS, ip_warnings, parse_ip
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     QUALIFIED_NAME,

@@ -10,8 +10,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.addresses import PORT
-from crdkit.resources.builtin.resource_lists import name_value
+from crdkit.resources.builtin.field_types.addresses import PORT
+from crdkit.resources.builtin.field_types.resource_lists import name_value
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     Always,

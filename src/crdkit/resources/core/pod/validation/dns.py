@@ -12,7 +12,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.addresses import IP_ADDRESS
+from crdkit.resources.builtin.field_types.addresses import IP_ADDRESS
 from crdkit.resources.builtin.rules import (
     DNS_SUBDOMAIN,
     Always,

@@ -13,7 +13,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.resource_lists import COMPUTE_RESOURCES
+from crdkit.resources.builtin.field_types.resource_lists import COMPUTE_RESOURCES
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     DNS_SUBDOMAIN,

@@ -10,7 +10,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.addresses import PORT
+from crdkit.resources.builtin.field_types.addresses import PORT
 from crdkit.resources.builtin.rules import NON_NEGATIVE, Required, all_of, each, invalid_if, one_of, reported_as, struct
 from crdkit.resources.core.pod.validation.common import PodScope, union
 

@@ -14,7 +14,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.quantity import QuantityError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.resource_lists import (
+from crdkit.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     ResourceList,
     is_native,

@@ -13,7 +13,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.node_selectors import validate_node_selector, validate_node_selector_term
+from crdkit.resources.builtin.field_types.node_selectors import validate_node_selector, validate_node_selector_term
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
     LABEL_SELECTOR,

@@ -13,8 +13,8 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.claim_spec import CLAIM_SPEC
-from crdkit.resources.builtin.resource_lists import quantity
+from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC
+from crdkit.resources.builtin.field_types.resource_lists import quantity
 from crdkit.resources.builtin.rules import (
     ANNOTATIONS,
     DNS_LABEL,

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_34, V1_36
-from crdkit.resources.builtin.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.addresses import (
+from crdkit.resources.builtin.field_types.addresses import (
     parse_ip,
 )
 
@@ -21,7 +21,11 @@ _MAPPED_PREFIX_LENGTH: Final = 96
 
 
 def parse_cidr(string: str) -> IPv4Interface | IPv6Interface | None:
-    """Parse a CIDR that may have leading zeros and host bits, or return None. An IPv4-mapped CIDR becomes IPv4."""
+    """Parse a CIDR leniently, or return None if it is invalid.
+
+    Leading zeros and bits beyond the prefix length are accepted. An IPv4-mapped CIDR such as ``::ffff:1.2.3.0/120``
+    is returned as IPv4.
+    """
     if not (match := _CIDR.fullmatch(string)) or (address := parse_ip(match[1])) is None:
         return None
     length = int(match[2])
@@ -33,7 +37,10 @@ def parse_cidr(string: str) -> IPv4Interface | IPv6Interface | None:
 
 
 def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str | None:
-    """Return why strict validation rejects the spelling of a CIDR, if it does."""
+    """Return an error message if a CIDR is written with leading zeros or an IPv4-mapped address, or else None.
+
+    ``cidr`` is the result of parsing ``string`` leniently.
+    """
     try:
         strict = ip_interface(string)
     except ValueError:
@@ -44,12 +51,16 @@ def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str |
 
 
 def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the CIDR in a field that predates strict validation."""
+    """Validate a CIDR in a field that older Kubernetes releases parse leniently.
+
+    Leading zeros, IPv4-mapped addresses and bits beyond the prefix length are errors only in releases with strict IP
+    validation (KEP-4858).
+    """
     return _validate_cidr(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
 
 
 def validate_canonical_cidr(string: str, path: FieldPath) -> list[FieldError]:
-    """Validate the CIDR in a field that has always required the canonical form."""
+    """Validate a CIDR that must be written in canonical form, such as ``2001:db8::/64``, in every release."""
     field_errors, canonical = list(_validate_cidr(string, path, legacy=False)), str(parse_cidr(string))
     if field_errors or canonical == string:
         return field_errors

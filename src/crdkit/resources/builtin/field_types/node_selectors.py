@@ -36,7 +36,7 @@ def validate_node_selector(selector: JsonObject, path: FieldPath, kube: KubeVers
 def validate_node_selector_term(
     term: JsonObject, path: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
 ) -> Iterator[FieldError]:
-    """Validate a NodeSelectorTerm. ``allow_invalid_values`` accepts values that no label can have."""
+    """Validate a NodeSelectorTerm. ``allow_invalid_values`` skips checking that its values are valid label values."""
     for index, requirement in enumerate(term.get("matchExpressions", ())):
         item_path, key, values = (
             (path / "matchExpressions").index(index),

@@ -23,7 +23,7 @@ _NOT_A_PERCENTAGE: Final = (
 
 
 def invalid(struct: JsonObject, path: FieldPath, name: str, detail: str, kube: KubeVersion) -> FieldError:
-    """Return an error for the named IntOrString field of a struct."""
+    """Return an "Invalid value" error with the message ``detail`` for the IntOrString field ``struct[name]``."""
     return errors.invalid(path / name, error_value("intstr.IntOrString", struct[name], kube), detail)
 
 

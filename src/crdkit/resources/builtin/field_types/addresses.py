@@ -27,18 +27,24 @@ def _parse_strictly(string: str) -> IPv4Address | IPv6Address | None:
 
 
 def parse_ip(string: str) -> IPv4Address | IPv6Address | None:
-    """Parse an address that may have leading zeros, or return None. An IPv4-mapped address becomes IPv4."""
+    """Parse an IP address leniently, or return None if it is invalid.
+
+    Leading zeros are ignored, and an IPv4-mapped address such as ``::ffff:1.2.3.4`` is returned as IPv4.
+    """
     address = _parse_strictly(_LEADING_ZEROS.sub("", string))
     return (address.ipv4_mapped or address) if isinstance(address, IPv6Address) else address
 
 
 def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the IP address in a field that predates strict validation."""
+    """Validate an IP address in a field that older Kubernetes releases parse leniently.
+
+    Leading zeros and IPv4-mapped IPv6 addresses are errors only in releases with strict IP validation (KEP-4858).
+    """
     return _validate_ip(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
 
 
 def validate_canonical_ip(string: str, path: FieldPath) -> list[FieldError]:
-    """Validate the IP address in a field that has always required the canonical form."""
+    """Validate an IP address that must be written in canonical form, such as ``2001:db8::1``, in every release."""
     field_errors, canonical = list(_validate_ip(string, path, legacy=False)), str(parse_ip(string))
     if field_errors or canonical == string:
         return field_errors

@@ -1,4 +1,4 @@
-"""Resource lists: maps from resource names such as ``cpu`` to quantities, in the string form that decoding leaves."""
+"""Arithmetic and validation for ResourceLists, which are maps such as ``{"cpu": "100m", "memory": "1Gi"}``."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ quantity: Final = cache_short_strings(parse_quantity)
 
 
 def _bounded(value: str) -> Quantity:
-    """Parse a quantity for arithmetic, saturating absurd exponents so that they are never expanded."""
+    """Parse a quantity, capping its exponent at 100 so that arithmetic on a value like ``1e999999999`` stays cheap."""
     parsed = quantity(value)
     if abs(parsed.exponent) <= _MAX_EXPONENT:
         return parsed
@@ -50,7 +50,7 @@ def milli_value(value: str) -> int:
 
 
 def round_up(resources: ResourceList | None) -> None:
-    """Round each quantity up to a multiple of 1m in place, which is the default of every resource list."""
+    """Round each quantity up to a multiple of ``1m`` in place, as Kubernetes does when it defaults a ResourceList."""
     if resources:
         for name, value in resources.items():
             if (parsed := quantity(value)).exponent < _MILLI:
@@ -71,7 +71,7 @@ def max_lists(largest: ResourceList, other: Mapping[str, str]) -> None:
 
 
 def subtract_lists(total: ResourceList, other: Mapping[str, str]) -> None:
-    """Subtract the quantities of ``other`` from those that ``total`` has, in place."""
+    """Subtract the quantities of ``other`` from ``total`` in place, ignoring resources that ``total`` lacks."""
     for name in total.keys() & other.keys():
         total[name] = str(_bounded(total[name]).subtract(_bounded(other[name])))
 
@@ -85,12 +85,12 @@ def divide(dividend: str, divisor: str) -> float:
 
 
 def is_standard(name: str) -> bool:
-    """Return whether a resource name is valid without a domain."""
+    """Return whether a resource name is a standard one that needs no domain prefix, such as ``cpu`` or ``pods``."""
     return name in _STANDARD or name.removeprefix("requests.").startswith(HUGE_PAGES)
 
 
 def is_native(name: str) -> bool:
-    """Return whether Kubernetes defines a resource name."""
+    """Return whether a resource name is reserved for Kubernetes: it has no domain prefix, or one in kubernetes.io."""
     return "/" not in name or "kubernetes.io/" in name
 
 
@@ -105,7 +105,7 @@ def is_integer(name: str) -> bool:
 
 
 def name_value(name: str) -> fmt.Typed:
-    """Return a resource name as an error value, which has no quotes before Kubernetes 1.34."""
+    """Wrap a resource name so that a field error prints it as kube-apiserver does: without quotes before 1.34."""
     return fmt.Typed(name, name)
 
 
@@ -118,7 +118,7 @@ def validate_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Ite
 
 
 def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that a container can request a resource."""
+    """Validate a resource name in a container's requests or limits, such as ``cpu`` or ``example.com/gpu``."""
     if name in COMPUTE_RESOURCES:
         return
     yield from validate_resource_name(name, path, kube)
@@ -129,7 +129,7 @@ def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersi
 
 
 def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterator[FieldError]:
-    """Validate that a quantity is not negative, and is whole if the resource is counted."""
+    """Validate that a quantity is not negative, and is an integer if resource ``name`` is indivisible, like GPUs."""
     if quantity(value).number < 0:
         yield errors.invalid(path, value, "must be greater than or equal to 0")
     if is_integer(name) and milli_value(value) % 1000:
@@ -137,7 +137,7 @@ def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterat
 
 
 def quantity_struct(value: str) -> fmt.Typed:
-    """Return the value of an error in which kube-apiserver shows a quantity's struct instead of its string."""
+    """Wrap a quantity for the field errors in which older releases print a Go struct, ``resource.Quantity{...}``."""
     parsed = quantity(value)
     amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
     rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'

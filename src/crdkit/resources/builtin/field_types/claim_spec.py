@@ -1,4 +1,4 @@
-"""The rules of PersistentVolumeClaimSpec, which claims share with StatefulSets and ephemeral volumes."""
+"""Defaults and validation of a PersistentVolumeClaim's spec, which StatefulSets and ephemeral volumes also embed."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.resource_lists import fractional_byte_warnings, quantity, round_up
+from crdkit.resources.builtin.field_types.resource_lists import fractional_byte_warnings, quantity, round_up
 from crdkit.resources.builtin.rules import LABEL_SELECTOR, Required, Scope, all_of, each, one_of, string_format, struct
 
 _SHARED_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce")
@@ -31,7 +31,7 @@ def validate_claim_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) ->
 
 
 def claim_spec_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
-    """Yield the warnings for a valid PersistentVolumeClaimSpec."""
+    """Warn if a PersistentVolumeClaim's storage request or limit is not a whole number of bytes."""
     for section in ("requests", "limits"):
         if size := spec["resources"].get(section, {}).get("storage"):
             yield from fractional_byte_warnings({"storage": size}, path / "resources" / section)
