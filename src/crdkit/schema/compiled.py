@@ -33,10 +33,11 @@ _BLOCKING_ERRORS: Final = frozenset(
 
 
 class CompiledSchema:
-    """A CRD version's schema. Each stage is compiled on first use; all but validation modify the object in place.
+    """Prunes, defaults and validates custom resources against the openAPIV3Schema of one CRD version.
 
-    ``preserve_unknown_fields`` is the legacy field of a v1beta1 CRD's spec. It disables pruning and allows a
-    non-structural schema.
+    Pruning and defaulting modify the object in place. Each stage is prepared on first use. ``kube`` is the
+    Kubernetes version to emulate. ``preserve_unknown_fields`` is the legacy field of a v1beta1 CRD's spec, which
+    disables pruning and allows a non-structural schema.
     """
 
     def __init__(self, schema: JsonObject, *, kube: KubeVersion, preserve_unknown_fields: bool = False) -> None:
@@ -46,7 +47,7 @@ class CompiledSchema:
 
     @cached_property
     def structural(self) -> Structural:
-        """The structural schema, with its defaults pruned."""
+        """The schema as a tree of `Structural` nodes, with unknown fields removed from its default values."""
         try:
             root = build(self.schema)
         except NotStructural:
@@ -59,7 +60,10 @@ class CompiledSchema:
     # Pruning and defaulting
 
     def prune_and_default(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
-        """Run `coerce` and then `apply_defaults`, as decoding does. Return the paths of unknown fields."""
+        """Prune a custom resource and apply its defaults, in place. Return the paths of the unknown fields removed.
+
+        A metadata field of the wrong type raises `ValueError`, or is dropped if ``drop_invalid`` is set.
+        """
         unknown = self.coerce(obj, drop_invalid=drop_invalid)
         self.apply_defaults(obj)
         return unknown
@@ -78,7 +82,10 @@ class CompiledSchema:
         return unknown
 
     def coerce_metadata(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
-        """Normalize only the top-level metadata. The result and errors are those of `coerce`."""
+        """Remove unknown and empty fields from the top-level metadata, and return the paths of the unknown ones.
+
+        A field of the wrong type raises `ValueError`, or is dropped if ``drop_invalid`` is set.
+        """
         if "metadata" not in obj:
             return []
         obj["metadata"], unknown = decode_metadata(obj["metadata"], self.kube, drop_invalid=drop_invalid)
@@ -104,7 +111,7 @@ class CompiledSchema:
 
     @property
     def default_growth(self) -> int:
-        """An estimate of the largest factor by which defaults multiply the number of values in an object."""
+        """An estimate of how many times larger defaulting can make an object, counted in JSON values."""
         return self._defaulter.growth
 
     @cached_property
@@ -123,9 +130,11 @@ class CompiledSchema:
     # Validation
 
     def validate(self, obj: JsonObject, old: JsonObject | None = None, *, inline: bool = False) -> list[FieldError]:
-        """Validate an object against everything but the CEL rules. Values unchanged from ``old`` are skipped.
+        """Validate a custom resource against the whole schema except its CEL rules.
 
-        Set ``inline`` on the event loop: `BudgetExceeded` is then raised if there are too many values or errors for it.
+        On update, ``old`` is the stored object, and values that have not changed may stay invalid (ratcheting). Set
+        ``inline`` when calling from the event loop: too many values or errors then raise `BudgetExceeded`, so that
+        the caller can retry in a worker thread.
         """
         correlated = None if old is None else Correlated(self.structural, obj, old)
         errors = self._validator.validate(obj, ROOT, correlated, inline=inline)
@@ -136,7 +145,11 @@ class CompiledSchema:
     def validate_status(
         self, obj: JsonObject, old: JsonObject | None = None, *, inline: bool = False
     ) -> list[FieldError]:
-        """Validate only the status, for a write to ``/status``. The arguments are those of `validate`."""
+        """Validate only the status of a custom resource, for a write to ``/status``.
+
+        Values unchanged from ``old``, the stored object, may stay invalid. With ``inline``, work that would block
+        the event loop raises `BudgetExceeded`.
+        """
         if "status" not in obj:
             return []
         validator = self._status_validator
@@ -145,7 +158,10 @@ class CompiledSchema:
         return errors + self._duplicates(obj, old, inline=inline)
 
     def _duplicates(self, obj: JsonObject, old: JsonObject | None, *, inline: bool) -> list[FieldError]:
-        """Report duplicates in set and map lists, unless the old object already had one anywhere."""
+        """Report duplicate items in lists whose ``x-kubernetes-list-type`` is ``set`` or ``map``.
+
+        Nothing is reported if ``old``, the stored object, already has a duplicate in any such list.
+        """
         if old is not None:
             obj = {
                 name: value

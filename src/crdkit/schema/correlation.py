@@ -1,4 +1,7 @@
-"""Pairing the values of an updated object with their old values, for ratcheting (KEP-4008) and transition rules."""
+"""Finds the previous value of each field and list item when an object is updated.
+
+Ratcheting (KEP-4008) needs it to tolerate invalid values that did not change, and CEL rules read it as ``oldSelf``.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,11 @@ _KEY_TYPES: Final = frozenset((str, int, float, bool))
 
 
 class Correlated:
-    """A value and its old value. Fields correlate by name, map list items by key, and other list items not at all."""
+    """A value inside an updated object, paired with the corresponding value in the stored object.
+
+    Fields are paired by name, and items of an ``x-kubernetes-list-type: map`` list by their key fields. Items of
+    other lists are never paired.
+    """
 
     __slots__ = ("_comparison", "_old_items", "old", "schema", "value")
 
@@ -25,7 +32,10 @@ class Correlated:
         self._old_items: list[Json] | None = None
 
     def child(self, step: str | int) -> Correlated | None:
-        """Return a field or item of the new value, or None if it has no old value or no schema."""
+        """Return the new and old values of one field or list item. ``step`` is the field's name or the item's index.
+
+        Returns None if it has no counterpart in the old object, or no schema.
+        """
         schema = None
         old: Json = ABSENT
         if isinstance(step, str):
@@ -46,7 +56,11 @@ class Correlated:
 
 
 class _Comparison:
-    """Compares the parts of two objects. Results are cached, so asking at every level takes linear time in total."""
+    """Compares values in an updated object with their old values, and caches the results.
+
+    Validation asks at every nesting level whether a value changed. The cache avoids comparing nested values
+    repeatedly.
+    """
 
     def __init__(self) -> None:
         self._results: dict[tuple[int, int, int], bool] = {}
@@ -82,7 +96,10 @@ class _Comparison:
 
 
 def _match_items(items: list[Json], old: list[Json], key_fields: tuple[str, ...]) -> list[Json]:
-    """Return, for each item of a map list, the first old item with the same key or else `ABSENT`."""
+    """Find the old version of each item in an ``x-kubernetes-list-type: map`` list.
+
+    The result has one entry per item: the first item of ``old`` whose ``key_fields`` are equal, or `ABSENT`.
+    """
     old_keys = [_key(item, key_fields) for item in old]
     by_key = dict(zip(reversed(old_keys), reversed(old), strict=True))
     by_key.pop(None, None)
@@ -91,7 +108,10 @@ def _match_items(items: list[Json], old: list[Json], key_fields: tuple[str, ...]
 
 
 def _key(item: Json, key_fields: tuple[str, ...]) -> object:
-    """Return the identity of a map list item, or None if a key field is missing or not a scalar."""
+    """Return a hashable key made of a list item's ``x-kubernetes-list-map-keys`` fields.
+
+    Returns None if one of those fields is missing or not a scalar.
+    """
     if type(item) is not dict:
         return None
     parts = []

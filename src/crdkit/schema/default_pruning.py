@@ -1,6 +1,6 @@
-"""Pruning of the defaults in a schema, so that defaulting never adds an unknown field.
+"""Removes unknown fields from the default values in a schema, so that defaulting never adds one to an object.
 
-CRD validation rejects most such defaults, but not those under additionalProperties or in embedded metadata.
+CRD validation rejects most defaults with unknown fields, but not under additionalProperties or in embedded metadata.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from crdkit.schema.pruning import prune
 from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS, Structural
 
 Steps: TypeAlias = tuple[str | int, ...]
-"""The way from a resource to one of its values: field names, and 0 for a list item."""
+"""The path from a resource to one of its values: field names, and 0 for a list item."""
 
 
 def wrap(value: Json, steps: Steps) -> Json:
-    """Return the smallest object that has a copy of ``value`` at ``steps``."""
+    """Nest a copy of ``value`` under a path. The steps ``("ports", 0)`` give ``{"ports": [value]}``."""
     value = deep_copy(value)
     for step in reversed(steps):
         value = {step: value} if isinstance(step, str) else [value]
@@ -28,7 +28,7 @@ def wrap(value: Json, steps: Steps) -> Json:
 
 
 def prune_defaults(root: Structural, kube: KubeVersion) -> None:
-    """Replace each default in a newly built schema with the part of it that would survive decoding."""
+    """Remove unknown fields and malformed metadata from every default value in a schema, in place."""
     candidates = list(_prunable_defaults(root, ()))
     if not candidates:
         return
@@ -52,7 +52,7 @@ def _prunable_defaults(node: Structural, steps: Steps) -> Iterator[tuple[Structu
 
 
 def _unwrap(value: Json, steps: Steps) -> Json:
-    """Return the value at ``steps``, or `ABSENT` if it was pruned."""
+    """Follow a path of field names and list indexes into ``value``. Return `ABSENT` if nothing, or null, is there."""
     for step in steps:
         try:
             value = value[step]

@@ -18,7 +18,7 @@ MAX_ADDED_BYTES: Final = 3 << 20
 
 
 class Defaulter:
-    """The defaults at and below a schema node. Subtrees without defaults are left out and never visited."""
+    """Applies the defaults of a schema node and its descendants, skipping the parts of an object that have none."""
 
     __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values", "growth")
 
@@ -45,10 +45,11 @@ class Defaulter:
         return child if schema.has_default or child._has_nested else None
 
     def apply(self, value: Json, budget: int = MAX_ADDED_BYTES) -> int:
-        """Apply defaults inside a value, in place, and return how many bytes of ``budget`` are left.
+        """Apply the schema's defaults to the fields or items of a value, in place.
 
         A default replaces a missing field or a non-nullable null, and then receives nested defaults itself.
-        Raises `StatusError` (413) when the budget runs out.
+        ``budget`` is the number of bytes that defaults may add. Returns the unused part, or raises `StatusError`
+        (413) if it runs out.
         """
         if type(value) is dict:
             return self._apply_to_object(value, budget)
@@ -67,7 +68,10 @@ class Defaulter:
         return budget
 
     def apply_at(self, parent: Json, key: str | int, budget: int, *, missing: bool = False) -> int:
-        """Apply defaults to ``parent[key]`` and everything inside it. Return how many bytes of ``budget`` are left."""
+        """Apply defaults to ``parent[key]`` and everything inside it. ``missing`` means that the key is not set yet.
+
+        ``budget`` is the number of bytes that defaults may still add to the object. Returns the unused part.
+        """
         schema = self._schema
         if missing or (parent[key] is None and schema.has_default and not schema.nullable):
             budget -= self._size

@@ -31,7 +31,7 @@ class CoercionError(ValueError):
 
 
 class EmbeddedResources:
-    """The embedded resources that a schema declares."""
+    """Normalizes and validates the parts of an object that its schema marks ``x-kubernetes-embedded-resource``."""
 
     def __init__(self, schema: Structural, kube: KubeVersion) -> None:
         self.nodes = NodeFilter(schema, lambda node: node.embedded_resource)

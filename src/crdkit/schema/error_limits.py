@@ -21,16 +21,20 @@ _OVERHEAD_BYTES: Final = 128
 
 
 class ErrorBudget:
-    """The space left for error messages. ``inline`` selects the much smaller budget of the event loop."""
+    """Limits the total size, in bytes, of the error messages reported for one object.
+
+    ``inline`` means that the caller runs on the event loop and must finish quickly, so the limit is much lower.
+    """
 
     def __init__(self, *, inline: bool = False) -> None:
         self._inline = inline
         self._remaining = _MAX_INLINE_BYTES if inline else MAX_BYTES
 
     def spend(self, message: str = "") -> bool:
-        """Subtract the size of one error from the budget, and return whether more errors may be reported.
+        """Count an error message against the size limit, and return whether more errors may be reported.
 
-        An ``inline`` budget raises `BudgetExceeded` instead of returning False.
+        If the budget was created with ``inline=True``, exceeding it raises `BudgetExceeded` instead, so that
+        validation can move from the event loop to a worker thread.
         """
         self._remaining -= _OVERHEAD_BYTES + len(message)
         if self._remaining < 0 and self._inline:
@@ -39,7 +43,11 @@ class ErrorBudget:
 
 
 def limit_errors(errors: Iterable[FieldError], kube: KubeVersion, *, inline: bool = False) -> list[FieldError]:
-    """Collect errors until an `ErrorBudget` is used up."""
+    """Return the errors as a list, cut off once their messages total more than 16 MiB.
+
+    Set ``inline`` when calling from the event loop: more than 128 KiB then raises `BudgetExceeded`, so that the
+    caller can retry in a worker thread.
+    """
     budget, collected = ErrorBudget(inline=inline), []
     for error in errors:
         collected.append(error)
@@ -49,7 +57,7 @@ def limit_errors(errors: Iterable[FieldError], kube: KubeVersion, *, inline: boo
 
 
 def format_paths(paths: Iterable[FieldPath]) -> list[str]:
-    """Convert the paths of unknown fields to strings until an `ErrorBudget` is used up."""
+    """Convert field paths to strings, omitting the rest once they total about 16 MiB, to bound the response size."""
     budget, formatted = ErrorBudget(), []
     for path in map(str, paths):
         formatted.append(path)

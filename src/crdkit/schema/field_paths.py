@@ -1,4 +1,7 @@
-"""The simple JSON paths of a rule's fieldPath and of selectable fields: ``.spec.size``, ``.labels['app']``."""
+"""Looks up simple JSON paths, such as ``.spec.size`` or ``.labels['app']``, in a schema.
+
+CRDs use such paths in ``selectableFields`` and in the ``fieldPath`` of a validation rule.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,11 @@ class InvalidFieldPath(ValueError):
 
 
 class ResolvedPath(NamedTuple):
-    """The field that a path names. ``node`` is None for a map value without a schema."""
+    """The result of looking up a JSON path such as ``.spec.size`` in a schema.
+
+    ``path`` is the form used in error messages, and ``names`` is ``("spec", "size")``. ``node`` is the field's
+    schema, or None for a map value that has none.
+    """
 
     path: FieldPath
     names: tuple[str, ...]
@@ -32,9 +39,9 @@ class ResolvedPath(NamedTuple):
 
 
 def resolve(path: str, schema: Structural, *, brackets: bool = True) -> ResolvedPath:
-    """Follow a path through the properties and map values of a schema. Raises `InvalidFieldPath`.
+    """Find the field that a JSON path such as ``.spec.size`` names in a schema. Raises `InvalidFieldPath`.
 
-    Paths cannot enter lists. Without ``brackets``, only the ``.name`` notation is allowed.
+    Paths cannot enter lists. ``brackets`` allows the ``['name']`` notation in addition to ``.name``.
     """
     at, names = ROOT, list[str]()
     node: Structural | None = schema

@@ -1,4 +1,7 @@
-"""Rendering of schemas and rules as kube-apiserver's internal Go structs, for errors that print a whole value."""
+"""Formats schemas and validation rules the way kube-apiserver prints them in "Invalid value" errors.
+
+Those messages show its internal Go structs, so this module describes the names, types and order of their fields.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,10 @@ _IRREGULAR_NAMES: Final = {"id": "ID", "url": "URL", "jsonPath": "JSONPath", "$r
 
 
 class GoType(NamedTuple):
-    """A Go type's name, and the function that renders a JSON value as that type. None renders as the zero value."""
+    """Describes how kube-apiserver prints values of one Go type in error messages.
+
+    ``render`` takes a JSON value, or None for an unset field, and returns it both as JSON and in Go syntax.
+    """
 
     name: str
     render: Callable[[Json], Rendered]
@@ -35,13 +41,13 @@ def _field_name(json_name: str) -> str:
 
 
 def pointer_to(target: GoType) -> GoType:
-    """Return a pointer type."""
+    """Return a formatter for Go pointers to ``target``, which print like ``(*string)(0xc000000000)``."""
     name = f"(*{target.name})"
     return _nillable(name, lambda value: Rendered(target.render(value).json, f"{name}({_ADDRESS})"))
 
 
 def slice_of(element: GoType, name: str = "") -> GoType:
-    """Return a slice type, optionally a named one."""
+    """Return a formatter for Go slices, which print like ``[]string{"a"}``. ``name`` replaces the ``[]string`` part."""
     name = name or f"[]{element.name}"
 
     def render(values: Json) -> Rendered:
@@ -62,7 +68,10 @@ def _map_of(element: GoType, name: str = "") -> GoType:
 
 
 def struct(name: str, fields: Mapping[str, GoType]) -> GoType:
-    """Return a struct type of the apiextensions package. ``fields`` maps JSON names to types, in Go's order."""
+    """Return a formatter for the Go struct ``apiextensions.<name>``, for use in error messages.
+
+    ``fields`` maps the JSON name of each field to its type, in the order in which Go declares them.
+    """
     name = f"apiextensions.{name}"
     named = [(_field_name(key), key, type_) for key, type_ in fields.items()]
 
@@ -79,7 +88,10 @@ def _composite(name: str, entries: Mapping[str, Rendered], format_key: Callable[
 
 
 def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoType:
-    """Return the struct type for a keyword that holds either a schema or, alternatively, a list or a boolean."""
+    """Return a formatter for the Go struct behind a keyword with several forms, such as ``items`` (schema or list).
+
+    ``list_field`` names the struct field that holds the list form, if there is one.
+    """
     type_ = struct(name, fields)
 
     def render(value: Json) -> Rendered:
@@ -90,22 +102,25 @@ def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoT
 
 
 def schema_struct(schema: JsonObject) -> Rendered:
-    """Render a decoded schema as an ``apiextensions.JSONSchemaProps``."""
+    """Format a schema for an error message, as kube-apiserver prints its Go struct ``JSONSchemaProps``."""
     return _SCHEMA_STRUCT.render(schema)
 
 
 def rule_struct(rule: JsonObject) -> Rendered:
-    """Render a rule as an ``apiextensions.ValidationRule``."""
+    """Format a validation rule for an error message, as kube-apiserver prints its Go struct ``ValidationRule``."""
     return _RULE.render(rule)
 
 
 def items_struct(items: Json) -> Rendered:
-    """Render the value of ``items`` as an ``apiextensions.JSONSchemaPropsOrArray``."""
+    """Format a schema's ``items`` for an error message, as kube-apiserver prints ``JSONSchemaPropsOrArray``."""
     return _ITEMS.render(items)
 
 
 def set_fields(schema: JsonObject) -> Iterator[str]:
-    """Yield the Go names of a schema's non-zero fields in Go's order. An empty list counts as non-zero."""
+    """Yield the keywords that a schema node sets, by their Go field names, such as ``MaxLength``.
+
+    The order is that of kube-apiserver's ``JSONSchemaProps`` struct. A keyword with an empty list counts as set.
+    """
     for keyword, type_ in _SCHEMA_FIELDS.items():
         value = schema.get(keyword)
         if value or (value is not None and type_ not in (STRING, BOOL)):

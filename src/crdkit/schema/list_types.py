@@ -14,7 +14,7 @@ from crdkit.schema.traversal import NodeFilter
 
 
 class UniqueLists:
-    """The set and map lists that a schema declares."""
+    """Finds duplicate items in the lists that a schema marks as ``x-kubernetes-list-type`` ``set`` or ``map``."""
 
     def __init__(self, schema: Structural) -> None:
         self._nodes = NodeFilter(schema, lambda node: node.list_type in ("set", "map"))
@@ -48,9 +48,9 @@ def _validate_map_list(items: list[Json], keys: Sequence[str], at: FieldPath) ->
 
 
 def _key_part(value: Json) -> object:
-    """Return a hashable form of one key field in a map list that has several key fields.
+    """Return a hashable form of one key field's value, for lists with several ``x-kubernetes-list-map-keys``.
 
-    These fields are compared as JSON, where 1 equals 1.0. The field of a list with a single key is not.
+    kube-apiserver compares such composite keys as JSON, so 1 and 1.0 give the same result.
     """
     return value if type(value) is str or value is ABSENT else (fmt.to_json(value),)
 

@@ -137,4 +137,4 @@ _CANONICAL: Final[dict[str, _Predicate]] = {
     "ownerReferences": _list_of(_is_owner_reference),
     "managedFields": _list_of(_is_managed_fields_entry),
 }
-"""For each field, a test that decoding would leave its value unchanged. A false negative only costs a decode."""
+"""For each metadata field, a quick test of whether its value is already normalized, so that decoding can be skipped."""

@@ -13,16 +13,17 @@ from crdkit.schema.error_limits import format_paths
 from crdkit.schema.structural import RESOURCE_FIELDS, Structural
 
 _Location: TypeAlias = "tuple[_Location, str | int] | None"
-"""A parent and a step, which is much cheaper to build than a `FieldPath`."""
+"""A path as a linked list: the parent's location and a field name or index. Much cheaper to build than `FieldPath`."""
 
 _NO_SCHEMA: Final = Structural(nullable=True)
 """Applies to list items and map values without a schema: all their fields are unknown."""
 
 
 def prune(schema: Structural, value: Json, *, is_resource: bool, nulls: bool = False) -> list[str]:
-    """Remove unknown fields in place and return their paths. With ``nulls``, run `drop_nulls` in the same pass.
+    """Remove the fields that a schema does not specify from a value, in place, and return their paths.
 
-    If ``is_resource``, the value keeps its apiVersion, kind and metadata whatever the schema specifies.
+    With ``is_resource``, the value always keeps its apiVersion, kind and metadata. With ``nulls``, null fields that
+    are not nullable and have no default are removed too, but not reported.
     """
     pruner = _Pruner(unknown_fields=True, nulls=nulls)
     pruner.visit(schema, value, None, is_resource=is_resource)

@@ -30,9 +30,10 @@ class NotStructural(Exception):
 
 @record(frozen=False)
 class Structural:
-    """One node of a schema, with a field for each keyword. Unset keywords are "", False, None or empty.
+    """One node of a CRD's OpenAPI schema, with an attribute for each keyword.
 
-    Junctor branches are nodes too. Apart from the pruning of defaults, nodes are not modified after `build`.
+    Unset keywords are "", False, None, empty or `ABSENT`. The branches of allOf, anyOf, oneOf and not are nodes too.
+    Apart from the pruning of defaults, nodes are not modified once built.
     """
 
     type: str = ""
@@ -79,7 +80,7 @@ class Structural:
     empty_keywords: frozenset[str] = frozenset()
     """Keywords set to an empty list or map, which kube-apiserver distinguishes from unset ones."""
     unconstrained: bool = field(default=False, compare=False)
-    """Whether `build` found the node to satisfy `is_unconstrained_scalar`."""
+    """Whether the node has nothing but a scalar type, a format and a description, so that most checks can skip it."""
 
     @property
     def has_default(self) -> bool:
@@ -143,7 +144,7 @@ def is_unconstrained_scalar(schema: JsonObject) -> bool:
 
 
 def build(schema: JsonObject) -> Structural:
-    """Convert a decoded openAPIV3Schema. Raises `NotStructural` if it uses an unsupported keyword.
+    """Convert an openAPIV3Schema to a tree of `Structural` nodes. Raises `NotStructural` for an unsupported keyword.
 
     Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied.
     """

@@ -1,4 +1,4 @@
-"""Traversal of only those parts of an object where a schema keyword applies."""
+"""Finds the values in an object whose schema has some property, such as being a set, without visiting the rest."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from crdkit.schema.structural import Structural
 
 
 class NodeFilter:
-    """A schema reduced to the nodes that satisfy a predicate and their ancestors. It is false if there are none."""
+    """Finds the values in an object whose schema node satisfies ``predicate``.
+
+    It keeps only the branches of the schema that lead to such nodes. The filter is falsy if the schema has none.
+    """
 
     __slots__ = ("_items", "_matches", "_properties", "_schema", "_values")
 
@@ -27,7 +30,11 @@ class NodeFilter:
         return self._matches or bool(self._properties) or self._items is not None or self._values is not None
 
     def find(self, value: Json, at: FieldPath) -> Iterator[tuple[Structural, Json, FieldPath]]:
-        """Yield the schema, value and path of each match, parents first. The caller may modify a yielded value."""
+        """Yield ``(schema node, value, path)`` for each part of ``value`` whose schema satisfies the filter.
+
+        ``at`` is the path of ``value``. Parents come before their children, and the caller may modify a yielded
+        value.
+        """
         if self._matches:
             yield self._schema, value, at
         if isinstance(value, dict):

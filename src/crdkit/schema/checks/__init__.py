@@ -25,10 +25,13 @@ def check_schema(
     rules: RuleChecks | None = None,
     require_structural: bool = True,
 ) -> list[FieldError]:
-    """Validate the decoded openAPIV3Schema at the path ``at``. CEL rules are compiled only if ``rules`` is given.
+    """Validate the openAPIV3Schema of a CRD. ``at`` is the schema's path in the CRD, for error messages.
 
-    Individual keywords are always checked. Structure, defaults and rules are checked in that order, and an error in
-    one phase skips the later ones. Embedded metadata inside defaults is normalized in place, ready to be stored.
+    Individual keywords are always checked. With ``require_structural``, the structure, the defaults and the CEL
+    rules are checked too, in that order, and an error in one phase skips the later ones. ``rules`` performs the CEL
+    checks; None omits them. ``status_subresource`` restricts the keywords allowed at the root.
+
+    The metadata of embedded resources inside defaults is normalized in place, ready to be stored.
     """
     errors = list(check_status_root(schema, at)) if status_subresource else []
     if schema.get("nullable"):

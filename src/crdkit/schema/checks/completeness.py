@@ -28,7 +28,10 @@ def _check_junctors(node: Structural, outer: Structural, at: FieldPath, branch_a
 def _check_branch(
     branch: Structural, outer: Structural | None, at: FieldPath, branch_at: FieldPath
 ) -> Iterator[FieldError]:
-    """Compare a branch with ``outer``, the schema for the same value outside the junctor."""
+    """Report properties and items that a branch of allOf, anyOf, oneOf or not specifies but ``outer`` does not.
+
+    ``outer`` is the schema of the same value outside those keywords. ``at`` is its path, ``branch_at`` the branch's.
+    """
     if outer is None:
         yield required(at, f"because it is defined in {branch_at}")
         return

@@ -39,7 +39,10 @@ class _DefaultChecker:
         self._rules = rules
 
     def visit(self, node: Structural, at: FieldPath, steps: Steps) -> Iterator[FieldError]:
-        """Validate the defaults at and below a node. ``steps`` lead to it from the nearest enclosing resource."""
+        """Validate the default values of a schema node and its descendants. ``at`` is the node's path in the CRD.
+
+        ``steps`` is the field's path within the nearest enclosing resource, such as ``("metadata", "labels")``.
+        """
         if node.embedded_resource:
             steps = ()
         if node.has_default:

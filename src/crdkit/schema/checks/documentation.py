@@ -1,4 +1,7 @@
-"""The treatment of externalDocs and example where a schema node must be otherwise empty."""
+"""Decides whether ``externalDocs`` and ``example`` count in schema nodes that may set almost no keywords.
+
+The schema of ``metadata`` is such a node. Some Kubernetes versions ignore these two keywords there.
+"""
 
 from __future__ import annotations
 

@@ -29,7 +29,11 @@ def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion
 def _check_junctors(
     node: Structural, at: FieldPath, kube: KubeVersion, *, skip: bool, skip_in_first: bool = False
 ) -> Iterator[FieldError]:
-    """Check each branch. ``skip`` exempts the node's anyOf, and ``skip_in_first`` that of its first allOf branch."""
+    """Validate the pattern of a schema node and the branches of its allOf, anyOf, oneOf and not.
+
+    The flags exempt the permitted form ``anyOf: [{type: integer}, {type: string}]``. ``skip`` leaves out the node's
+    own anyOf, and ``skip_in_first`` the anyOf inside its first allOf branch.
+    """
     if not skip:
         yield from _check_branches(node.any_of, at / "anyOf", kube)
     yield from _check_branches(node.all_of, at / "allOf", kube, skip_in_first=skip_in_first)

@@ -31,7 +31,11 @@ _UNSUPPORTED: Final = {
 
 @record
 class _Context:
-    """The restrictions that a node inherits from its ancestors."""
+    """The restrictions that a schema node inherits from its ancestors.
+
+    ``forbidden_defaults`` is the reason why no default may be set here, if any. ``uncorrelatable`` is the path of
+    the ancestor, such as an atomic list, that prevents rules from using ``oldSelf``.
+    """
 
     forbidden_defaults: str = ""
     inside_metadata: bool = False
@@ -42,10 +46,10 @@ class _Context:
 
 
 class KeywordChecks:
-    """The result of checking all keywords of a schema.
+    """Checks the keywords of every node in a schema on construction, and stores the problems in ``errors``.
 
-    ``sites`` lists the nodes that have rules and no ``errors`` at or below them, children first. It is empty without
-    ``structural``.
+    ``structural`` is the parsed form of the same schema. If it is given, ``sites`` lists the nodes whose CEL rules
+    should be compiled next, children first. A node with an error at or below it is left out.
     """
 
     def __init__(self, schema: JsonObject, at: FieldPath, *, structural: Structural | None, kube: KubeVersion) -> None:
@@ -131,7 +135,7 @@ def _child_site(
 
 
 def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:
-    """Yield the subschemas under junctors and unsupported keywords, with their paths."""
+    """Yield each subschema under not, allOf, oneOf, anyOf, definitions and dependencies, with its path."""
     if isinstance(negated := schema.get("not"), dict):
         yield negated, at / "not"
     for junctor in ("allOf", "oneOf", "anyOf"):

@@ -57,7 +57,7 @@ def _check_type(schema: JsonObject, at: FieldPath, expected: str, keyword: str) 
 
 
 def _check_set(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Require the items of a set to be scalar or atomic."""
+    """Require the items of an ``x-kubernetes-list-type: set`` list to be scalars, atomic lists or atomic objects."""
     if schema.get("type") != "array":
         return
     items = _single_items(schema)
@@ -108,7 +108,7 @@ def _check_keys(items: JsonObject, keys: Sequence[str], at: FieldPath) -> Iterat
 
 
 def _check_key_values(items: JsonObject, keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:
-    """Require each key field to be non-nullable and either required or defaulted."""
+    """Require each field in ``x-kubernetes-list-map-keys`` to be non-nullable and either required or defaulted."""
     properties, required_fields = items.get("properties") or {}, set(items.get("required") or ())
     for key in keys:
         if key not in properties:

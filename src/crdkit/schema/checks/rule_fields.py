@@ -21,7 +21,10 @@ _REASONS: Final = ("FieldValueDuplicate", "FieldValueForbidden", "FieldValueInva
 def check_rule_fields(
     schema: JsonObject, node: Structural | None, at: FieldPath, *, kube: KubeVersion
 ) -> Iterator[FieldError]:
-    """Validate the rules of one schema node. ``node`` is its structural form, if that has been built already."""
+    """Validate the fields of each ``x-kubernetes-validations`` entry on one schema node, without compiling CEL.
+
+    ``node`` is the parsed form of ``schema``, needed to check ``fieldPath``. If it is None, it is built on demand.
+    """
     rules = schema.get("x-kubernetes-validations") or ()
     if node is None and any(rule.get("fieldPath") for rule in rules):
         with contextlib.suppress(NotStructural):  # The keyword checks reject such a schema.

@@ -1,4 +1,7 @@
-"""The interface between the schema checks and the CEL rule checks, which are imported only if a schema has rules."""
+"""Types through which CRD schema validation calls the checks of CEL rules.
+
+They are defined here so that the CEL package, which is slow to import, loads only if a schema has rules.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,7 @@ class Step(enum.Enum):
 
 @record
 class RuleSite:
-    """A schema node that may have rules, and its position in the schema."""
+    """A schema node that may have CEL validation rules, with its path in the CRD and a link to its parent."""
 
     node: Structural
     at: FieldPath
@@ -42,7 +45,10 @@ class RuleSite:
 
 
 class ExistingRules(NamedTuple):
-    """The expressions in the stored CRD. They may use functions that are not yet allowed in new expressions."""
+    """The CEL expressions that a CRD already had before an update.
+
+    They may keep using functions that this Kubernetes version does not yet allow in new expressions.
+    """
 
     rules: frozenset[str] = frozenset()
     message_expressions: frozenset[str] = frozenset()
@@ -52,10 +58,16 @@ NO_EXISTING_RULES: Final = ExistingRules()
 
 
 class RuleChecks(Protocol):
-    """The checks of one schema that need CEL."""
+    """The parts of validating a CRD's schema that need CEL: compiling its rules and running them on default values."""
 
     def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
-        """Compile the rules at each site and check their costs. Called once, with children before their parents."""
+        """Compile a schema's CEL rules and report those that are invalid or too expensive.
+
+        ``sites`` lists all schema nodes that have rules, children before their parents.
+        """
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
-        """Run the rules at and below a node on its default. ``is_root`` means that the node describes a resource."""
+        """Check a schema node's default value against the CEL rules of that node and its descendants.
+
+        ``is_root`` means that the node describes a whole resource, with apiVersion, kind and metadata.
+        """

@@ -1,4 +1,8 @@
-"""Restrictions on a schema's root if the status subresource is enabled, as that validates only ``status``."""
+"""Restricts the keywords at the root of a CRD's schema when the status subresource is enabled.
+
+A write to ``/status`` is validated against the schema of ``status`` alone, so it would bypass a root-level
+``anyOf``.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +23,10 @@ _ALLOWED: Final = (
 
 
 def check_status_root(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Report the first disallowed root keyword in Go's field order, or a type other than object."""
+    """Report a root keyword that the status subresource does not allow, or a root type other than ``object``.
+
+    As in kube-apiserver, only the first problem is reported.
+    """
     context = "at the root of the schema if the status subresource is enabled"
     for name in set_fields(schema):
         if name == "Type" and schema["type"] != "object":

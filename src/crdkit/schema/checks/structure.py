@@ -17,7 +17,7 @@ from crdkit.schema.structural import Structural
 
 
 class Level(enum.Enum):
-    """The position of a node in its parent. The value is the error detail for a missing type."""
+    """Whether a schema node is the root, a list item or a field. Each value is the message for a missing ``type``."""
 
     ROOT = "must not be empty at the root"
     ITEM = "must not be empty for specified array items"

@@ -23,17 +23,17 @@ _MAC: Final = re.compile(
 
 
 def is_ipv4(string: str) -> bool:
-    """Accept an IPv4 address, or an IPv6 address that ends in one."""
+    """Return whether a string is an IPv4 address, or an IPv6 address that ends in one, such as ``::1.2.3.4``."""
     return "." in string and (_is_v4(string, sloppy=True) or _is_v6(string, sloppy=True))
 
 
 def is_ipv6(string: str) -> bool:
-    """Accept an IPv6 address without a zone."""
+    """Return whether a string is an IPv6 address without a zone suffix such as ``%eth0``."""
     return _is_v6(string, sloppy=False)
 
 
 def is_cidr(string: str) -> bool:
-    """Accept an address and a prefix length. Host bits may be set."""
+    """Return whether a string is an IP address and a prefix length, such as ``10.0.0.1/8``. Host bits may be set."""
     address, _, length = string.partition("/")
     if _is_v4(address, sloppy=True):
         return _is_decimal(length, maximum=32)
@@ -41,12 +41,18 @@ def is_cidr(string: str) -> bool:
 
 
 def is_mac(string: str) -> bool:
-    """Accept 6, 8 or 20 bytes, as pairs of digits separated by colons or dashes or as quads separated by dots."""
+    """Return whether a string is a MAC address of 6, 8 or 20 bytes.
+
+    It may be written as ``00:00:5e:00:53:01``, ``00-00-5e-00-53-01`` or ``0000.5e00.5301``.
+    """
     return _MAC.fullmatch(string) is not None
 
 
 def is_request_uri(string: str, *, strict_port: bool = True) -> bool:
-    """Accept an absolute URI or an absolute path, as Go's url.ParseRequestURI does."""
+    """Return whether a string is an absolute URI or an absolute path, as Go's url.ParseRequestURI requires.
+
+    ``strict_port`` selects the stricter parsing of ``host:port`` in newer Go releases.
+    """
     try:
         net_url.parse_request_uri(string, strict_port=strict_port)
     except net_url.UrlError:
@@ -66,7 +72,7 @@ def _is_v4(string: str, *, sloppy: bool) -> bool:
 
 
 def _is_v6(string: str, *, sloppy: bool) -> bool:
-    """Accept eight hexadecimal groups. ``::`` may replace some, and an IPv4 address the last two."""
+    """Return whether a string is an IPv6 address. ``sloppy`` allows extra leading zeros, as Go did before 1.17."""
     head, ellipsis, tail = string.partition("::")
     groups = [group for part in (head, tail) if part for group in part.split(":", 8)]
     count = len(groups)

@@ -15,7 +15,7 @@ _WORD: Final = re.compile(rf'"{_QUOTED_CHARACTER}*+"|(?:\.|{_ATOM_CHARACTER})++'
 
 
 def is_address(string: str) -> bool:
-    """Accept ``ann@example.org`` or ``Ann <ann@example.org>``."""
+    """Return whether a string is one email address, such as ``ann@example.org`` or ``Ann <ann@example.org>``."""
     position = _skip_comments(string, 0)
     if (end := _address_end(string, position)) is not None:
         return end == len(string)
@@ -35,7 +35,10 @@ def _address_end(string: str, position: int) -> int | None:
 
 
 def _skip_comments(string: str, start: int) -> int:
-    """Return the position after white space and nested comments, or ``start`` if a comment is not closed."""
+    """Skip white space and parenthesized comments in an email address, and return the index that follows them.
+
+    Returns ``start`` if a comment is not closed.
+    """
     position, depth = start, 0
     while position < len(string) and (depth or string[position] in " \t("):
         char = string[position]

@@ -1,4 +1,4 @@
-"""The formats that kube-apiserver validates. It ignores all others."""
+"""Lists the values of a schema's ``format`` keyword that kube-apiserver enforces. It ignores all others."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ NUMBER_FORMATS: Final = {"integer": ("int32", "int64"), "number": ("float", "dou
 
 
 def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
-    """Return the check for a string format, or None if it is not recognized. Dashes in the name are ignored."""
+    """Return a function that tests strings against an OpenAPI format, such as ``date-time``.
+
+    Returns None if this Kubernetes version does not know the format. Dashes in ``name`` are ignored.
+    """
     name = name.replace("-", "")
     if name in ("k8sshortname", "k8slongname") and not kube.has(Feature.NAME_FORMATS):
         return None
@@ -22,7 +25,7 @@ def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
 
 
 def is_recognized(name: str, type_: str, kube: KubeVersion) -> bool:
-    """Return whether a format is recognized for a schema type, which may be empty."""
+    """Return whether kube-apiserver knows the format ``name`` for a schema type. An empty type counts as string."""
     if type_ in ("", "string"):
         return string_format(name, kube) is not None
     return name in NUMBER_FORMATS.get(type_, ())

@@ -46,7 +46,10 @@ def _hostname_pattern() -> CachedMatcher:
 
 
 def _is_hostname(string: str) -> bool:
-    """Accept a single label, or labels and an alphabetic top-level domain, in any script."""
+    """Return whether a string is a hostname: one label, or several that end in an alphabetic top-level domain.
+
+    Non-ASCII letters are allowed.
+    """
     encoded = string.encode(errors="surrogatepass")
     fits = len(encoded) <= 255 and all(len(label) <= 63 for label in encoded.split(b"."))
     return fits and _hostname_pattern().matches(string)
@@ -60,7 +63,7 @@ _NON_DIGITS: Final = re.compile("[^0-9]++")
 
 
 def _is_credit_card(string: str) -> bool:
-    """Accept a number of a known issuer with a valid Luhn checksum, ignoring everything but digits."""
+    """Return whether the digits in a string form a card number with a known issuer prefix and a valid Luhn checksum."""
     digits = _NON_DIGITS.sub("", string)
     if not _is_card_number(digits):
         return False

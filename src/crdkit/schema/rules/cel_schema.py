@@ -1,4 +1,7 @@
-"""The view that CEL rules have of a structural schema."""
+"""Determines which fields of a CRD's schema its CEL rules can access.
+
+Rules cannot see untyped fields, but always see a resource's apiVersion, kind, name and generateName.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +44,11 @@ def to_cel_schema(node: Structural) -> JsonObject:
 
 
 def as_resource(node: Structural, kube: KubeVersion, *, is_root: bool = False) -> Structural:
-    """Add apiVersion, kind, metadata.name and metadata.generateName if the node is the root or an embedded resource."""
+    """Return a schema node with the fields added that CEL rules can read on every resource.
+
+    These are apiVersion, kind, metadata.name and metadata.generateName. A node that is neither the schema's root nor
+    an embedded resource is returned unchanged.
+    """
     if not is_root and not node.embedded_resource:
         return node
     properties = node.properties
@@ -74,7 +81,10 @@ def element_schema(node: Structural) -> Structural | None:
 
 
 def is_visible(node: Structural) -> bool:
-    """Return whether a node has a CEL type. Values without one are hidden from rules."""
+    """Return whether CEL rules can access values of this schema.
+
+    Untyped values, and lists or maps of them, are hidden.
+    """
     if (element := element_schema(node)) is not None:
         return is_visible(element)
     return node.int_or_string or node.type in ("object", "string", "boolean", "number", "integer")

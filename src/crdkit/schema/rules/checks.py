@@ -21,7 +21,11 @@ from crdkit.schema.structural import Structural
 
 
 class RuleChecker:
-    """The implementation of `RuleChecks`. It accumulates costs, so use one instance per schema."""
+    """Checks the CEL rules in a CRD's schema: they must compile, be cheap enough and accept the schema's defaults.
+
+    Costs accumulate, so use one instance per schema. ``existing`` holds the expressions that the CRD had before this
+    update. Without ``enforce_expression_limit``, only the schema's total cost is limited.
+    """
 
     def __init__(
         self, kube: KubeVersion, existing: ExistingRules = NO_EXISTING_RULES, *, enforce_expression_limit: bool = True
@@ -33,7 +37,7 @@ class RuleChecker:
         self._costs: list[tuple[FieldPath, int]] = []
 
     def compile(self, sites: Sequence[RuleSite]) -> list[FieldError]:
-        """Compile the rules at each site and check their estimated costs."""
+        """Compile the CEL rules of the given schema nodes, and report those that are invalid or too expensive."""
         errors = limit_errors((error for site in sites for error in self._check_site(site)), self._kube)
         if sites:
             *_, root = sites[0], *sites[0].ancestors()
@@ -81,7 +85,11 @@ class RuleChecker:
             yield costs.over_limit(at / field, f"estimated {field} cost", cost, costs.EXPRESSION_LIMIT)
 
     def run_on_default(self, node: Structural, default: Json, at: FieldPath, *, is_root: bool) -> list[FieldError]:
-        """Run the rules at and below a node on its default, first as an unchanged value and then as a new one."""
+        """Check a schema node's default value against the CEL rules of that node and its descendants.
+
+        The rules run twice: with ``oldSelf`` equal to the default, as on update, and without it, as on create.
+        ``is_root`` means that the node describes a whole resource.
+        """
         rules, budget = SchemaRules.of(node, self._kube, is_root=is_root), self._defaults_budget
         if rules is None or budget < 0:
             return []
@@ -94,9 +102,10 @@ class RuleChecker:
 
 
 def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
-    """Return the schema that gives ``self`` its CEL type at a site, or None if it has no type.
+    """Return a schema node as its CEL rules see it, which determines the type of ``self``, or None if it is untyped.
 
-    The type is derived from the outermost node with rules, so an untyped ancestor can hide a typed node.
+    The result includes implicit fields such as ``metadata.name``. It is derived downward from the outermost ancestor
+    that has rules, so an untyped node on the way also gives None.
     """
     chain = [site, *site.ancestors()]
     while len(chain) > 1 and not chain[-1].node.validations:
@@ -112,7 +121,10 @@ def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
 
 
 def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
-    """Return a site's schema within its parent's view, or None for a property that CEL cannot name."""
+    """Return the child of the schema ``parent`` that ``site`` refers to: its items, its map values or a property.
+
+    Returns None if there is no such child, or if the property's name cannot be written in CEL.
+    """
     if site.step is Step.ITEMS:
         return parent.items
     if site.step is Step.VALUES:

@@ -34,7 +34,11 @@ _BYTES_PER_RULE_CHARACTER: Final = 200
 
 @record(frozen=False)
 class CompiledRule:
-    """A compiled rule. ``program`` is None if the rule is blank or has an ``error``, and likewise ``message``."""
+    """The result of compiling one entry of ``x-kubernetes-validations``.
+
+    ``expression`` is the type-checked rule. ``program`` is its executable form, or None if the rule is blank or
+    failed with ``error``. The three ``message`` attributes hold the same for the messageExpression.
+    """
 
     expression: Expression | None = None
     program: Program | None = None
@@ -48,7 +52,7 @@ class CompiledRule:
 
 
 class _RuleKey(NamedTuple):
-    """Everything besides the types that affects how a rule compiles."""
+    """The cache key of a compiled rule within one schema node: its expressions and their compilation options."""
 
     rule: str
     rule_environment: Environment
@@ -58,7 +62,7 @@ class _RuleKey(NamedTuple):
 
 
 class RuleTypes:
-    """The CEL types for the rules of one schema node, and the rules compiled against them so far."""
+    """The CEL type of ``self`` derived from one schema node, with a cache of the rules compiled for that type."""
 
     def __init__(self, schema: JsonObject, name: str = "") -> None:
         self._schema = schema
@@ -70,14 +74,14 @@ class RuleTypes:
 
     @cached_property
     def declared(self) -> DeclType:
-        """The type of ``self``. Its default name is unpredictable, so that rules cannot depend on it."""
+        """The CEL type of ``self``. Unless a name was given, it gets an unpredictable one that rules cannot rely on."""
         declared = schema_decl_type(self._schema, self._name or f"selfType{time.time_ns() % 1_000_000_000}")
         assert declared is not None
         return declared
 
     @cached_property
     def provider(self) -> DeclTypeProvider:
-        """The object types and size limits, for type checking and cost estimation."""
+        """The lookup through which the CEL compiler finds the types and maximum sizes of the fields in ``self``."""
         return DeclTypeProvider(self.declared)
 
     def variables(self, *, optional: bool) -> dict[str, Type]:
@@ -90,9 +94,10 @@ _CACHE: Final[LRUCache[bytes, RuleTypes]] = LRUCache(8 << 20)
 
 
 def types_of(schema: JsonObject) -> RuleTypes:
-    """Return the CEL types and compiled rules of a schema, reusing those of an identical schema.
+    """Return the CEL type information needed to compile a schema node's rules, from a cache if possible.
 
-    This avoids compiling the same rules again for CRD validation, for serving and for each version.
+    Identical schemas share one result, which also remembers their compiled rules. A rule is therefore not compiled
+    again for CRD validation, for serving and for each version.
     """
     types = RuleTypes(schema)
     return _CACHE.get(types.digest) or types
@@ -105,10 +110,13 @@ def compile_rule(
     kube: KubeVersion,
     existing: ExistingRules | None = NO_EXISTING_RULES,
 ) -> CompiledRule:
-    """Compile an entry of a node's ``x-kubernetes-validations``. The result is shared and must not be modified.
+    """Compile an entry of a schema node's ``x-kubernetes-validations``.
 
-    Only expressions in ``existing`` may use the functions that are new in ``kube``. Pass None for a stored CRD, where
-    all expressions may.
+    Errors are recorded in the result, not raised.
+
+    ``types`` gives the CEL type of ``self``. Functions introduced in the Kubernetes version ``kube`` are allowed
+    only in expressions that the CRD already had, which ``existing`` lists; None allows them everywhere. The result
+    is cached and must not be modified.
     """
     source, message = rule.get("rule") or "", rule.get("messageExpression") or ""
     if not source.strip():

@@ -43,7 +43,10 @@ class Suggestion:
 
 @record
 class CostEstimate:
-    """The estimated cost of an expression, or its compilation ``error``."""
+    """The worst-case cost of one CEL rule or messageExpression, with advice on reducing it.
+
+    ``at`` is the expression's path in the CRD. If it does not compile, ``error`` says why and the cost is 0.
+    """
 
     at: FieldPath
     expression: str
@@ -52,13 +55,13 @@ class CostEstimate:
     """The maximum number of evaluations for one object."""
     error: str = ""
     suggestion: Suggestion | None = None
-    """Limits that bring a rejected expression within the per-rule budget."""
+    """Size limits to add to the schema if the API server would reject the expression as too expensive."""
     runtime_suggestion: Suggestion | None = None
-    """Limits that also keep every evaluation within the runtime limit."""
+    """Size limits that also ensure that no evaluation exceeds the runtime cost limit."""
     is_unbounded: bool = False
     """Whether the cost depends on a size that no schema can limit."""
     rewrite: str = ""
-    """A replacement for an unbounded expression that is within the per-rule budget."""
+    """A cheaper way to write the expression, if no size limit can make its cost acceptable."""
 
     @property
     def may_exceed_runtime_limit(self) -> bool:
@@ -67,17 +70,17 @@ class CostEstimate:
 
     @property
     def total(self) -> int:
-        """The cost of all evaluations for one object."""
+        """The expression's worst-case cost per object: the cost of one evaluation times the number of evaluations."""
         return min(self.per_evaluation * self.cardinality, MAX_COST)
 
     @property
     def share_of_rule(self) -> float:
-        """The total as a fraction of the limit for one expression."""
+        """This expression's estimated cost as a fraction of the API server's limit for a single expression."""
         return self.total / EXPRESSION_LIMIT
 
     @property
     def share_of_schema(self) -> float:
-        """The total as a fraction of the limit for a schema."""
+        """This expression's estimated cost as a fraction of the API server's limit for all rules of a schema."""
         return self.total / SCHEMA_LIMIT
 
 
@@ -114,10 +117,10 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
 
 @record
 class _Candidate:
-    """Size keywords, such as maxItems, that might lower the cost of a rule.
+    """Size keywords, such as maxItems, that might lower the cost of a CEL rule if they were set or reduced.
 
-    They limit the value at ``path`` below ``self``. If ``path`` is None, they limit the lists and maps that contain
-    ``self``.
+    ``path`` leads from the rule's ``self`` to the field that they limit. If it is None, they limit the lists and
+    maps that contain ``self``, and so how often the rule runs.
     """
 
     bounds: tuple[Bound, ...]
@@ -125,7 +128,11 @@ class _Candidate:
 
 
 class _UnitSizes:
-    """Size hints that limit every value in a schema to 1, and record the paths that a cost depends on."""
+    """Tells the CEL cost estimator that every string, list and map in a schema has a size of at most 1.
+
+    If the estimate is still huge, no size limit can help. ``paths`` records the fields whose size the estimator
+    needed.
+    """
 
     def __init__(self, types: RuleTypes) -> None:
         self._types = types
@@ -140,7 +147,7 @@ class _UnitSizes:
 
 @record
 class _Estimator:
-    """Estimates the cost of one expression against copies of its schema that have other size limits."""
+    """Estimates what a CEL expression would cost if its schema had different maxItems, maxProperties or maxLength."""
 
     expression: Expression
     view: Structural
@@ -148,7 +155,10 @@ class _Estimator:
     containers: Sequence[Bound]
 
     def factors(self, candidates: Sequence[_Candidate] = (), value: int = 1) -> tuple[int, int]:
-        """Return the cost per evaluation and the cardinality, with the candidate limits set to ``value``."""
+        """Return the CEL expression's cost per evaluation and its maximum number of evaluations per object.
+
+        The estimate assumes that the size keywords in ``candidates``, such as maxItems, are set to ``value``.
+        """
         view = self.view
         for candidate in candidates:
             if candidate.path is not None:
@@ -159,14 +169,15 @@ class _Estimator:
         return self.expression.estimate(types.provider).high, cardinality(limits, types.declared.min_size)
 
     def cost(self, candidates: Sequence[_Candidate] = ()) -> int:
-        """Return the total cost, with the candidate limits set to 1."""
+        """Return the CEL expression's total cost if the size keywords in ``candidates``, such as maxItems, were 1."""
         per_evaluation, count = self.factors(candidates)
         return per_evaluation * count
 
     def suggest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
-        """Return size limits that bring the expression within its cost limits, or None if no candidates do.
+        """Choose size keywords, such as maxItems, that make a CEL expression cheap enough. Return None if none do.
 
-        Each candidate is tried alone first, then all those that the schema does not set yet, then all together.
+        Each of the ``candidates`` is tried alone first, then all that the schema does not set yet, then all
+        together. ``evaluation_limit`` is the highest acceptable cost of a single evaluation.
         """
         singles = sorted(([candidate] for candidate in candidates), key=self.cost)
         missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
@@ -196,7 +207,7 @@ def _add_suggestions(estimate: CostEstimate, estimator: _Estimator, site: RuleSi
 
 
 def _with_limit(node: Structural, path: tuple[str, ...], limit: int) -> Structural:
-    """Copy a schema with a size limit at ``path``. Only the keyword that suits the node's type takes effect."""
+    """Return a copy of a schema in which the string, list or map at ``path`` has the maximum size ``limit``."""
     if not path:
         return replace(node, max_items=limit, max_properties=limit, max_length=limit)
     step, rest = path[0], path[1:]
@@ -209,7 +220,10 @@ def _with_limit(node: Structural, path: tuple[str, ...], limit: int) -> Structur
 
 
 def _container_candidates(containers: Sequence[Bound]) -> list[_Candidate]:
-    """Group all missing limits into one candidate, because a single unbounded container makes the others irrelevant."""
+    """Return the maxItems and maxProperties keywords worth changing on the lists and maps that enclose a CEL rule.
+
+    If some are unset, they are returned as one group, because the cost estimate improves only once all are set.
+    """
     missing = tuple(bound for bound in containers if bound.current is None)
     return [_Candidate(missing)] if missing else [_Candidate((bound,)) for bound in containers]
 
@@ -231,7 +245,11 @@ def _value_candidates(site: RuleSite, view: Structural, paths: Iterable[tuple[st
 def _resolve(
     at: FieldPath, node: Structural, view: Structural, path: tuple[str, ...]
 ) -> tuple[FieldPath, Structural] | None:
-    """Follow a path of the cost estimator through a schema. Return None for implicit fields such as metadata.name."""
+    """Find the schema node at a path such as ``("ports", "@items")``, and return its location in the CRD and the node.
+
+    ``view`` is ``node`` as CEL rules see it. Returns None for fields that CEL adds implicitly, such as
+    metadata.name.
+    """
     if not path:
         return at, node
     step, rest = path[0], path[1:]

@@ -21,7 +21,10 @@ SCHEMA_LIMIT: Final = 100_000_000
 
 @record
 class Bound:
-    """A maxItems, maxProperties or maxLength keyword of the node at ``at``. ``current`` is None if it is not set."""
+    """A size limit in a schema: the ``keyword`` maxItems, maxProperties or maxLength on the node at the path ``at``.
+
+    ``current`` is the keyword's value, or None if the schema does not set it.
+    """
 
     at: FieldPath
     keyword: str
@@ -29,7 +32,7 @@ class Bound:
 
 
 def enclosing_bounds(site: RuleSite) -> Iterator[Bound]:
-    """Yield the size limit of each list and map that contains a node, innermost first."""
+    """Yield the maxItems or maxProperties, set or not, of each list and map around a schema node, innermost first."""
     for ancestor in site.ancestors():
         node = ancestor.node
         if node.type == "array":
@@ -39,7 +42,11 @@ def enclosing_bounds(site: RuleSite) -> Iterator[Bound]:
 
 
 def cardinality(limits: Iterable[int | None], min_size: int) -> int:
-    """Return how often a value can occur, given the limits of its containers and its minimum size in bytes."""
+    """Return how many times a value can occur in one object, and so how often its CEL rules can run.
+
+    ``limits`` holds the maxItems or maxProperties of each enclosing list or map. If one is None (unset), the result
+    is the number of values of ``min_size`` bytes that fit into a request.
+    """
     product = 1
     for limit in limits:
         if limit is None:
@@ -65,7 +72,10 @@ def over_limit(at: FieldPath, subject: str, cost: int, limit: int) -> FieldError
 
 
 def check_total(costs: Sequence[tuple[FieldPath, int]], root: FieldPath) -> Iterator[FieldError]:
-    """Report a total above `SCHEMA_LIMIT`, and up to four expressions that each use 1% of that limit or more."""
+    """Report an error if the estimated costs of a schema's CEL expressions add up to more than Kubernetes allows.
+
+    ``costs`` pairs each expression's path with its cost. Up to four of the most expensive get an error of their own.
+    """
     total = min(sum(cost for _, cost in costs), MAX_COST)
     if total <= SCHEMA_LIMIT:
         return

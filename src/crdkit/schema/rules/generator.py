@@ -1,4 +1,4 @@
-"""Generation of one Python function for all rules of a schema node. It works on JSON directly where it can."""
+"""Speeds up frequently used CEL rules by translating all rules of a schema node into one Python function."""
 
 from __future__ import annotations
 
@@ -20,7 +20,11 @@ _MAX_COST: Final = 20_000
 
 
 def generate_rules(rules: Sequence[CompiledRule], to_cel: Callable[[Json], Value]) -> GeneratedRules | None:
-    """Generate one Python function that evaluates a node's CEL rules, or return None if a rule is untranslatable."""
+    """Translate a schema node's CEL rules into one Python function, or return None if that is not possible.
+
+    The function takes a new and an old JSON value. It returns the CEL cost if all rules pass, and otherwise None,
+    which leaves the decision to the interpreter. ``to_cel`` converts a JSON value to a CEL value.
+    """
     conditions = []
     for index, rule in enumerate(rules):
         expression = rule.expression

@@ -40,20 +40,24 @@ _OUT_OF_BUDGET: Final = "failed due to running out of cost budget, no further va
 _OVER_CALL_LIMIT: Final = "no further validation rules will be run due to call cost exceeds limit"
 
 _passed: Final[LRUCache[tuple[int, bytes], int]] = LRUCache(2 << 20)
-"""The cost of the rules that recent top-level fields passed, by schema node and digest of the rules' input."""
+"""Remembers top-level fields, such as ``spec``, that recently passed their rules: (node, input digest) -> CEL cost."""
 
 
 class _Stop(Exception):
-    """No further rules may run."""
+    """Raised to skip an object's remaining CEL rules after a cost limit is exceeded or too many errors were found."""
 
 
 class _OutOfBudget(Exception):
-    """An expression cost more than was left of the object's budget."""
+    """Raised when a CEL expression takes the total cost of validating one object over its limit."""
 
 
 @record(frozen=False)
 class RuleResults:
-    """The errors, the ratcheted failures (``warnings``) and the cost budget left, which is -1 after an early stop."""
+    """The outcome of running CEL rules on an object.
+
+    ``warnings`` are failures that an update tolerates because the value did not change (ratcheting). ``budget`` is
+    the CEL cost left to spend, or -1 if evaluation stopped early.
+    """
 
     budget: int
     errors: list[FieldError] = field(default_factory=list)
@@ -62,9 +66,11 @@ class RuleResults:
 
 @record
 class Correlation:
-    """A value's counterpart in the old object, used for oldSelf and for ratcheting.
+    """Tracks the old value of the field being validated, to supply ``oldSelf`` and to detect that it is unchanged.
 
-    ``current`` is None if the value has no counterpart; ``ancestor`` is then the nearest enclosing value with one.
+    ``current`` pairs the new value with the old one. If there is no old value, it is None and ``ancestor``, the
+    nearest enclosing pair, decides whether anything changed. ``ratchets`` says whether unchanged values may fail
+    their rules.
     """
 
     current: Correlated | None
@@ -73,11 +79,14 @@ class Correlation:
 
     @property
     def old(self) -> Json:
-        """The value of oldSelf, or None."""
+        """The field's value before the update, which rules read as ``oldSelf``, or None if it had none."""
         return None if self.current is None else self.current.old
 
     def child(self, step: str | int) -> Correlation:
-        """Return the correlation of a field or item. The root's apiVersion and kind are never ratcheted."""
+        """Descend to the field or list index ``step`` in both the new and the old object.
+
+        Ratcheting is turned off for the top-level apiVersion and kind.
+        """
         if self.current is None:
             return self
         ratchets = self.ratchets and not (self.ancestor is None and step in TYPE_FIELDS)
@@ -90,7 +99,7 @@ class Correlation:
 
 
 class _Subject:
-    """A value whose rules are being run, and the variables that they see."""
+    """A value being checked against CEL rules, with its field path and the ``self`` and ``oldSelf`` variables."""
 
     def __init__(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
         self.type = node.schema.type
@@ -102,7 +111,7 @@ class _Subject:
             self.variables[OLD_SELF] = _convert(node, correlation.old)
 
     def optional_variables(self) -> dict[str, Value]:
-        """Return the variables for a rule with optionalOldSelf."""
+        """Return ``self`` and ``oldSelf`` for a rule with optionalOldSelf, where ``oldSelf`` is a CEL optional."""
         if OLD_SELF not in self.variables:
             return {**self.variables, OLD_SELF: NONE}
         old = self.variables[OLD_SELF]
@@ -120,7 +129,12 @@ def _convert(node: RuleNode, value: Json) -> Value:
 
 
 class RuleRunner:
-    """One run of all rules on an object. See `SchemaRules.validate` for ``inline_budget``."""
+    """Runs a schema's CEL rules on one object and collects the failures.
+
+    ``budget`` limits the total CEL cost. ``inline_budget`` is a lower limit for callers on the event loop: exceeding
+    it raises `BudgetExceeded`, so that they can retry in a worker thread. ``observer`` is told whether each rule
+    passed.
+    """
 
     def __init__(
         self, kube: KubeVersion, budget: int, inline_budget: int | None = None, observer: RuleObserver | None = None
@@ -137,7 +151,10 @@ class RuleRunner:
         self._wants_warnings = True
 
     def run(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> RuleResults:
-        """Run the rules at and below a node, parents first."""
+        """Check a value against the CEL rules of a schema node and then of its descendants.
+
+        ``at`` is the value's field path. ``correlation`` supplies its previous value on update.
+        """
         try:
             self._visit(node, value, at, correlation)
         except _Stop:
@@ -161,9 +178,10 @@ class RuleRunner:
                     self._visit(node.values, item, at.key(name), correlation.child(name))
 
     def _visit_cached(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
-        """Run the rules of a top-level field unless they recently passed on the same input.
+        """Run the CEL rules under a top-level field, such as ``spec``, unless they recently passed on the same input.
 
-        Most updates leave the spec alone, but its rules still count against the budget and may produce warnings.
+        Most updates leave the spec alone. On a cache hit, the remembered cost still counts toward the object's
+        limit.
         """
         results = self._results
         inputs = fingerprint([value, correlation.old if node.may_use_old_self else None])
@@ -215,7 +233,11 @@ class RuleRunner:
                 self._report_violation(rule, subject)
 
     def _evaluate(self, program: Program, variables: dict[str, Value]) -> Value:
-        """Evaluate an expression and charge its cost. Raises `CelError`, `_OutOfBudget` or `BudgetExceeded`."""
+        """Evaluate a CEL expression and subtract its cost from the budget for the object being validated.
+
+        Raises `CelError` if it fails, `_OutOfBudget` if that budget runs out, and `BudgetExceeded` if the work must
+        move from the event loop to a worker thread.
+        """
         limit = PER_CALL_LIMIT
         if self._inline:
             self._timer.check()
@@ -272,7 +294,10 @@ class RuleRunner:
         return None
 
     def _add(self, error: FieldError, *, ratcheted: bool = False) -> None:
-        """Record a failure. Too many errors end the run; too many warnings must not, as an error may still follow."""
+        """Record a rule failure as an error, or as a warning if it is ``ratcheted`` (tolerated in an unchanged value).
+
+        Too many errors stop validation. Too many warnings do not, because an error may still follow.
+        """
         if ratcheted:
             self._results.warnings.append(error)
             self._wants_warnings = self._warning_budget.spend(error.text(self._kube))

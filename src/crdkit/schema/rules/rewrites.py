@@ -1,4 +1,7 @@
-"""Rewrites of CEL expressions that avoid values whose size the cost estimator does not know."""
+"""Suggests cheaper ways to write CEL expressions whose estimated cost is unlimited, for ``crdkit cost``.
+
+The estimator assumes the worst for intermediate values of unknown size, such as the result of ``string(n)``.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,10 @@ _QUANTIFIER: Final = re.compile(r"\)\s*\.(all|exists|exists_one)\(\s*(\w+)\s*,")
 
 
 def rewrite(source: str, expression: Expression) -> str:
-    """Return a candidate replacement for an expression. The caller must check that it compiles and is cheaper."""
+    """Return the source of a CEL expression rewritten in a form that may have a lower estimated cost.
+
+    ``expression`` is ``source`` compiled. The caller must check that the result compiles and is cheaper.
+    """
     return _as_format_call(source, expression) if expression.type == STRING else _merge_filters(source)
 
 
@@ -39,7 +45,7 @@ def _as_format_call(source: str, expression: Expression) -> str:
 
 
 def _concatenated(source: str, node: Node) -> list[tuple[Node, str]]:
-    """Return the node and source of each operand of a concatenation."""
+    """Split the CEL expression ``a + b + c`` into its operands, and return the syntax node and source text of each."""
     if isinstance(node, Call) and node.function == "_+_":
         left, right = node.arguments
         return [*_concatenated(source[: node.offset], left), (right, source[node.offset + 1 :].strip())]

@@ -18,31 +18,39 @@ BUDGET: Final = 10_000_000
 
 
 class SchemaRules:
-    """All rules at and below a schema node."""
+    """Runs the CEL rules (``x-kubernetes-validations``) of a schema, including those of its nested fields."""
 
     def __init__(self, root: RuleNode, kube: KubeVersion) -> None:
         self._root = root
         self._kube = kube
         self.observer: RuleObserver | None = None
-        """Set this to measure rule coverage in `validate`."""
+        """A callback that receives each evaluated rule and whether it passed, for measuring rule coverage."""
 
     @classmethod
     def of(cls, schema: Structural, kube: KubeVersion, *, is_root: bool = True) -> SchemaRules | None:
-        """Return the rules of a schema, or None if it has none. ``is_root`` means that it describes a resource."""
+        """Collect the CEL rules of a schema, or return None if it has none.
+
+        ``is_root`` means that the schema describes a whole resource, so rules can read its apiVersion, kind and
+        name.
+        """
         root = RuleNode(schema, schema if is_visible(schema) else None, kube, is_root=is_root)
         return cls(root, kube) if root.has_rules else None
 
     def validate(self, new: Json, old: Json = None, *, inline_budget: int | None = None) -> RuleResults:
-        """Run the rules on an object. On update, failures in unchanged values become warnings.
+        """Run the CEL rules on an object. On update, failures in values unchanged from ``old`` become warnings.
 
-        Pass ``inline_budget`` on the event loop: `BudgetExceeded` is then raised if the rules cost more than that,
-        take too long, have to be compiled first, or report very many errors.
+        Callers on the event loop pass ``inline_budget``, a CEL cost, and retry in a worker thread on
+        `BudgetExceeded`. That is raised if the rules cost more, take too long, have to be compiled first, or report
+        very many errors.
         """
         correlation = Correlation(self._correlate(new, old), ratchets=True)
         return RuleRunner(self._kube, BUDGET, inline_budget, self.observer).run(self._root, new, ROOT, correlation)
 
     def validate_value(self, value: Json, old: Json, at: FieldPath, *, budget: int = BUDGET) -> RuleResults:
-        """Run the rules on the value at ``at``, without ratcheting."""
+        """Run the CEL rules on a single value, such as a default, and report failures even if it equals ``old``.
+
+        ``at`` is the value's path in error messages, and ``budget`` limits the total CEL cost.
+        """
         correlation = Correlation(self._correlate(value, old), ratchets=False)
         return RuleRunner(self._kube, budget).run(self._root, value, at, correlation)
 

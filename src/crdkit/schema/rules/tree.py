@@ -1,4 +1,7 @@
-"""The tree of schema nodes that have rules or lead to some. Each node's rules are compiled on first use."""
+"""A schema reduced to the nodes that have CEL rules and their ancestors, so that validation skips everything else.
+
+Each node's rules are compiled on first use.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,10 @@ from crdkit.schema.rules.generator import GeneratedRules, generate_rules
 from crdkit.schema.structural import Structural
 
 _GENERATE_AFTER: Final = 500
-"""Lower than the threshold for a single CEL program, so that code for a rule is not generated twice."""
+"""The number of interpreted runs before a node's rules are translated to Python.
+
+It is lower than the threshold for a single CEL program, so that code for a rule is not generated twice.
+"""
 
 _serials: Final = itertools.count()
 
@@ -32,10 +38,10 @@ class Rule(NamedTuple):
 
 
 class RuleNode:
-    """A schema node and those of its children that have rules at or below them.
+    """A schema node with its CEL rules, and links to those children that contain further rules.
 
-    ``view`` is the schema from which the CEL type of ``self`` is derived, or None if there is no such type. It differs
-    from ``schema`` inside a resource's metadata, for example.
+    ``view`` is the schema as CEL sees it, which determines the type of ``self``, or None if the node is untyped. It
+    differs from ``schema`` inside a resource's metadata, for example.
     """
 
     def __init__(
@@ -88,7 +94,7 @@ class RuleNode:
 
     @cached_property
     def rules(self) -> list[Rule]:
-        """This node's own rules."""
+        """The compiled CEL rules declared on this schema node itself, without those of its children."""
         assert self.view is not None
         types = types_of(to_cel_schema(self.view))
         return [

@@ -1,4 +1,4 @@
-"""The ``enum`` keyword."""
+"""Validation of values against a schema's ``enum`` keyword."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ class EnumConstraint:
         self._keys = frozenset(_key(value) for value in values if value is not None)
 
     def allows(self, value: Json) -> bool:
-        """Return whether a value equals an entry, after Go's conversion of numbers to the type of that entry."""
+        """Return whether a value is in the enum.
+
+        As in kube-apiserver, a number is first converted to each entry's type, so 1.5 matches 1 and 65 matches "A".
+        """
         if _key(value) in self._keys:
             return True
         if type(value) is int:
@@ -28,7 +31,7 @@ class EnumConstraint:
         return type(value) is float and _key(to_int64(value)) in self._keys
 
     def validate(self, value: Json, location: Location, report: Report) -> None:
-        """Record a violation if the value is not allowed."""
+        """Add an "Unsupported value" error to ``report`` if the value is not in the enum."""
         if not self.allows(value):
             report.add(location, lambda at, _: errors.not_supported(at, value, self._supported))
 

@@ -27,14 +27,15 @@ _inline_total: Final[ContextVar[Report | None]] = ContextVar("inline_total", def
 
 
 def generate_predicate(node: NodeValidator) -> Predicate:
-    """Return a function that is true for exactly the values in which the interpreter finds no violation."""
+    """Translate a schema node into a fast Python function that returns whether a value is valid."""
     return _Function().compile(node) if _is_translatable_container(node) else _interpret(node)
 
 
 def run_inline(predicate: Predicate, value: Json) -> bool:
-    """Call a generated predicate on the event loop. Raises `BudgetExceeded` if it interprets too many values.
+    """Call a generated validation function, limiting its work so that it cannot block the event loop.
 
-    Translated code visits each value once, so the request's size bounds it. Junctors multiply the interpreter's visits.
+    The function hands keywords such as anyOf to the schema interpreter, which may visit a value many times. Too many
+    such visits raise `BudgetExceeded`, and the caller should retry in a worker thread.
     """
     token = _inline_total.set(Report(inline=True))
     try:
@@ -64,7 +65,10 @@ def _is_translatable_container(node: NodeValidator) -> bool:
 
 
 class _Function:
-    """Builds the function for one container, which is ``value`` in the source; each of its children is ``child``."""
+    """Generates the Python function that tests an object or a list against one schema node.
+
+    In the generated source, ``value`` is that object or list, and ``child`` is the field or item being tested.
+    """
 
     def __init__(self) -> None:
         self._globals: dict[str, Any] = {}
@@ -87,7 +91,10 @@ class _Function:
         return name
 
     def _lazy_predicate(self, node: NodeValidator) -> str:
-        """Return the name of a stub that replaces itself with the node's predicate when it is first called."""
+        """Return the name by which generated code calls the validation function of a nested schema node.
+
+        The name refers to a stub at first, so that the real function is generated only if a value reaches that node.
+        """
 
         def stub(value: Json) -> bool:
             predicate = self._globals[name] = generate_predicate(node)
@@ -118,7 +125,10 @@ class _Function:
             yield " " + _require(self._child_test(node.child(schema.items)))
 
     def _child_test(self, node: NodeValidator) -> str:
-        """Return an expression that accepts ordinary scalars inline and otherwise calls the child's predicate."""
+        """Return a Python expression that tests whether the variable ``child`` is valid under a schema node.
+
+        Valid strings, integers and booleans are recognized directly. Other values go to the node's own function.
+        """
         kinds = () if node.has_junctors else node.types.classes
         inline = [" and ".join(self._scalar_tests(node, kind)) for kind in kinds if kind in (str, int, bool)]
         return " or ".join([*inline, f"{self._lazy_predicate(node)}(child)"])

@@ -33,7 +33,10 @@ def is_int64(value: float) -> bool:
 
 
 def counts_as_integer(value: float, kube: KubeVersion) -> bool:
-    """Return whether a float is within a relative error of 1e-9 of an integer that a float64 holds exactly."""
+    """Return whether kube-apiserver accepts a float as an integer.
+
+    It must be smaller than 2**53 in magnitude, and within a relative error of about 1e-9 of a whole number.
+    """
     if not abs(value) <= _MAX_SAFE_INTEGER:
         return False
     truncated = int(value)

@@ -44,11 +44,11 @@ class NodeValidator:
 
     @cached_property
     def numbers(self) -> NumberConstraint:
-        """The node's numeric keywords."""
+        """The validator for this schema node's minimum, maximum, multipleOf and numeric format."""
         return NumberConstraint(self.schema, self.types.names, self.kube)
 
     def child(self, schema: Structural) -> NodeValidator:
-        """Return the validator for a property, item, map value or junctor branch of this node."""
+        """Return the cached validator for a direct subschema, such as a property, the items or an anyOf branch."""
         child = self._children.get(id(schema))
         if child is None:
             child = self._children[id(schema)] = NodeValidator(schema, self.kube, for_default=self._for_default)
@@ -57,7 +57,11 @@ class NodeValidator:
     def run(
         self, value: Json, location: Location = None, correlated: Correlated | None = None, *, inline: bool = False
     ) -> Report:
-        """Validate a value and return a new report."""
+        """Validate a value against this schema node, and return a report of the violations.
+
+        On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped. With
+        ``inline``, work that would block the event loop raises `BudgetExceeded`.
+        """
         report = Report(inline=inline)
         try:
             self.validate(value, location, correlated, report)
@@ -66,7 +70,10 @@ class NodeValidator:
         return report
 
     def validate(self, value: Json, location: Location, correlated: Correlated | None, report: Report) -> None:
-        """Record the violations by a value and everything inside it."""
+        """Validate a value and everything inside it against this schema node, adding violations to ``report``.
+
+        On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped.
+        """
         if correlated is not None and correlated.is_unchanged():
             return  # Ratcheting would discard any errors.
         kind = type(value)
@@ -115,7 +122,7 @@ class NodeValidator:
 
     @cached_property
     def _pattern_requirement(self) -> str:
-        """The message shared by all violations of the pattern, which may be long."""
+        """The "should match" message for the schema's pattern. It is built only once, because patterns can be long."""
         return f"should match '{self.schema.pattern}'"
 
     def _validate_list(

@@ -1,4 +1,4 @@
-"""The logical junctors ``anyOf``, ``oneOf``, ``allOf`` and ``not``."""
+"""Validation of values against ``anyOf``, ``oneOf``, ``allOf`` and ``not``, which Kubernetes calls junctors."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from crdkit.schema.validation.report import Location, Report
 def validate_junctors(
     schema: Structural, run_branch: Callable[[Structural], Report], location: Location, report: Report
 ) -> None:
-    """Record the violations of a node's junctors. ``run_branch`` validates the value against one branch."""
+    """Check a value against a schema's anyOf, oneOf, allOf and not, adding violations to ``report``.
+
+    ``run_branch`` validates the value against one subschema and returns the result.
+    """
 
     def fail(requirement: str) -> None:
         report.add_at_root(location, lambda name: f"{quote(name)} {requirement}")
@@ -40,7 +43,11 @@ def validate_junctors(
 
 
 def _best_branch(branches: Iterable[Report], *, stop_at_valid: bool) -> tuple[int, Report]:
-    """Return the number of valid branches, and a valid branch or else the first with the highest score."""
+    """Given the results for the branches of an anyOf or oneOf, return how many matched and the result to report.
+
+    That is a matching branch if there is one, and otherwise the one that passed the most checks. ``stop_at_valid``
+    stops at the first match.
+    """
     valid, best = 0, None
     for branch in branches:
         if not branch.violations:

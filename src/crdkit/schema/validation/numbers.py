@@ -15,7 +15,10 @@ from crdkit.schema.validation.report import Location, Report
 
 
 class NumberConstraint:
-    """The numeric keywords of a schema node. Integers in ``valid_integers`` are known to satisfy them all."""
+    """Validates numbers against a schema node's minimum, maximum, multipleOf and format.
+
+    ``valid_integers`` is a precomputed range of integers that pass all of these checks.
+    """
 
     def __init__(self, schema: Structural, types: Sequence[str], kube: KubeVersion) -> None:
         self._schema = schema
@@ -38,7 +41,7 @@ class NumberConstraint:
         return range(low, high + 1)
 
     def validate(self, value: float, location: Location, report: Report) -> None:
-        """Record every violation by a number, in kube-apiserver's order."""
+        """Add an error to ``report`` for each of format, multipleOf, minimum and maximum that a number violates."""
         if type(value) is int and value in self.valid_integers:
             return
         schema = self._schema
@@ -72,7 +75,11 @@ class NumberConstraint:
     def _operands(
         self, value: float, bound: float, subject: str, location: Location, report: Report
     ) -> tuple[float, float]:
-        """Convert a value and a bound to the type in which Go compares them, and report a bound that does not fit."""
+        """Return ``(value, bound)`` as two integers or two floats, whichever kube-apiserver would compare.
+
+        ``bound`` is the schema's minimum, maximum or multipleOf. If it does not fit the schema's own type and
+        format, an error that calls it ``subject`` is added to ``report``.
+        """
         if self._check_fits(float(bound), subject, location, report) and type(value) is int:
             return value, to_int64(float(bound))
         return float(value), float(bound)

@@ -23,7 +23,7 @@ _MAX_INLINE_VISITS: Final = 10_000
 
 
 class ReportFull(Exception):
-    """Validation should stop because no more errors would be reported."""
+    """Raised to stop schema validation once it has found as many errors as a response may contain."""
 
 
 class _Violation(NamedTuple):
@@ -33,10 +33,11 @@ class _Violation(NamedTuple):
 
 
 class Report:
-    """The violations found so far.
+    """Collects the schema violations found while validating one value.
 
     ``score`` counts passed checks as kube-openapi does. If no branch of an anyOf or oneOf matches, the errors of the
-    branch with the highest score are reported.
+    branch with the highest score are reported. ``inline`` means that validation runs on the event loop, where too
+    much work raises `BudgetExceeded`.
     """
 
     __slots__ = ("_budget", "inline", "score", "violations", "visits")
@@ -49,13 +50,20 @@ class Report:
         self._budget = ErrorBudget(inline=inline)
 
     def count_visits(self, count: int) -> None:
-        """Account for visiting ``count`` values. Raises `BudgetExceeded` if an inline report has too many."""
+        """Add to the number of values validated so far.
+
+        On the event loop, too many raise `BudgetExceeded`, so that validation can be retried in a worker thread.
+        """
         self.visits += count
         if self.inline and self.visits > _MAX_INLINE_VISITS:
             raise BudgetExceeded
 
     def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
-        """Record a violation. Raises `ReportFull`, or `BudgetExceeded` if the report is inline."""
+        """Record a schema violation. ``build`` creates the error later, and only if it is reported.
+
+        With ``at_root``, the error gets the path of the whole validated value instead of ``location``. Too many
+        violations raise `ReportFull`, or `BudgetExceeded` on the event loop.
+        """
         self.violations.append(_Violation(location, build, at_root))
         if not self._budget.spend():
             raise ReportFull
@@ -74,17 +82,20 @@ class Report:
         )
 
     def add_at_root(self, location: Location, detail: Callable[[str], str]) -> None:
-        """Record an error that names the value only in its detail, and has the validated root as its field path."""
+        """Record an error under the path of the whole validated value, as kube-apiserver does for a failed anyOf.
+
+        Only the message names the offending field. ``detail`` builds it from that name, such as ``spec.ports[0]``.
+        """
         self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
 
     def merge(self, other: Report) -> None:
-        """Add the violations and the score of a junctor's branch."""
+        """Add the violations and the count of passed checks from one branch of an anyOf, oneOf or allOf."""
         self.score += other.score
         for location, build, at_root in other.violations:
             self.add(location, build, at_root=at_root)
 
     def errors(self, root: FieldPath) -> Iterator[FieldError]:
-        """Yield each distinct error, given the path of the validated value."""
+        """Yield the recorded violations as field errors, without duplicates. ``root`` is prepended to their paths."""
         seen = set()
         for location, build, at_root in self.violations:
             name = _name(location)

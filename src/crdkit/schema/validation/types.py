@@ -23,7 +23,11 @@ _GO_FORMATS: Final[dict[type, str]] = {int: "int64", float: "float64"}
 
 
 class TypeConstraint:
-    """The types and the format in effect for a schema node. Values of the Python types in ``classes`` always match."""
+    """Checks values against the ``type`` of a schema node.
+
+    ``names`` holds the allowed OpenAPI types, and ``classes`` their Python types. ``for_default`` is for checking
+    the schema's own default, where kube-apiserver ignores ``x-kubernetes-int-or-string`` and keeps unknown formats.
+    """
 
     def __init__(self, schema: Structural, kube: KubeVersion, *, for_default: bool) -> None:
         self._kube = kube

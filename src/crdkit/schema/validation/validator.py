@@ -1,4 +1,4 @@
-"""The validator for one schema, which adds generated code to the interpreter once it has been used often enough."""
+"""Validates values against an OpenAPI schema. A schema that is used often is translated to Python code for speed."""
 
 from __future__ import annotations
 
@@ -39,9 +39,10 @@ class Validator:
     def validate(
         self, value: Json, at: FieldPath, correlated: Correlated | None = None, *, inline: bool = False
     ) -> list[FieldError]:
-        """Return the errors of the value at ``at``, skipping the parts that ``correlated`` shows to be unchanged.
+        """Validate a value against the schema and return the errors. ``at`` is the value's field path.
 
-        With ``inline``, raises `BudgetExceeded` if there are too many values or errors for the event loop.
+        On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped. Set ``inline``
+        when calling from the event loop: too many values or errors then raise `BudgetExceeded`.
         """
         self._interpreted_runs_left -= 1
         if self._interpreted_runs_left < 0 and (run_inline(self._is_valid, value) if inline else self._is_valid(value)):
