@@ -1,1 +1,5 @@
-"""The generic registry: API verbs for any kind. Start reading at `pipeline`; per-kind code is in `crdkit.resources`."""
+"""Implements the API verbs (get, list, watch, create, update, patch, delete) once for all kinds.
+
+This is the counterpart of kube-apiserver's generic registry. Start reading at `pipeline`. The rules of individual
+kinds are in `crdkit.resources`.
+"""

@@ -38,9 +38,11 @@ _ABSENT: Final = object()
 
 
 class AdmissionPlugin:
-    """A built-in admission plugin. Each server has one instance, which runs on the event loop.
+    """Base class of the built-in admission plugins, such as LimitRanger and ResourceQuota.
 
-    ``old`` is None on create and must not be modified. The methods raise `StatusError` to reject the request.
+    A server has one instance of each plugin and calls it on the event loop. The methods receive the incoming object
+    as ``new`` and the stored one as ``old``, which is None on create and must not be modified. They raise
+    `StatusError` to reject the request.
     """
 
     validates_last = False
@@ -53,12 +55,15 @@ class AdmissionPlugin:
         """Modify ``new`` in place. Must be idempotent: it runs again if a webhook or policy changes the object."""
 
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        """Check an object that has passed its kind's validation."""
+        """Raise `StatusError` to reject the write. ``new`` has already passed the field validation of its kind."""
 
 
 @record
 class AdmissionChain:
-    """The admission configuration of a server. The default admits everything, for offline validation."""
+    """The admission plugins, webhooks and policies that a server runs on writes.
+
+    An instance created without arguments admits everything. Offline validation uses one.
+    """
 
     dynamic: Admission | None = None
     """The admission webhooks and policies."""
@@ -66,7 +71,11 @@ class AdmissionChain:
     _matches: LRUCache[tuple[int, int, str, str], bool] = field(default_factory=lambda: LRUCache(1 << 20))
 
     def dynamic_for(self, endpoint: Endpoint, operation: str) -> Admission | None:
-        """Return the webhooks and policies, or None if none of their rules covers this operation on the endpoint."""
+        """Return the dispatcher for admission webhooks and policies, or None if the write can skip them.
+
+        They can be skipped if none of their rules matches the endpoint's resource and ``operation``, which is
+        CREATE, UPDATE or DELETE.
+        """
         if self.dynamic is None:
             return None
         key = (self.dynamic.configurations.generation, endpoint.resource.serial, endpoint.subresource, operation)
@@ -91,7 +100,10 @@ class RequestAdmission:
         """The raw and the decoded value of each metadata field that admission left malformed."""
 
     async def mutate(self, view: JsonObject) -> JsonObject:
-        """Run mutating admission on the request's object, possibly in place, and return it. Raises `StatusError`."""
+        """Run mutating admission and return the mutated object. Raises `StatusError` if the write is denied.
+
+        ``view`` is the object that the client is writing, which for /scale is a Scale. It may be modified in place.
+        """
         await self._run_mutating_plugins(view)
         if self._dynamic is None:
             return view
@@ -153,7 +165,11 @@ class RequestAdmission:
         )
 
     def _decode_mutated(self, mutated: JsonObject, original: JsonObject) -> JsonObject:
-        """Decode the result of mutating admission and repeat the checks that the handler made on its metadata."""
+        """Decode the object that mutating admission returned, and check its metadata again.
+
+        A webhook may have changed the namespace, repeated an ownerReference or corrupted managedFields. Corrupt
+        managedFields are restored from ``original``, the object before the mutation.
+        """
         request, endpoint = self._ctx.request, self._endpoint
         raw = mutated.get("metadata", {})
         if self._old is None and type(raw) is not dict:
@@ -171,9 +187,10 @@ class RequestAdmission:
         return view
 
     def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
-        """Return a copy of an object with the malformed metadata values that decoding removed.
+        """Return a copy of an object in which the malformed metadata set by mutating admission is restored.
 
-        kube-apiserver drops those values only when storing the object, so validating admission sees them.
+        Our decoding has already removed such values. kube-apiserver drops them only when it stores the object, so
+        validating webhooks and policies must still see them.
         """
         meta = view["metadata"]
         raw = {name: value for name, (value, decoded) in self._raw_metadata.items() if meta.get(name) == decoded}
@@ -181,7 +198,10 @@ class RequestAdmission:
 
 
 class _EndpointTarget(Target):
-    """Adapts an endpoint to the interface that webhooks and policies use."""
+    """Tells admission webhooks and policies which resource is being written, and converts its objects for them.
+
+    `crdkit.admission` cannot import the registry, so it reaches the resource through the `Target` interface.
+    """
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint
@@ -246,7 +266,10 @@ def _revert_invalid_managed_fields(obj: JsonObject, original: Json, warnings: li
 
 
 def _write_options(operation: str, request: Request) -> JsonObject:
-    """Return the options that admission sees. A patch appears as the create or update that it amounts to."""
+    """Return the CreateOptions or UpdateOptions for the ``options`` field of an AdmissionRequest.
+
+    Admission has no patch operation, so a patch gets the options of the create or update that it results in.
+    """
     options = {
         "kind": f"{operation.capitalize()}Options",
         "apiVersion": "meta.k8s.io/v1",

@@ -11,7 +11,10 @@ from crdkit.meta.records import record
 
 @record(kw_only=True)
 class ClusterOptions:
-    """Each field has the name and meaning of a kube-apiserver flag. Strategies read them from ``self.options``."""
+    """Server settings that affect built-in kinds, such as the Service IP range and the admission plugins.
+
+    Each field has the name and meaning of a kube-apiserver flag.
+    """
 
     enable_admission_plugins: tuple[str, ...] = ()
     disable_admission_plugins: tuple[str, ...] = ()

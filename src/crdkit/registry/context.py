@@ -1,4 +1,4 @@
-"""The state that the stages of one write share."""
+"""Defines `WriteContext`, the per-request state passed to each step of a write (decoding, admission, validation)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 
 class Cluster(Protocol):
-    """The rest of the API server, as strategies and admission plugins see it."""
+    """Gives per-kind code and admission plugins access to stored objects, authorization and server options."""
 
     cache: Cache
     access_control: AccessControl
@@ -35,12 +35,18 @@ class Cluster(Protocol):
         """Return the resource that serves a kind, or None if it is not served."""
 
     async def handle(self, request: Request) -> Response | WatchResponse:
-        """Run a request of the server's own, like kube-apiserver's loopback client. Raises `StatusError`."""
+        """Handle an API request that the server sends to itself, like kube-apiserver's loopback client.
+
+        Raises `StatusError` if the request fails.
+        """
 
 
 @record(frozen=False)
 class WriteContext:
-    """One attempt to write one object. A retry after a conflict gets a new context."""
+    """The request, options and intermediate results of one attempt to write one object.
+
+    Every step of the write receives it as ``ctx``. A retry after a conflict gets a new context.
+    """
 
     info: ResourceInfo
     request: Request
@@ -69,12 +75,17 @@ class WriteContext:
     def on_event_loop(self) -> bool:
         """Whether this write runs on a server's event loop, where slow work would delay other clients.
 
-        If so, a function passed to `run` may raise `BudgetExceeded` to be restarted in a worker thread.
+        If so, a function called through `run` that turns out to be slow may raise `BudgetExceeded`. `run` then calls
+        it again in a worker thread.
         """
         return self.cluster is not None and not self.use_thread
 
     async def run(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-        """Call a CPU-bound function, in a worker thread if the object is large or the call raises `BudgetExceeded`."""
+        """Call a CPU-bound function without stalling other clients, and return its result.
+
+        For a large object the call runs in a worker thread. Otherwise it runs directly, and is restarted in a thread
+        if it raises `BudgetExceeded` to signal that it is too slow for the event loop.
+        """
         if not self.use_thread:
             try:
                 return function(*args, **kwargs)
@@ -83,8 +94,9 @@ class WriteContext:
         return await run_by_size(len(self.request.body), function, *args, **kwargs)
 
     def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
-        """Run an async stage in a worker thread if the request uses one, unless it calls a conversion webhook.
+        """Return an awaitable that runs the CPU-bound coroutine ``stage``, in a worker thread if the write is large.
 
-        A webhook call needs the event loop. The stage must await nothing else.
+        Pass ``calls_webhook`` if the coroutine may call a conversion webhook. It then stays on the event loop, which
+        network calls need. It must not wait for anything else.
         """
         return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage

@@ -32,7 +32,7 @@ _KIND: Final = "DeleteOptions"
 
 @record(frozen=False)
 class DeleteOptions:
-    """The options of a deletion. None means unspecified."""
+    """The parsed meta/v1 DeleteOptions of a request. A field is None if the client did not specify it."""
 
     uid: str | None = None
     resource_version: str | None = None
@@ -43,7 +43,10 @@ class DeleteOptions:
     """All options that the client specified, by JSON name."""
 
     def failed_precondition(self, metadata: JsonObject) -> tuple[str, str, str] | None:
-        """Return the name, expected value and actual value of the first precondition that an object does not meet."""
+        """Compare an object's ``metadata`` with the UID and resourceVersion preconditions of the deletion.
+
+        Returns the first mismatch, such as ``("UID", expected, actual)``, or None if the preconditions hold.
+        """
         for name, expected, actual in (
             ("UID", self.uid, metadata.get("uid", "")),
             ("ResourceVersion", self.resource_version, metadata["resourceVersion"]),

@@ -19,7 +19,10 @@ CONTROLLER_MANAGER: Final = "kube-controller-manager"
 
 
 async def track_write(ctx: WriteContext, endpoint: Endpoint, new: JsonObject, old: JsonObject | None) -> None:
-    """Attribute the changes of a create, update or patch to the request's field manager, in ``new``."""
+    """Update the managedFields of ``new`` so that the request's field manager owns the fields that it changed.
+
+    This covers every write except server-side apply. ``old`` is the stored object, or None on create.
+    """
     stage = update_managed_fields(endpoint, new, old, manager_name(ctx.options.field_manager, ctx.request.user_agent))
     await ctx.run_coroutine(stage, calls_webhook=_may_call_webhook(endpoint, new, old))
 
@@ -40,14 +43,21 @@ async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonOb
 async def apply_configuration(
     ctx: WriteContext, endpoint: Endpoint, config: JsonObject, live: JsonObject | None
 ) -> JsonObject:
-    """Return the ``live`` object merged with an apply configuration, sharing their values. Raises `StatusError`."""
+    """Merge the server-side apply configuration ``config`` into the ``live`` object and return the result.
+
+    ``live`` is None if the object does not exist yet. The result shares nested values with both inputs. Raises
+    `StatusError`, for example on a conflict with another field manager.
+    """
     options = ctx.options
     stage = endpoint.codec.field_manager.apply(live, config, options.field_manager, force=options.force, now=time.now())
     return await ctx.run_coroutine(stage, calls_webhook=_may_call_webhook(endpoint, live))
 
 
 def _may_call_webhook(endpoint: Endpoint, *objects: JsonObject | None) -> bool:
-    """Return whether some manager used another version, to which a conversion webhook must convert the object."""
+    """Return whether updating the managedFields of ``objects`` may require a call to a conversion webhook.
+
+    That is so if the CRD has such a webhook and a managedFields entry has another apiVersion than the request.
+    """
     return endpoint.resource.uses_webhook and any(
         entry.get("apiVersion") != endpoint.codec.api_version
         for obj in filter(None, objects)

@@ -14,7 +14,7 @@ ALL_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "creat
 
 @record(kw_only=True)
 class ResourceInfo:
-    """Static facts about one version of a resource."""
+    """The names, scope, verbs and storage location of one API version of a resource, such as apps/v1 deployments."""
 
     kube: KubeVersion
     group: str
@@ -38,19 +38,19 @@ class ResourceInfo:
 
     @property
     def group_resource(self) -> GroupResource:
-        """The resource as error messages name it."""
+        """The API group and plural name, which error messages print as, for example, ``deployments.apps``."""
         return GroupResource(self.group, self.plural)
 
     @property
     def typed(self) -> bool:
-        """Whether kube-apiserver holds the objects as Go structs instead of unstructured maps."""
+        """Whether this is a built-in kind, which kube-apiserver holds as a Go struct, and not a custom resource."""
         return bool(self.go_package)
 
     def key(self, namespace: str, name: str) -> str:
-        """Return the storage key of an object."""
+        """Return the storage key of an object, such as ``/registry/pods/default/web``."""
         return f"{self.prefix}{namespace}/{name}" if self.namespaced else self.prefix + name
 
     def split_key(self, key: str) -> tuple[str, str]:
-        """Return the namespace and name in a storage key."""
+        """Return the namespace and name in a key such as ``/registry/pods/default/web``. The namespace may be empty."""
         namespace, _, name = key[len(self.prefix) :].rpartition("/")
         return namespace, name

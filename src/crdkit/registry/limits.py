@@ -1,4 +1,4 @@
-"""Size limits: what etcd stores, and what may be processed on the event loop."""
+"""Size limits for writes: the largest object that etcd accepts, and the size above which a worker thread is used."""
 
 from __future__ import annotations
 
@@ -20,9 +20,11 @@ MAX_INLINE_DEFAULTS: Final = 20_000
 
 
 def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1) -> bool:
-    """Return whether a write is too expensive for the event loop, given its body and the stored object.
+    """Return whether a write is so large that it must run in a worker thread to avoid delaying other clients.
 
-    The cost depends on the number of values more than on bytes, so this estimates that number from separators.
+    The cost depends mostly on the number of JSON values, which is estimated by counting commas and brackets.
+    ``stored`` is the JSON of the existing object. ``default_growth`` is the factor by which schema defaults may
+    multiply the number of values.
     """
     body = request.body
     if is_large(body) or is_large(stored):
@@ -34,7 +36,10 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:
-    """Raise `StatusError` (500) if etcd would not store a value. ``expected_revision`` is 0 on create."""
+    """Raise kube-apiserver's `StatusError` (500) if an encoded object exceeds etcd's default request size limit.
+
+    ``key`` and ``expected_revision`` (0 on create) only affect the request size that the message quotes.
+    """
     if len(value) <= MAX_ETCD_REQUEST_BYTES:
         return
     size = _transaction_size(key, value, expected_revision)
@@ -47,7 +52,11 @@ def check_size(key: str, value: bytes, expected_revision: int) -> None:
 
 
 def _transaction_size(key: str, value: bytes, expected_revision: int) -> int:
-    """Return the size of kube-apiserver's etcd transaction: a comparison, a put and, for updates, a fallback read."""
+    """Return the size in bytes of the etcd request that kube-apiserver would send to store ``value``.
+
+    The "message larger than max" error quotes this number. The request is a protobuf transaction with a revision
+    comparison, a put and, for updates, a read in case the comparison fails.
+    """
 
     def field(length: int) -> int:
         return 1 + len(encode_varint(length)) + length

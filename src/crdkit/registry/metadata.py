@@ -51,7 +51,11 @@ def fill_system_fields(metadata: JsonObject) -> None:
 
 
 def copy_system_fields(new: JsonObject, old: JsonObject) -> None:
-    """Restore the metadata fields whose change or omission an update ignores."""
+    """Copy server-controlled fields from the stored metadata ``old`` to the updated metadata ``new``.
+
+    The generation, creationTimestamp and any deletionTimestamp are overwritten. The UID and grace period are copied
+    only if the client omitted them, so that validation can reject a change.
+    """
     new.pop("selfLink", None)
     copy_field(new, old, "generation")
     copy_field(new, old, "creationTimestamp")
@@ -146,7 +150,10 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
 
 
 def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
-    """Validate updated metadata by the rules common to all kinds. Many kinds report the same errors again."""
+    """Return the errors in changing an object's metadata from ``old`` to ``new``, by the rules of all kinds.
+
+    As in kube-apiserver, a kind's own validation often repeats these checks, so clients may see an error twice.
+    """
     unchecked = new.copy()
     for field in _INDEPENDENT_FIELDS:
         if field in new and new[field] == old.get(field):
@@ -160,7 +167,10 @@ def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> lis
 
 
 def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_admission: bool = False) -> None:
-    """Remove ownerReferences that repeat an earlier one exactly, and add a warning if there were any."""
+    """Remove exact duplicates from ``metadata.ownerReferences``, and append to ``warnings`` if there were any.
+
+    ``after_admission`` makes the warning say that the duplicates were found after mutating admission.
+    """
     owners = metadata.get("ownerReferences")
     if not owners or len(owners) == 1:
         return
@@ -183,7 +193,10 @@ def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_
 
 
 def with_null_creation_timestamp(obj: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Return a typed object with ``creationTimestamp: null`` if it has none and this release does not omit it."""
+    """Return a built-in object with ``creationTimestamp: null`` added if it has no creation time.
+
+    Older Kubernetes versions serialize an unset timestamp that way. If ``kube`` omits it, ``obj`` is returned as is.
+    """
     if kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP):
         return obj
     meta = {"creationTimestamp": None, **obj["metadata"]}

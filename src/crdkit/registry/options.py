@@ -34,7 +34,10 @@ class WriteOptions:
 
 
 def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -> WriteOptions:
-    """Parse and validate the options of a write. Raises `StatusError` (422)."""
+    """Parse the dryRun, fieldManager, fieldValidation and force query parameters. Raises `StatusError` (422).
+
+    ``apply`` says that the request is a server-side apply, which requires fieldManager and allows force.
+    """
     query = request.query
     if not query and not apply:
         return WriteOptions()

@@ -1,7 +1,8 @@
-"""The write pipeline: the stages between a request and the object to store, in kube-apiserver's order.
+"""The write pipeline: the steps from a request to the object to store, in the order that kube-apiserver runs them.
 
-Create, update, patch, server-side apply, subresources and offline validation all run `prepare_write`. They differ in
-the ``build`` function and the endpoint that they pass. `crdkit.registry.store` commits the result.
+Create, update, patch, server-side apply, subresources and offline validation all call `prepare_write`. Each passes
+its own function to produce the new object; admission and validation are shared. `crdkit.registry.store` commits the
+result.
 """
 
 from __future__ import annotations
@@ -25,7 +26,11 @@ Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObj
 async def prepare_write(
     ctx: WriteContext, endpoint: Endpoint, build: Build, old: JsonObject | None, chain: AdmissionChain
 ) -> JsonObject:
-    """Return the object to store. ``old`` is the stored object, or None on create. Raises `StatusError`."""
+    """Run a write through admission and validation, and return the object to store.
+
+    ``build`` produces the new object from the request, by decoding the body or applying a patch. ``old`` is the
+    stored object, or None on create. Raises `StatusError` if any step rejects the write.
+    """
     strategy = endpoint.strategy
     admission = RequestAdmission(chain, ctx, endpoint, old)
 
@@ -47,7 +52,11 @@ async def prepare_write(
 
 
 def _set_system_fields(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonObject | None) -> None:
-    """Assign a new object's identity, or check an update's resourceVersion and restore the fields it cannot change."""
+    """Set the metadata of ``new`` that the server controls.
+
+    On create, that is the UID, the creationTimestamp and a name from generateName. On update, such fields are copied
+    from ``old``, and `StatusError` is raised if the resourceVersion is stale or is required but missing.
+    """
     meta = metadata.metadata_of(new)
     if old is None:
         metadata.fill_system_fields(meta)

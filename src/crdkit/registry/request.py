@@ -37,7 +37,10 @@ NO_QUERY: Final = Query()
 
 @record
 class ResponseFormat:
-    """The ``as`` and ``v`` parameters of an Accept header, such as Table. An empty kind means the object itself."""
+    """The representation that a client requests with an Accept header such as ``application/json;as=Table;v=v1``.
+
+    ``kind`` is the ``as`` parameter and ``version`` is ``v``. An empty kind means the ordinary object.
+    """
 
     kind: str = ""
     version: str = "v1"

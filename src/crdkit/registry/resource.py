@@ -1,4 +1,7 @@
-"""A served resource and its endpoints: a `ResourceInfo` tied to codecs, strategies and the stored representation."""
+"""Defines `Resource`, one served API version of a resource, and `Endpoint`, one of its URL paths.
+
+For example, apps/v1 deployments is a resource with endpoints for the object itself, /status and /scale.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,10 @@ class ResourceChanged(Exception):
 
 
 class Resource(ABC):
-    """One served version of a resource. Translates between storage entries and objects, and caches the results."""
+    """One served API version of a resource, such as apps/v1 deployments.
+
+    It converts between the JSON bytes in storage and objects of this version, and caches the results.
+    """
 
     patch_types: Sequence[str] = (JSON_PATCH, MERGE_PATCH, APPLY_PATCH)
     uses_webhook = False
@@ -62,7 +68,7 @@ class Resource(ABC):
 
     @cached_property
     def main(self) -> Endpoint:
-        """The endpoint of the resource itself."""
+        """The endpoint that serves the objects themselves, as opposed to a subresource such as /status."""
         return self._endpoints[""]
 
     def endpoint(self, subresource: str) -> Endpoint | None:
@@ -85,22 +91,37 @@ class Resource(ABC):
 
     @abstractmethod
     def served_versions(self, subresource: str) -> Sequence[str]:
-        """Return the apiVersions that serve the same objects through a subresource or the resource itself."""
+        """Return every apiVersion in which this resource serves ``subresource``, or is served at all if that is empty.
+
+        Admission uses them to match rules that have ``matchPolicy: Equivalent``.
+        """
 
     def codec_for_version(self, api_version: str) -> Codec | None:
-        """Return the codec of another served version, if this version's codecs cannot handle its objects."""
+        """Return the codec that decodes and defaults this resource's objects in another ``api_version``.
+
+        None means that the caller can use the codec of the requested endpoint for that version too.
+        """
         return None
 
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:
-        """Return whether `decode` would leave the pipeline's result as it is. May return false negatives."""
+        """Return whether ``obj``, once stored as ``encoded``, would need no pruning or defaulting when it is read.
+
+        If so, responses can reuse the stored bytes. Returning False is always safe.
+        """
         return True
 
     def default_growth(self) -> int:
-        """Estimate the largest factor by which defaults multiply the number of values in an object."""
+        """Estimate the largest factor by which schema defaults can multiply the number of values in an object.
+
+        This helps to decide whether a small request body is still expensive enough to need a worker thread.
+        """
         return 1
 
     def preconditions(self) -> list[Precondition]:
-        """Return the keys that must be unchanged when a write commits. Raises `ResourceChanged`."""
+        """Return the other stored objects that must be unchanged when a write commits, such as the resource's CRD.
+
+        Raises `ResourceChanged` if the CRD has already changed.
+        """
         return []
 
     def needs_webhook(self, entry: Entry) -> bool:
@@ -108,7 +129,11 @@ class Resource(ABC):
         return False
 
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
-        """Convert the entries that need a webhook concurrently, and return the results by key. Raises `StatusError`."""
+        """Call the conversion webhook concurrently for the stored objects that need it, before they are read.
+
+        Returns the converted JSON by storage key, which is empty for resources without a webhook. Raises
+        `StatusError` if a conversion fails.
+        """
         return {}
 
     # Reading
@@ -167,14 +192,14 @@ class Resource(ABC):
         raise bad_request(f'"{field}" is not a known field selector: only "metadata.name", "metadata.namespace"')
 
     def field_value(self, obj: JsonObject, field: str) -> str:
-        """Return the string that a field selector compares."""
+        """Return the value of a field such as ``spec.nodeName`` as the string that field selectors compare with."""
         getter = self._selectable_fields.get(field)
         return getter(obj) if getter else str(obj["metadata"].get(field.removeprefix("metadata."), ""))
 
     # Lifecycle
 
     def cached_keys(self) -> list[str]:
-        """Return the storage keys for which anything is cached."""
+        """Return the storage keys of the objects whose JSON or labels this resource has cached. Keys may repeat."""
         return [*self.serializations.cached_keys(), *self.labels]
 
     def forget(self, key: str) -> None:
@@ -183,7 +208,7 @@ class Resource(ABC):
         self.labels.forget(key)
 
     def watch(self, subscription: Subscription) -> None:
-        """Register a watch that ends when the resource is closed."""
+        """Register an open watch, so that it is ended when this resource stops being served."""
         self.watches.add(subscription)
         if self._closed:
             subscription.close()
@@ -196,9 +221,11 @@ class Resource(ABC):
 
 
 class Endpoint:
-    """The codec and strategy behind one URL path: a resource itself, or one of its subresources.
+    """One URL path of a resource: the objects themselves, or a subresource such as /status or /scale.
 
-    Clients read and write a *view* of the stored object. It is the whole object, except in adapters such as /scale.
+    It pairs a codec, which decodes request bodies, with a strategy, which holds the validation rules. The object
+    that clients read and write at this path is called the *view*. It is usually the whole stored object; for /scale
+    it is a Scale.
     """
 
     has_own_kind = False
@@ -220,7 +247,10 @@ class Endpoint:
         return self.codec.to_external(obj)
 
     def view_for_update(self, old: JsonObject) -> JsonObject:
-        """Return the old object in the form that patches, managedFields and mutating admission start from."""
+        """Return the stored object as this endpoint presents it to a patch, field management or mutating admission.
+
+        By default this is what a GET returns. For /scale, the Scale also gets managedFields.
+        """
         return self.view(old)
 
     def merge_view(self, view: JsonObject, old: JsonObject) -> JsonObject:

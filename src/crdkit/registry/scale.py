@@ -27,9 +27,10 @@ _COLUMNS: Final = (
 
 
 class ScaleEndpoint(Endpoint, ABC):
-    """Turns a write of a Scale into an update of its parent, which the parent's ``strategy`` prepares and validates.
+    """Serves /scale by turning a write of a Scale into an update of the scaled object, such as a Deployment.
 
-    ``replica_paths`` has the path of the desired replicas in each apiVersion of the parent.
+    ``strategy`` validates that update. ``replica_paths`` maps each apiVersion of the scaled object to the path of
+    its desired replicas, such as ``.spec.replicas``, or to None if that version has no /scale.
     """
 
     has_own_kind = True
@@ -43,11 +44,14 @@ class ScaleEndpoint(Endpoint, ABC):
 
     @abstractmethod
     def read_scale(self, obj: JsonObject) -> tuple[int, int, str]:
-        """Return the desired replicas, actual replicas and label selector of a parent. Raises `StatusError`."""
+        """Return the desired replicas, actual replicas and label selector of a scalable object.
+
+        Raises `StatusError`.
+        """
 
     @abstractmethod
     def with_replicas(self, old: JsonObject, replicas: int) -> JsonObject:
-        """Return a copy of a parent with new desired replicas. Raises `StatusError`."""
+        """Return a copy of the scalable object ``old`` with its desired replicas changed. Raises `StatusError`."""
 
     @override
     def view(self, obj: JsonObject) -> JsonObject:

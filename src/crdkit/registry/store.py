@@ -1,4 +1,8 @@
-"""Commits writes: read the stored object, run the pipeline, encode, then compare-and-swap and retry on a conflict."""
+"""Commits writes to storage with optimistic concurrency.
+
+Each attempt reads the stored object, runs admission and validation, and stores the result with compare-and-swap. If
+another write got there first, the attempt is repeated.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +34,7 @@ _MAX_NAME_ATTEMPTS: Final = 8
 
 
 class Store:
-    """The storage, admission chain and caches that the handlers of all resources share."""
+    """Commits writes for all resources, and holds the storage, admission chain and caches that their handlers share."""
 
     def __init__(self, cluster: Cluster, kube: KubeVersion, admission: AdmissionChain) -> None:
         self.cluster = cluster
@@ -41,10 +45,11 @@ class Store:
         self.events = EventCache()
 
     async def write(self, endpoint: Endpoint, request: Request, options: WriteOptions, build: Build) -> Response:
-        """Create or update an object through the pipeline and return the response.
+        """Admit, validate and store a new or updated object, and return the API response.
 
-        ``build`` is called again whenever another writer got there first. Raises `StatusError`, or `ResourceChanged`
-        if the request must be routed again.
+        ``build`` produces the new object from the request and the stored object. It is called again if another write
+        got there first. Raises `StatusError` if the write is rejected, or `ResourceChanged` if the CRD or namespace
+        changed and the request must be handled again.
         """
         info = endpoint.resource.info
         is_create = request.verb == "create"
@@ -86,9 +91,11 @@ class Store:
         *,
         canonical: bool = False,
     ) -> Entry:
-        """Store an encoded object if its key is still at revision ``expected``. Raises `Conflict` or `StatusError`.
+        """Store an encoded object if ``key`` is still at revision ``expected`` (0 to create), and return the entry.
 
-        ``canonical`` promises that reading the object back would not change it, so responses can reuse its bytes.
+        ``preconditions`` name other keys that must also be unchanged. Pass ``canonical`` if the object needs no
+        conversion, pruning or defaulting when read, so that responses can reuse its bytes. Raises `Conflict` if a
+        revision differs, or `StatusError` if the object is too large.
         """
         limits.check_size(key, encoded.data, expected)
         write = self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
@@ -96,7 +103,10 @@ class Store:
         return Entry(key, encoded.data, revision)
 
     async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> None:
-        """Remove the object ``obj`` from storage if ``entry`` is still current. Raises `Conflict`."""
+        """Delete ``entry`` from storage, then run the clean-up of its kind (`Strategy.after_delete`).
+
+        ``obj`` is the decoded object. Raises `Conflict` if it has changed since ``entry`` was read.
+        """
         await self.cache.delete(entry.key, expected=entry.revision, preconditions=resource.preconditions())
         await resource.main.strategy.after_delete(self.cluster, obj)
 
@@ -157,7 +167,10 @@ class Store:
 
 
 def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:
-    """Return the object with the empty values that server-side apply stores verbatim, unless conversion drops them."""
+    """Return ``obj`` with the values of a server-side apply that decoding dropped, such as ``labels: {}``, put back.
+
+    kube-apiserver stores such values, except when it converts the object to another storage version.
+    """
     if ctx.applied is None or ctx.info.api_version != ctx.info.stored_api_version:
         return obj
     stored = ctx.applied.restore(obj)
@@ -176,7 +189,10 @@ async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Enc
 
 
 def _is_unchanged(info: ResourceInfo, new: bytes, old: bytes) -> bool:
-    """Return whether an update is a no-op. Map keys of built-in kinds are stored in the order the client sent them."""
+    """Return whether the new and the stored JSON describe the same object, which makes an update a no-op.
+
+    For built-in kinds, comparing bytes is not enough, because map keys are stored in the order the client sent them.
+    """
     return new == old or (info.typed and len(new) == len(old) and deep_equal(json.decode(new), json.decode(old)))
 
 

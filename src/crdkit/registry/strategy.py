@@ -19,9 +19,10 @@ FieldGetter: TypeAlias = Callable[[JsonObject], str]
 
 
 class Strategy:
-    """The rules of a resource or of one of its subresources. A strategy sees decoded objects, never bytes.
+    """The kind-specific hooks that the API verbs call: validation, warnings, table columns and deletion rules.
 
-    In every method, ``old`` is None on create and must not be modified.
+    Each kind, and each subresource such as /status, overrides the ones that it needs. In every method, ``new`` is
+    the object being written. ``old`` is the stored object, which is None on create and must not be modified.
     """
 
     allow_create_on_update = False
@@ -44,11 +45,15 @@ class Strategy:
         return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
 
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        """Return the fields that field selectors may use besides the name and namespace."""
+        """Return the fields that field selectors may use besides the name and namespace.
+
+        Each key is a path such as ``spec.nodeName``, and its value is a function that reads the field from an
+        object.
+        """
         return {}
 
     def unselectable_field_message(self, field: str) -> str:
-        """Return the error message for a field selector that uses none of the `selectable_fields`."""
+        """Return the error message for a field selector on ``field``, which this kind does not support."""
         return f"field label not supported: {field}"
 
     def deprecation_warning(self) -> str | None:
@@ -58,31 +63,37 @@ class Strategy:
     # Writes, in the order in which the pipeline calls them
 
     def check_create_allowed(self, ctx: WriteContext, name: str) -> None:
-        """Raise `StatusError` if the resource accepts no new objects at the moment."""
+        """Raise `StatusError` if no objects may be created at the moment, as when their CRD is being deleted."""
 
     async def authorize(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         """Raise `StatusError` if the object's content requires permissions that the requesting user lacks."""
 
     async def begin_write(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        """Reserve what the object needs from the cluster, and register its release in ``ctx.on_finish``."""
+        """Reserve what the object needs before it is validated, such as a Service's cluster IP.
+
+        To release the reservation if the write fails, append a callback to ``ctx.on_finish``.
+        """
 
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         """Reset the fields of ``new`` that clients cannot set through this endpoint, and set its generation."""
 
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
-        """Return the validation errors of a prepared object. May run in a worker thread."""
+        """Return the validation errors of ``new``. ``old`` is None on create. May run in a worker thread."""
         return []
 
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
-        """Return the errors of an otherwise valid object that depend on other objects. Runs on the event loop."""
+        """Return the validation errors that can only be found by looking at other objects in the cluster.
+
+        This is called on the event loop, and only if `validate` found no errors.
+        """
         return []
 
     def error_group_kind(self, obj: JsonObject) -> GroupResource:
-        """Return the group and kind that a validation failure names."""
+        """Return the API group and kind to name in a 422 error, as in ``Deployment.apps "web" is invalid``."""
         return GroupResource((obj.get("apiVersion") or "").rpartition("/")[0], obj.get("kind") or "")
 
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
-        """Return the warnings for a valid object."""
+        """Return the messages to send as Warning headers for an object that has passed validation."""
         return ()
 
     # Deletion
@@ -107,11 +118,17 @@ class Strategy:
         """Raise `StatusError` if the named object may never be deleted."""
 
     def begin_deletion(self, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
-        """Return the object to store instead of deleting it, for kinds with a termination phase of their own."""
+        """Start a kind-specific deletion, such as moving a Namespace to the Terminating phase.
+
+        Returns the object to store in place of ``obj``, or None to delete it in the usual way.
+        """
         return None
 
     def grace_period(self, obj: JsonObject, requested: int | None) -> int | None:
-        """Return the seconds that an object gets to terminate, or None if the kind has no graceful deletion."""
+        """Return the seconds that an object gets to terminate, or None if the kind has no graceful deletion.
+
+        ``requested`` is the gracePeriodSeconds of the delete request, if it has one.
+        """
         return None
 
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
@@ -127,7 +144,7 @@ class Strategy:
         )
 
     async def after_delete(self, cluster: Cluster, obj: JsonObject) -> None:
-        """Release what an object held, once it has been removed from storage."""
+        """Clean up after an object has been removed from storage, for example by deleting a Service's Endpoints."""
 
 
 def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:

@@ -1,4 +1,4 @@
-"""The ASGI application: one handler chain, in the same order as kube-apiserver's."""
+"""The ASGI application, which passes each request through the same middleware steps as kube-apiserver."""
 
 from __future__ import annotations
 
@@ -17,10 +17,11 @@ from crdkit.server.observability.health import HealthHandler
 
 
 class Application:
-    """Serves the Kubernetes API of a registry.
+    """The ASGI application that serves the Kubernetes API for the resources in ``registry``.
 
-    ``path_handlers`` serve non-resource paths and ``observers`` see every request and response. ``extra_filters`` run
-    after authorization, where they may read the body, delay the request or raise `StatusError`.
+    ``path_handlers`` serve non-resource paths such as ``/openapi``. ``observers``, such as the audit log, see every
+    request and response. ``extra_filters`` are middleware that runs after authorization, where it may read the body,
+    delay the request or raise `StatusError`.
     """
 
     def __init__(

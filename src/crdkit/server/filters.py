@@ -1,6 +1,7 @@
-"""The filters of the handler chain, outermost first. `crdkit.server.app` puts them together.
+"""The middleware that every request passes through: error handling, timeouts, authentication and so on.
 
-A filter takes its dependencies, the rest of the chain (``call_next``) and the request, and returns the response.
+As in kube-apiserver, each step is called a filter. It takes its dependencies, the next step (``call_next``) and the
+request, and returns the response. The filters appear here outermost first; `crdkit.server.app` chains them.
 """
 
 from __future__ import annotations
@@ -53,7 +54,10 @@ async def compress(call_next: Handler, request: HttpRequest) -> HttpResponse:
 
 
 async def observe(observers: Sequence[Observer], call_next: Handler, request: HttpRequest) -> HttpResponse:
-    """Report each request to the observers when its response is ready; for a watch, that is when it starts."""
+    """Time a request and report it to ``observers``, such as the metrics and the audit log.
+
+    This happens when the response is ready to be sent, so a watch is reported when it starts.
+    """
     started = perf_counter()
     response = await call_next(request)
     seconds = perf_counter() - started
@@ -101,7 +105,7 @@ def _storage_status(error: StorageError) -> StatusError:
 
 
 async def resolve_request_info(kube: KubeVersion, call_next: Handler, request: HttpRequest) -> HttpResponse:
-    """Set ``request.kube``, and derive ``request.info`` from the method and URL."""
+    """Record on the request its Kubernetes verb and resource (``info``) and the emulated version (``kube``)."""
     request.kube = kube
     request.info = request_info.parse(request.method, request.path, request.query)
     return await call_next(request)
@@ -175,7 +179,7 @@ async def impersonate(authorizer: Authorizer, call_next: Handler, request: HttpR
 
 
 async def authorize(authorizer: Authorizer, call_next: Handler, request: HttpRequest) -> HttpResponse:
-    """Respond with 403 unless the user may make the request. No earlier filter reads the body."""
+    """Respond with 403 unless the user may make the request. This runs before the request body is read."""
     try:
         require(authorizer, request.user, request.info)
     except StatusError as error:

@@ -1,4 +1,4 @@
-"""Runs a server that owns its process: the event loop, signals and memory tuning."""
+"""Runs a server as the main job of a process, which includes handling signals and tuning memory management."""
 
 from __future__ import annotations
 
@@ -69,7 +69,10 @@ def _handle_signals(stop: asyncio.Event) -> None:
 
 
 async def _warm_up_and_tune_gc(settings: Settings) -> None:
-    """Warm up, collect the garbage of start-up once, and exclude what survives from later collections."""
+    """Load the code that the first writes will need, then tune Python's garbage collector for short pauses.
+
+    Objects that survive start-up are frozen with `gc.freeze`, so that later collections need not scan them.
+    """
     gc.freeze()
     gc.set_threshold(*GC_THRESHOLDS)
     gc.enable()

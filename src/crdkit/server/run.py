@@ -1,4 +1,4 @@
-"""Assembles a server from storage, the registry, controllers, the application and a listener."""
+"""Defines `Server`, which starts and stops all parts of an API server: storage, resources, controllers and HTTP."""
 
 from __future__ import annotations
 
@@ -62,7 +62,8 @@ class Address:
 class Server:
     """An API server on the running event loop. ``registry`` and ``application`` are available after `start`.
 
-    ``filters`` run after authorization, and ``wrap_caller`` may intercept webhook calls.
+    ``filters`` are extra HTTP middleware that runs after authorization. ``wrap_caller`` receives the client that
+    calls webhooks and returns the one to use instead, which lets tests intercept those calls.
     """
 
     registry: Registry
@@ -113,7 +114,10 @@ class Server:
         return self._cache.list("").entries
 
     async def roll_back(self, snapshot: Sequence[Entry]) -> None:
-        """Return to a `snapshot`. Watches end; connections and the administrator's credentials stay valid."""
+        """Reset storage to the contents that an earlier call to `snapshot` returned, for example between tests.
+
+        Open watches end. Connections and the administrator's credentials stay valid.
+        """
         self.application.stop()
         await self._stop_controllers()
         await self._crd_controllers.drain()
@@ -176,7 +180,10 @@ class Server:
         return _tls_context(self._settings)
 
     def _root_ca(self) -> str | None:
-        """Return the CA bundle to publish, if any. A generated CA exists only once the TLS context is loaded."""
+        """Return the CA bundle for the ``kube-root-ca.crt`` ConfigMaps, or None if they are not to be created.
+
+        The bundle is empty for plain HTTP. This loads the TLS context first, which generates the CA if necessary.
+        """
         if not self._settings.publish_root_ca:
             return None
         certificate = self._settings.certificate

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 async def open_store(settings: Settings) -> LocalDriver | SharedDriver:
-    """Open the store that the settings select. Raises `StorageError` or `OSError`."""
+    """Open the storage driver that the settings select: etcd, memory or SQLite. Raises `StorageError` or `OSError`."""
     ttl = TimeToLive(EVENT.prefix, settings.event_ttl) if settings.event_ttl else None
     if settings.etcd is not None:
         return await _connect(settings.etcd, settings.kube, ttl)
@@ -61,7 +61,11 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
 def create_controllers(
     registry: Registry, driver: Driver, *, grace: float, root_ca: str | None, simulate: bool
 ) -> ControllerManager | ElectedControllers:
-    """Return the controller manager, wrapped in leader election if other servers share the store."""
+    """Return the manager of the built-in controllers, under leader election if other servers share the etcd.
+
+    ``grace`` is the seconds to wait before emptying a deleted namespace. ``root_ca`` is the CA bundle to publish in
+    every namespace, if any. ``simulate`` makes workloads get pods and become ready.
+    """
     create = partial(ControllerManager, registry, grace=grace, root_ca=root_ca, simulate=simulate)
     if isinstance(driver, SharedDriver):
         return ElectedControllers(registry, cast("EtcdDriver", driver), create)

@@ -1,4 +1,7 @@
-"""Creates a sample CRD and custom resource in a throwaway registry, so that a client's first ones are fast."""
+"""Warms up a new server process, so that a client's first CRD and custom resource are created quickly.
+
+It creates a sample of each in separate, temporary storage, which loads the code that is imported on first use.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
-"""Values that server-side apply stores although reading drops them, such as empty labels or nulls in metadata.
+"""Preserves values such as ``labels: {}`` that server-side apply stores although every read drops them.
 
-kube-apiserver stores an applied custom resource without normalizing its metadata or that of embedded resources.
-Applying such a value therefore changes the stored object every time, and so does the next update that omits it.
+kube-apiserver stores an applied custom resource without cleaning up its metadata or that of embedded resources.
+Clients can observe this: applying such a value changes the stored object every time, and so does the next update
+that omits it. This module reproduces that behaviour.
 """
 
 from __future__ import annotations
@@ -27,7 +28,11 @@ _Differences: TypeAlias = dict[str, tuple[Json, object]]
 
 
 class AppliedValues:
-    """The differences between the fields in ``applied`` and those of the ``normalized`` object."""
+    """Remembers the values of a server-side apply that decoding dropped or changed, such as ``labels: {}``.
+
+    kube-apiserver stores them as they were applied, so `restore` puts them back before the object is stored.
+    ``applied`` holds the fields before decoding and ``normalized`` is the object after it.
+    """
 
     def __init__(self, applied: JsonObject | None = None, normalized: JsonObject | None = None) -> None:
         applied, normalized = applied or {}, normalized or {}
@@ -37,16 +42,27 @@ class AppliedValues:
         self._content = _compare(applied, normalized, applied.keys() - {"metadata"})
 
     def restore(self, obj: JsonObject) -> JsonObject:
-        """Return a copy of ``obj`` with the applied values that no later stage overwrote, or ``obj`` itself if none."""
+        """Return a copy of ``obj`` with the applied values that decoding dropped, such as ``labels: {}``, put back.
+
+        A field that has changed since decoding, for example in admission, is left alone. If there is nothing to put
+        back, ``obj`` itself is returned.
+        """
         metadata, content = _restore(obj["metadata"], self._metadata), _restore(obj, self._content)
         return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 
     def forces_update(self, obj: JsonObject) -> bool:
-        """Return whether the apply counts as a change even if the normalized object is unchanged."""
+        """Return whether a server-side apply counts as a change even if its decoded result ``obj`` is unchanged.
+
+        That is the case if the client applied a value that decoding drops, such as ``labels: {}`` or a selfLink.
+        """
         return self._has_self_link or self.restore(obj) is not obj
 
     def changes_content(self, obj: JsonObject) -> bool:
-        """Return whether restoring the applied values would change ``obj`` outside its top-level metadata."""
+        """Return whether `restore` would change ``obj`` anywhere outside its top-level ``metadata``.
+
+        This happens if decoding dropped an applied value elsewhere, such as the empty labels of an embedded
+        resource.
+        """
         return _restore(obj, self._content) is not obj
 
 

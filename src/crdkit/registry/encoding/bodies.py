@@ -35,7 +35,7 @@ class BodyError(Exception):
 
 
 class _TypedBodyError(BodyError):
-    """A body's kind can be read, but its content cannot."""
+    """A request body is invalid, but its kind and apiVersion are known, so the error response can name them."""
 
     def __init__(self, message: str, kind: str, api_version: str) -> None:
         super().__init__(message)
@@ -55,9 +55,10 @@ def parse_value(request: Request, *, strict: bool) -> tuple[Json, list[str]]:
 def parse_object(
     request: Request, kube: KubeVersion, *, strict: bool, default_type: tuple[str, str] = ("", "")
 ) -> Body:
-    """Parse a body of any kind. Raises `BodyError`.
+    """Parse a JSON, YAML or protobuf request body as a Kubernetes object of any kind. Raises `BodyError`.
 
-    ``default_type`` is the kind and apiVersion of a body that omits them. Protobuf is rejected without one.
+    ``strict`` also collects errors for duplicate keys. ``default_type`` is the ``(kind, apiVersion)`` to assume if
+    the body omits them. Custom resources have no default type, and without one protobuf is rejected.
     """
     if request.content_type == PROTOBUF:
         return _parse_protobuf(request.body, kube, *default_type)
@@ -150,7 +151,10 @@ def missing_kind(data: bytes) -> str:
 
 
 def not_registered(kind: str, api_version: str, scheme: str) -> str:
-    """Return the message for an unknown kind. ``scheme`` is the Go source location that created the scheme."""
+    """Return kube-apiserver's message for an unknown kind.
+
+    ``scheme`` is the name of the Go ``runtime.Scheme`` that the message quotes, which is a source file and line.
+    """
     return f'no kind "{kind}" is registered for version "{api_version}" in scheme "{scheme}"'
 
 
@@ -165,7 +169,7 @@ def not_a_map(value: Json) -> str:
 
 
 def _summarize(data: bytes) -> str:
-    """Return the start of a body: as a string if it looks like JSON, otherwise in hexadecimal."""
+    """Return the first bytes of a request body for an error message: as text if it is JSON, else in hexadecimal."""
     if not data:
         return "<empty>"
     start = data[:_SUMMARY_BYTES]

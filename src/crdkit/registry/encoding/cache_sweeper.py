@@ -18,14 +18,20 @@ INTERVAL_SECONDS: Final = 5.0
 
 
 async def sweep(cache: Cache, resources: Sequence[Resource]) -> None:
-    """Evict every key that is no longer in storage from the caches of ``resources``."""
+    """Drop the cached JSON and labels that ``resources`` still hold for deleted objects.
+
+    ``cache`` is the watch cache, which knows which objects exist.
+    """
     async for resource in time_sliced(resources):
         async for key in time_sliced(cache.missing(resource.cached_keys())):
             resource.forget(key)
 
 
 async def sweep_periodically(cache: Cache, resources: Callable[[], Sequence[Resource]]) -> None:
-    """Sweep the current resources every `INTERVAL_SECONDS` until cancelled."""
+    """Drop the cached JSON and labels of deleted objects every `INTERVAL_SECONDS`, until cancelled.
+
+    ``resources`` returns the resources that are being served, which change as CRDs come and go.
+    """
     while True:
         await asyncio.sleep(INTERVAL_SECONDS)
         await sweep(cache, resources())

@@ -11,7 +11,10 @@ CHUNKING_THRESHOLD: Final = 128 * 1024
 
 
 class ChunkedBody:
-    """A body of ``size`` bytes. It can be iterated only once, possibly from another thread."""
+    """A response body of known size whose chunks are produced as they are sent.
+
+    ``len()`` is the size in bytes. The body can be iterated only once, possibly from another thread.
+    """
 
     __slots__ = ("_chunks", "_size")
 
@@ -29,7 +32,10 @@ class ChunkedBody:
         return ChunkedBody(self._size + len(end), chain(self._chunks, (end,)))
 
     def enclosed(self, opening: bytes, closing: bytes) -> ChunkedBody:
-        """Return this body between ``opening`` and ``closing``, without its leading comma."""
+        """Wrap list items in the JSON that opens and closes the list, and return the result as a new body.
+
+        This body must consist of items that each start with a comma (``,{...},{...}``). The first comma is removed.
+        """
         return ChunkedBody(len(opening) + max(self._size - 1, 0) + len(closing), self._between(opening, closing))
 
     def _between(self, opening: bytes, closing: bytes) -> Iterator[bytes]:

@@ -1,4 +1,7 @@
-"""The interface that turns what clients and webhooks send into the objects that strategies see."""
+"""Defines `Codec`, which decodes, prunes and defaults the objects that clients and mutating webhooks send.
+
+Built-in kinds and custom resources have separate implementations in `crdkit.resources`.
+"""
 
 from __future__ import annotations
 
@@ -22,12 +25,15 @@ class ObjectDecodeError(Exception):
 
     @property
     def converter_message(self) -> str:
-        """The message that kube-apiserver gives when it converts a map to a struct instead of parsing JSON."""
+        """This error in the wording that kube-apiserver uses for strategic merge patches and server-side apply.
+
+        It decodes their results with its unstructured converter, whose messages differ from its JSON parser's.
+        """
         return converter_message(self.__cause__) if isinstance(self.__cause__, DecodeError) else str(self)
 
 
 class Codec(ABC):
-    """Knows the schema of the kind that an endpoint accepts: decodes, prunes, defaults and merges its objects."""
+    """Decodes, prunes and defaults the objects of one kind and API version, according to their schema."""
 
     kind: str
     api_version: str
@@ -42,31 +48,38 @@ class Codec(ABC):
 
     @abstractmethod
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
-        """Prune and default a parsed object in place and return its strict decoding errors.
+        """Prune and default a parsed object in place, and return an error message for each unknown field.
 
-        ``converted`` selects the wording of kube-apiserver's map-to-struct converter. Raises `ObjectDecodeError`.
+        ``converted`` words the errors as kube-apiserver does after a strategic merge patch, where it uses its
+        unstructured converter instead of its JSON parser. Raises `ObjectDecodeError`, for example for a wrong type.
         """
 
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Default the result of a server-side apply in place. Raises `ObjectDecodeError`."""
+        """Set defaults in the merged result of a server-side apply, in place. Raises `ObjectDecodeError`.
+
+        Returns the applied values that decoding dropped but that must still be stored, such as ``labels: {}``.
+        """
         self.decode_object(obj)
         return AppliedValues()
 
     @cached_property
     def field_manager(self) -> FieldManager:
-        """Maintains managedFields for writes through this codec's endpoint."""
+        """The object that performs server-side apply and updates managedFields for this kind. Created on first use."""
         return self.create_field_manager()
 
     @abstractmethod
     def create_field_manager(self) -> FieldManager:
-        """Create the value of `field_manager`."""
+        """Create the object that performs server-side apply and updates managedFields for this kind. Called once."""
 
     @abstractmethod
     def merge_type(self, api_version: str) -> Type | None:
-        """Return the schema that apply configurations are merged by, or None for an unknown version."""
+        """Return the schema by which server-side apply merges objects of ``api_version``, or None if it is unknown."""
 
     def to_external(self, obj: JsonObject) -> JsonObject:
-        """Return a decoded object as clients and webhooks see it."""
+        """Convert an object from the form used inside the server to the form that clients and webhooks see.
+
+        By default the two are the same.
+        """
         return obj
 
     # Objects that a mutating webhook or policy has changed
@@ -81,7 +94,10 @@ class Codec(ABC):
         return obj
 
     def from_external(self, obj: JsonObject) -> JsonObject:
-        """Return the final result of mutating admission in decoded form, possibly in place."""
+        """Convert the object that mutating admission returned to the form used inside the server.
+
+        This is the inverse of `to_external`. ``obj`` may be modified in place.
+        """
         return obj
 
     def prune_mutated(self, obj: JsonObject) -> None:
@@ -101,7 +117,11 @@ class Codec(ABC):
 
 
 def apply_field_validation(strict_errors: Sequence[str], request: Request, options: WriteOptions) -> str | None:
-    """Return the message to reject a request with under ``Strict``. Under ``Warn``, add warnings to it instead."""
+    """Handle errors about unknown and duplicate fields as the request's ``fieldValidation`` option specifies.
+
+    With ``Strict``, return the message with which the caller must reject the request. With ``Warn``, add the errors
+    to the request's warnings. A result of None means that the request may proceed.
+    """
     if not strict_errors or options.field_validation == IGNORE:
         return None
     if options.field_validation == STRICT:

@@ -12,7 +12,10 @@ _NO_LABELS: Final[Mapping[str, str]] = {}
 
 
 class LabelCache:
-    """Holds the labels of one revision per storage key, so its size is proportional to the stored data."""
+    """Caches the labels of stored objects, so that label selectors need not parse each object's JSON again.
+
+    Only one revision of each object is kept, so the cache grows no faster than the stored data.
+    """
 
     def __init__(self) -> None:
         self._labels: dict[str, tuple[int, Mapping[str, str]]] = {}

@@ -1,6 +1,7 @@
-"""A cache of encoded list items, so that repeated lists only encode what has changed.
+"""Caches the JSON of list responses in pieces, so that a repeated list only encodes what has changed.
 
-Each encoded chunk is attached to a chunk of the watch cache and is freed when any entry in that chunk changes.
+The watch cache keeps objects in chunks of consecutive keys. The JSON for a chunk is attached to that chunk, and is
+freed when any object in it changes.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ ITEMS_PER_CHUNK: Final = 64
 
 
 class _EncodedChunk:
-    """Consecutive list items. ``data`` holds their JSON while it is cached."""
+    """A run of consecutive objects in a list response. ``data`` is their JSON, or None while it is not cached."""
 
     __slots__ = ("__weakref__", "data", "items", "size")
 
@@ -39,7 +40,7 @@ class _EncodedChunk:
 
 
 class ListCache:
-    """Encodes unfiltered lists and caches the result, up to `MAX_BYTES`."""
+    """Encodes the items of lists that have no selector, and caches up to `MAX_BYTES` of that JSON for later lists."""
 
     def __init__(self) -> None:
         self._sizes: dict[weakref.ref[_EncodedChunk], int] = {}
@@ -48,7 +49,11 @@ class ListCache:
         self.size = 0
 
     async def items(self, resource: Resource, slices: Sequence[ChunkSlice]) -> ChunkedBody:
-        """Return the list items in ``slices``, each preceded by a comma. Raises `StatusError` if conversion fails."""
+        """Return the JSON for the ``items`` of a list response, with a comma before each object.
+
+        ``slices`` are the runs of stored objects to include, as returned by `Cache.slices`. Runs that an earlier
+        list encoded are reused. Raises `StatusError` if an object cannot be converted to the requested version.
+        """
         # Slices are only valid until the first await.
         slots = [(part.chunk.derived, (resource.serial, part.begin, part.end)) for part in slices]
         chunks: list[Any] = [variants.get(key) for variants, key in slots]
@@ -88,7 +93,11 @@ class ListCache:
 
 
 async def items(resource: Resource, entries: Sequence[Entry]) -> ChunkedBody:
-    """Return arbitrary entries as list items, each preceded by a comma, without caching. Raises `StatusError`."""
+    """Return stored objects as JSON for the ``items`` of a list response, with a comma before each object.
+
+    The result is not cached, which suits lists with a selector or at an old revision. Raises `StatusError` if an
+    object cannot be converted to the requested version.
+    """
     rendered = await resource.serialize_all(entries)
     size, chunks = 0, []
     async for start in time_sliced(range(0, len(entries), ITEMS_PER_CHUNK)):

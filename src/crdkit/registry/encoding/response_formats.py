@@ -63,7 +63,11 @@ async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> by
 
 
 def render_unstored(endpoint: Endpoint, request: Request, served: Encoded, revision: int) -> bytes:
-    """Render a value that is not in storage, such as the result of a dry run, in the requested format."""
+    """Return the response body for an object that is not in storage, such as the result of a dry run.
+
+    ``served`` is the object's JSON, and ``revision`` is inserted as its resourceVersion unless it is 0. The result
+    is a Table or PartialObjectMetadata if the Accept header asks for one.
+    """
     body = endpoint.render_unstored(served, revision)
     return render_object(endpoint, request, json.decode(body)) if request.response_format.kind else body
 
@@ -105,7 +109,11 @@ async def render_list(
 async def _transform(
     endpoint: Endpoint, entries: Sequence[Entry], transform: Callable[[JsonObject], JsonObject]
 ) -> ChunkedBody:
-    """Encode ``transform(object)`` for each entry as a comma-prefixed item, holding one decoded object at a time."""
+    """Apply ``transform`` to each stored object, for example to make a Table row, and encode the results.
+
+    Each result is preceded by a comma, ready to be placed in a JSON array. To save memory, only one object is
+    decoded at a time.
+    """
     await endpoint.resource.prefetch(entries)
     items = [
         b"," + json.encode(await run_in_thread_if(is_large(entry.value), transform, await endpoint.read(entry)))
@@ -117,7 +125,11 @@ async def _transform(
 
 
 def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
-    """Wrap comma-prefixed items in a list object. A custom resource list always has a ``continue`` field."""
+    """Return a complete list response, such as a PodList, around items that are already encoded.
+
+    In ``items``, each object's JSON is preceded by a comma. As in kube-apiserver, a list of custom resources has
+    ``metadata.continue`` even if it is empty.
+    """
     version, kind = json.encode(resource.info.api_version), json.encode(resource.info.list_kind)
     if resource.info.typed:
         opening = b'{"kind":%s,"apiVersion":%s,"metadata":%s,"items":[' % (kind, version, json.encode(meta.fields()))
@@ -143,7 +155,10 @@ def _list_as_object_error(resource: Resource) -> StatusError:
 
 
 def _object_as_list_error(endpoint: Endpoint) -> StatusError:
-    """Return the error for requesting one object as a list. For custom resources kube-apiserver responds with 500."""
+    """Return the error for a request that asks for a single object as a PartialObjectMetadataList.
+
+    As in kube-apiserver, the status is 406 for built-in kinds and 500 for custom resources.
+    """
     if go_type := endpoint.codec.go_type:
         return _not_acceptable(
             f"you requested PartialObjectMetadataList, but the requested object is not a list (*{go_type})"
@@ -163,7 +178,10 @@ def partial_metadata(obj: JsonObject, version: str) -> JsonObject:
 
 
 def object_table(endpoint: Endpoint, version: str, obj: JsonObject, policy: str) -> JsonObject:
-    """Return a Table with one row. ``version`` is that of meta.k8s.io and ``policy`` the includeObject parameter."""
+    """Return a meta.k8s.io Table whose only row shows ``obj``.
+
+    ``version`` is the Table's own API version, such as ``v1``. ``policy`` is the request's includeObject parameter.
+    """
     return {
         "kind": "Table",
         "apiVersion": f"{_META}/{version}",

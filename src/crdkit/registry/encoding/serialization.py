@@ -46,7 +46,11 @@ class Encoded(NamedTuple):
 
 
 class Serialization(NamedTuple):
-    """One revision of an object, encoded for responses. ``data`` is None if the stored bytes can be reused."""
+    """The cached information needed to put one revision of a stored object into a response.
+
+    ``data`` is the object's JSON after conversion and defaulting, or None if that equals the stored bytes.
+    ``offset`` is the position in the JSON at which to insert the resourceVersion.
+    """
 
     revision: int
     offset: int
@@ -85,7 +89,11 @@ class SerializationCache:
         return b"".join((self.served_head, data[len(self.stored_head) : offset], resource_version, data[offset:]))
 
     def list_items(self, entries: Sequence[Entry], serializations: Sequence[Serialization]) -> ListItems:
-        """Return entries as list items. Items of built-in kinds have no apiVersion or kind."""
+        """Prepare stored objects for the ``items`` of a list response. The JSON is assembled later, on demand.
+
+        ``serializations`` has the response encoding of each entry, in the same order. As in kube-apiserver, items of
+        built-in kinds have no apiVersion or kind.
+        """
         head = b'{"metadata":{' if self._typed else self.served_head
         return ListItems(entries, serializations, len(self.stored_head), b"," + head)
 
@@ -98,12 +106,18 @@ class SerializationCache:
         return Serialization(entry.revision, written.offset) if written and written.data == entry.value else None
 
     def is_canonical(self, entry: Entry) -> bool:
-        """Return whether an entry is known to be served as it is stored."""
+        """Return whether responses can reuse an object's stored bytes without conversion, pruning or defaulting.
+
+        The result is also False if this cache knows nothing about the object's revision.
+        """
         cached = self.get(entry)
         return cached is not None and cached.data is None
 
     def add(self, entry: Entry, served: Encoded) -> Serialization:
-        """Cache and return the response encoding of a storage entry. A newer cached revision is not replaced."""
+        """Cache ``served`` as the JSON to use in responses for the stored object ``entry``, and return the record.
+
+        If a newer revision of the object is already cached, the cache is left unchanged.
+        """
         added = Serialization(entry.revision, served.offset, None if served.data == entry.value else served.data)
         if self._entries.get(entry.key, added).revision <= entry.revision:
             self.forget(entry.key)
@@ -114,9 +128,11 @@ class SerializationCache:
         return added
 
     async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
-        """Await a storage write, cache its bytes for use in responses and return the new revision.
+        """Await the storage operation ``write``, note that responses can reuse its bytes, and return the revision.
 
-        The bytes are registered first, because a watch may receive the event before the writer resumes.
+        ``canonical`` is the JSON being stored at ``key``. It must need no conversion, pruning or defaulting when
+        read. It is noted before the write completes, because a watch may receive the event before this coroutine
+        resumes.
         """
         self._in_flight[key] = canonical
         try:
@@ -165,7 +181,10 @@ def _head(info: ResourceInfo, api_version: str) -> bytes:
 
 
 def _encode_sorted_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
-    """Return the JSON before and after resourceVersion. Of the stored fields, only uid sorts after it."""
+    """Encode a custom resource's metadata with sorted keys, split in two where the resourceVersion belongs.
+
+    The resourceVersion itself is not stored; responses insert it between the parts. The opening brace is omitted.
+    """
     stored = metadata.copy()
     stored.pop("resourceVersion", None)
     data = json.encode_without_floats(stored, sort=True)
@@ -174,7 +193,10 @@ def _encode_sorted_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
 
 
 def _encode_struct_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
-    """Return the JSON before and after resourceVersion, in the field order of Go's ObjectMeta."""
+    """Encode a built-in object's metadata in Go's field order, split in two where the resourceVersion belongs.
+
+    The resourceVersion itself is not stored; responses insert it between the parts. The opening brace is omitted.
+    """
     before, after = _select(metadata, _BEFORE_RESOURCE_VERSION), _select(metadata, _AFTER_RESOURCE_VERSION)
     if entries := after.get("managedFields"):
         after["managedFields"] = in_struct_order(entries)

@@ -45,7 +45,11 @@ class EventEncoder:
         self._needs_columns = self._format.kind == "Table"
 
     async def encode(self, event_type: str, entry: Entry, revision: int) -> bytes:
-        """Encode an event that shows ``entry`` at ``revision``. Raises `StatusError` if conversion fails."""
+        """Return one line of a watch response: an event for the stored object ``entry``.
+
+        The object gets ``revision`` as its resourceVersion, which for a DELETED event is newer than the entry's own.
+        Raises `StatusError` if the object cannot be converted to the requested version.
+        """
         if not self._format.kind:
             return event_line(event_type, await self._endpoint.resource.render_at(entry, revision))
         return self._encode_object(event_type, await self._endpoint.read(entry, revision))
@@ -69,7 +73,10 @@ class EventEncoder:
         return self.add_columns(self._encode_object("BOOKMARK", obj))
 
     def add_columns(self, lines: bytes) -> bytes:
-        """Insert the column definitions if ``lines`` starts with the first event of a Table watch."""
+        """Insert the column definitions into the first event of a watch that requested Table output.
+
+        ``lines`` are encoded events about to be sent. Later calls, and other formats, return them unchanged.
+        """
         if not self._needs_columns:
             return lines
         self._needs_columns = False
@@ -77,11 +84,14 @@ class EventEncoder:
         return lines.replace(b'"columnDefinitions":null,', columns, 1)
 
     def cached_batch(self, batch: Sequence[Event]) -> bytes | None:
-        """Return the encoding of an unfiltered batch if another watcher has cached it."""
+        """Return the JSON lines that another watch has already encoded for the same events, or None.
+
+        Only a watch without selectors may use the result, because it contains every event in ``batch``.
+        """
         return self._cache.get(self._batch_key(batch))
 
     def cache_batch(self, batch: Sequence[Event], lines: bytes) -> None:
-        """Share the encoding of an unfiltered batch with other watchers."""
+        """Cache ``lines``, the JSON of all events in ``batch``, so that other watches need not encode them again."""
         if len(lines) <= _MAX_CACHED_BATCH:
             self._cache.put(self._batch_key(batch), lines, len(lines))
 

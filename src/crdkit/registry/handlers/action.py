@@ -24,7 +24,7 @@ ActionHandler: TypeAlias = Callable[[Store, Resource, WriteContext, JsonObject],
 
 
 class ActionEndpoint(Endpoint):
-    """An endpoint whose create verb calls ``handler``."""
+    """A POST endpoint that passes the request's object to ``handler`` instead of storing it, as TokenReview does."""
 
     has_own_kind = True
 

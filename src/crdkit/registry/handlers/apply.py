@@ -60,9 +60,10 @@ def _body_noun(ctx: WriteContext) -> str:
 
 
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
-    """Return the defaulted result of an apply, and the applied values that must be stored without normalization.
+    """Set defaults in ``merged``, the result of a server-side apply to the stored object ``live``.
 
-    As in kube-apiserver, defaulting is skipped if the apply changed only managedFields.
+    Returns the defaulted object, and the applied values that decoding dropped but that must still be stored, such as
+    ``labels: {}``. As in kube-apiserver, defaulting is skipped if the apply changed only managedFields.
     """
     if live is not None:
         if deep_equal(without_managed_fields(merged), without_managed_fields(live)):

@@ -28,14 +28,20 @@ class ContinueToken(NamedTuple):
 
 
 def encode(last_key: str, prefix: str, revision: int) -> str:
-    """Return the token for the page that starts after ``last_key``, which must be under ``prefix``."""
+    """Return the continue token for the page after ``last_key``, in a list taken at storage revision ``revision``.
+
+    ``prefix`` is the storage prefix being listed, such as ``/registry/pods/``. ``last_key`` must start with it.
+    """
     start = last_key.removeprefix(prefix) + "\0"
     data = json.encode({"v": _VERSION, "rv": revision, "start": start})
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
 def decode(token: str, prefix: str) -> ContinueToken:
-    """Decode an untrusted token. Raises `StatusError` (400) if it is malformed or points outside ``prefix``."""
+    """Decode a client's continue token for a list of the storage keys under ``prefix``, such as ``/registry/pods/``.
+
+    Raises `StatusError` (400) if the token is malformed or points outside the prefix.
+    """
     raw = _decode_base64(token)
     if raw and raw[0] >= 0x80:
         raise bad_request(f"{_INVALID}: invalid character '\\x{raw[0]:02x}' looking for beginning of value")
@@ -63,7 +69,7 @@ def decode(token: str, prefix: str) -> ContinueToken:
 
 
 def _just_before(key: str) -> str:
-    """Return a bound that sorts before ``key`` and after every smaller stored key."""
+    """Return a string that sorts just before ``key``, so that listing the keys after it starts with ``key`` itself."""
     return key[:-1] + chr(max(ord(key[-1]) - 1, 0)) + "\U0010ffff"
 
 

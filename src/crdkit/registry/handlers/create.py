@@ -23,7 +23,10 @@ async def create(store: Store, endpoint: Endpoint, request: Request) -> Response
 
 
 async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject:
-    """Decode the body of a POST, clear its system fields and record its field manager. Raises `StatusError`."""
+    """Decode the body of a POST and return the object, with managedFields set for the client's field manager.
+
+    Metadata that only the server may set, such as the UID and creationTimestamp, is removed. Raises `StatusError`.
+    """
     obj = await ctx.run(endpoint.codec.decode, ctx.request, ctx.options)
     meta = metadata.metadata_of(obj)
     if not endpoint.subresource:  # In the body of an action, the UID is a precondition.
@@ -35,7 +38,11 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
 
 
 def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> None:
-    """Check that a PUT or apply may create the missing object ``obj``, and drop its selfLink. Raises `StatusError`."""
+    """Check that a PUT or server-side apply may create ``obj``, which does not exist yet.
+
+    Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. Except in a
+    dry run, this also removes ``metadata.selfLink``, as kube-apiserver does when it stores an object.
+    """
     info, request = ctx.info, ctx.request
     attributes = ResourceAttributes(
         "create", info.group, info.plural, request.namespace, request.name, version=info.version

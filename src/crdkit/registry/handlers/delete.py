@@ -58,7 +58,10 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
 
 
 async def delete_collection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Delete the selected objects and respond with them as they were. Raises `StatusError`."""
+    """Delete every object that matches the request's selectors, and respond with a list of them before deletion.
+
+    Raises `StatusError` at the first object that cannot be deleted.
+    """
     resource = endpoint.resource
     list_options = listing.with_exact_match(await listing.parse_options(store, resource, request))
     options = await delete_options(request, store.kube)
@@ -77,9 +80,10 @@ async def delete_collection(store: Store, endpoint: Endpoint, request: Request) 
 async def delete_entry(
     store: Store, resource: Resource, key: str, options: DeleteOptions, *, request: Request | None = None
 ) -> Deletion:
-    """Delete the object at a storage key. Without a ``request``, admission is skipped.
+    """Delete the object at a storage key, or mark it as terminating if it has finalizers or a grace period.
 
-    Raises `StatusError` or `ResourceChanged`.
+    ``key`` looks like ``/registry/pods/default/web``. Admission runs only if a client's ``request`` is given. Raises
+    `StatusError`, or `ResourceChanged` if the object's CRD changed in the meantime.
     """
     entry = store.cache.get(key)
     while entry is not None:
@@ -122,7 +126,11 @@ async def _attempt(
 
 
 def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
-    """Start or shorten a graceful deletion and return the object, or None if no grace period applies or remains."""
+    """Set the deletionTimestamp and grace period of an object that terminates gracefully, such as a Pod.
+
+    A repeated deletion can only shorten the period. Returns ``obj``, modified in place, or None if the kind has no
+    graceful deletion or the object's grace period is already 0.
+    """
     meta, now = obj["metadata"], datetime.fromisoformat(time.now())
     requested = options.fields.get("gracePeriodSeconds")
     if requested is not None and requested < 0:

@@ -27,7 +27,10 @@ _INITIAL: Final = "sendInitialEvents"
 
 @record(frozen=False)
 class ListOptions:
-    """Parsed ListOptions. ``resource_version`` is as sent; ``match`` and ``initial_events`` are defaulted."""
+    """The parsed query parameters of a list, watch or deletecollection request (meta/v1 ListOptions).
+
+    ``match`` is resourceVersionMatch and ``initial_events`` is sendInitialEvents, both after defaulting.
+    """
 
     labels: LabelSelector
     fields: FieldSelector

@@ -48,7 +48,10 @@ async def list_(store: Store, resource: Resource, request: Request) -> Response:
 async def _render_unfiltered(
     store: Store, resource: Resource, request: Request, options: ListOptions
 ) -> bytes | ChunkedBody:
-    """Render a page without selectors, reusing cached chunks when it shows the current state."""
+    """Return the response body for one page of a list that has no label or field selector.
+
+    If the page is read at the latest revision, JSON cached by earlier lists is reused.
+    """
     prefix = key_prefix(resource, request, options)
     snapshot = await _Snapshot.resolve(store, prefix, options)
     limit = _limit(options)
@@ -83,7 +86,11 @@ async def parse_options(store: Store, resource: Resource, request: Request) -> L
 
 
 def with_exact_match(options: ListOptions) -> ListOptions:
-    """Treat a specific resourceVersion as an exact match, as kube-apiserver's paginated deletecollection does."""
+    """Return the options with ``resourceVersionMatch=Exact`` if they give only a non-zero resourceVersion.
+
+    This is for deletecollection. kube-apiserver lists the objects to delete in pages, and a paginated list reads at
+    exactly the requested resourceVersion.
+    """
     is_specific = options.resource_version not in ("", "0") and not options.continue_token
     return (
         dataclasses.replace(options, match=EXACT) if is_specific and not (options.match or options.limit) else options
@@ -105,7 +112,10 @@ def key_prefix(resource: Resource, request: Request, options: ListOptions) -> st
 async def select(
     store: Store, resource: Resource, request: Request, options: ListOptions
 ) -> tuple[list[Entry], ListMeta]:
-    """Return one page of matching entries and the list's metadata. Raises `StatusError`."""
+    """Return one page of the stored objects that match the selectors, and the metadata for the list response.
+
+    Raises `StatusError`, for example if the resourceVersion or continue token has expired.
+    """
     prefix = key_prefix(resource, request, options)
     selection = Selection(resource, options)
     snapshot = await _Snapshot.resolve(store, prefix, options)
@@ -133,7 +143,11 @@ def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int |
 
 
 class _Snapshot:
-    """The entries under a prefix at one revision, starting after the key ``after``."""
+    """A consistent view of the objects being listed, fixed at one storage revision and read page by page.
+
+    It covers the storage keys that start with ``prefix`` and sort after ``after``. ``continued`` says that the
+    revision came from a continue token, which changes the error if the revision has been compacted.
+    """
 
     def __init__(
         self, store: Store, prefix: str, revision: Revision, after: str = "", *, continued: bool = False
@@ -144,7 +158,10 @@ class _Snapshot:
 
     @classmethod
     async def resolve(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
-        """Return the snapshot that the options request. Raises `StatusError`."""
+        """Choose the revision and first key of a list from its resourceVersion options or its continue token.
+
+        Waits briefly for a revision that storage has not reached yet. Raises `StatusError`.
+        """
         cache, version = store.cache, options.resource_version
         cache.require_readable(prefix)
         if options.continue_token:

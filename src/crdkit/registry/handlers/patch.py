@@ -45,7 +45,10 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
 
 
 def _patch_view(ctx: WriteContext, endpoint: Endpoint, patcher_type: type[Patcher], old: JsonObject) -> JsonObject:
-    """Apply the request's patch to the view of ``old`` and decode the result."""
+    """Apply the request's patch to a copy of the stored object ``old``, and return it pruned and defaulted.
+
+    For /scale, the patch applies to the object's Scale, and a Scale is returned. Raises `StatusError`.
+    """
     original = endpoint.view_for_update(old)
 
     def invalid_patch(message: str) -> StatusError:

@@ -27,7 +27,10 @@ _STRING_MEMBERS: Final = ("op", "path", "from")
 
 
 class Patcher(ABC):
-    """The patch in one request. Its methods raise `StatusError` if the patch is malformed or does not apply."""
+    """Parses and applies the body of one PATCH request. There is a subclass for each patch format.
+
+    The methods raise `StatusError` if the patch is malformed or cannot be applied.
+    """
 
     uses_converter = False
     """Whether kube-apiserver converts the result from a map instead of parsing it, which words errors differently."""
@@ -44,7 +47,10 @@ class Patcher(ABC):
 
     @abstractmethod
     def error_value(self, original: JsonObject) -> str:
-        """Return the "Invalid value" that is reported if the patched object cannot be decoded."""
+        """Return the text to quote in the error ``patch: Invalid value: ...`` if the patched object does not decode.
+
+        Depending on the patch format, kube-apiserver quotes the patch or the result of applying it to ``original``.
+        """
 
     def _parse_body(self, error_prefix: str) -> Json:
         try:

@@ -1,4 +1,4 @@
-"""The resourceVersion parameter of read requests."""
+"""Parses the resourceVersion parameter of get, list and watch requests, and waits for storage to reach it."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ from crdkit.storage.types import Entry
 
 
 class Selection:
-    """The label and field selectors of a request. False if they match everything."""
+    """Matches stored objects against a request's label and field selectors. It is falsy if there are no selectors."""
 
     def __init__(self, resource: Resource, options: ListOptions) -> None:
         self._resource = resource
@@ -24,7 +24,7 @@ class Selection:
         return bool(self._labels) or bool(self._fields)
 
     async def filter(self, entries: Sequence[Entry]) -> list[Entry]:
-        """Return the entries that match. Raises `StatusError` if one cannot be converted."""
+        """Return the stored objects that match the selectors. Raises `StatusError` if version conversion fails."""
         if self._labels or not self._fields_in_key:
             await self._resource.prefetch(entries)
         return [entry async for entry in time_sliced(entries) if await self.matches(entry)]

@@ -57,7 +57,10 @@ def _check_uid(ctx: WriteContext, view: JsonObject, old: JsonObject | None) -> N
 
 
 def storage_conflict(info: ResourceInfo, namespace: str, name: str, mismatch: tuple[str, str, str]) -> StatusError:
-    """Return the 409 error for an update's precondition, given as its name, expected value and actual value."""
+    """Return the 409 error for an update whose precondition failed, in the wording of kube-apiserver's storage.
+
+    ``mismatch`` describes the precondition, such as ``("UID", expected, actual)``.
+    """
     field, expected, actual = mismatch
     return conflict(
         info.group_resource,

@@ -15,7 +15,7 @@ VirtualHandler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Respo
 
 
 class VirtualEndpoint(Endpoint):
-    """An endpoint that passes every request to ``handler``, without decoding or admission."""
+    """An API endpoint whose responses ``handler`` computes. Requests bypass decoding, admission and storage."""
 
     def __init__(
         self, resource: Resource, codec: Codec, strategy: Strategy, subresource: str, handler: VirtualHandler

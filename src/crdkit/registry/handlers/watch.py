@@ -92,23 +92,26 @@ class _BookmarkTimer:
         self.reset()
 
     def reset(self) -> None:
-        """Schedule the next bookmark, unless the last one has been sent."""
+        """Schedule the next BOOKMARK event, unless the watch is about to time out and has had its final one."""
         due = min(self._now() + BOOKMARK_INTERVAL, self._last)
         self._due = due if due > self._now() else None
 
     @property
     def remaining(self) -> float | None:
-        """Seconds until the next bookmark, or None after the last one."""
+        """Seconds until the next BOOKMARK event is due, or None if this watch gets no more bookmarks."""
         return None if self._due is None else max(self._due - self._now(), 0.0)
 
 
 class _Unconvertible(Exception):
-    """An object cannot be converted under a CRD version that has been replaced, so the watch must end."""
+    """Ends a watch that failed to convert an object after its CRD was updated or deleted.
+
+    The watch still uses the old CRD's conversion settings, so the client must reconnect to get the new ones.
+    """
 
 
 @record(frozen=False)
 class _Watch:
-    """One client's watch of the keys under a prefix."""
+    """Produces the event stream of one watch request, for the objects whose storage keys start with ``prefix``."""
 
     store: Store
     resource: Resource
@@ -119,7 +122,11 @@ class _Watch:
     bookmarks: _BookmarkTimer | None
 
     async def events(self, start: Revision) -> AsyncIterator[bytes]:
-        """Yield chunks of encoded events after revision ``start`` until the subscription ends."""
+        """Yield the body of the watch response, one or more JSON lines at a time, until the watch ends.
+
+        ``start`` is the requested resourceVersion, or 0 if there is none. If the options ask for the initial state,
+        the stream begins with an ADDED event for each existing object.
+        """
         cache, resource, options = self.store.cache, self.resource, self.options
         send_initial = options.initial_events is True or (start == 0 and options.initial_events is None)
         try:
@@ -149,7 +156,10 @@ class _Watch:
             subscription.close()
 
     async def _wait_for_start(self, start: Revision) -> None:
-        """Wait for the start revision. Only a watch with initial events times out, raising `StatusError`."""
+        """Wait until storage has reached ``start``, the resourceVersion that the client asked to watch from.
+
+        With sendInitialEvents, this raises `StatusError` (504) after a few seconds. Other watches keep waiting.
+        """
         if self.options.initial_events:
             await resource_version.wait_for(self.store.cache, start)
         else:
@@ -209,9 +219,10 @@ class _Watch:
         return b"" if old is None else await self.encoder.encode_shared(DELETED, old, event.revision)
 
     async def _with_retries(self, encode: Callable[[], Awaitable[bytes]]) -> bytes:
-        """Call ``encode`` until conversion succeeds, as kube-apiserver does; skipping an event would corrupt informers.
+        """Return the watch events that ``encode`` produces, retrying with backoff while version conversion fails.
 
-        Raises `_Unconvertible` if the CRD has changed, since retrying under the old one cannot succeed.
+        kube-apiserver also retries, because a skipped event would leave informers with stale data. Raises
+        `_Unconvertible` if the CRD has changed, since this watch would keep using the old conversion settings.
         """
         delays = iter(_RETRY_DELAYS)
         while True:

@@ -1,4 +1,4 @@
-"""Builds the tables of built-in kinds from columns paired with cell functions."""
+"""Helpers for defining the ``kubectl get`` columns of built-in kinds, each with a function that computes its value."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ TableColumn: TypeAlias = tuple[Column, Cell]
 
 
 def object_name(obj: JsonObject) -> Json:
-    """Return the cell with an object's name."""
+    """Return an object's name, for the Name column of ``kubectl get``."""
     return obj["metadata"].get("name", "")
 
 
@@ -27,7 +27,10 @@ CREATED_AT_COLUMN: Final[TableColumn] = (
 
 
 def column(name: str, description: str, cell: Cell, *, cell_type: str = "string", wide: bool = False) -> TableColumn:
-    """Define a column. kubectl shows a ``wide`` column only with ``-o wide``."""
+    """Define a ``kubectl get`` column whose value ``cell`` computes from an object.
+
+    kubectl shows a ``wide`` column only with ``-o wide``.
+    """
     return Column(name, cell_type, "", description, int(wide)), cell
 
 

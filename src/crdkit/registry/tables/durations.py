@@ -1,4 +1,4 @@
-"""Ages as kubectl prints them."""
+"""Formats durations as in the AGE column of ``kubectl get``, such as ``5m30s`` or ``12d``."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ _YEAR = 365 * _DAY
 
 
 def human_duration(seconds: float) -> str:
-    """Format a duration in one or two units, such as ``2m5s`` or ``3h``. Under two seconds of clock skew is ``0s``."""
+    """Format a duration in one or two units, such as ``2m5s`` or ``3h``, as kubectl does.
+
+    A negative duration is ``<invalid>``, except that less than two seconds counts as clock skew and gives ``0s``.
+    """
     whole = int(seconds)
     if whole < 0:
         return "<invalid>" if whole < -1 else "0s"

@@ -35,13 +35,13 @@ class LookupFailed(Exception):
 
 
 class Budget:
-    """The remaining cost allowed for one or more evaluations."""
+    """Limits how many JSON values JSONPath evaluations may visit, so that a costly path cannot stall the server."""
 
     def __init__(self) -> None:
         self.remaining = MAX_COST
 
     def spend(self) -> None:
-        """Count one visited value. Raises `LookupFailed` once the budget is used up."""
+        """Count one JSON value visited by a JSONPath. Raises `LookupFailed` after `MAX_COST` values."""
         self.remaining -= 1
         if self.remaining < 0:
             raise LookupFailed("the path visits too many values")
@@ -52,7 +52,7 @@ _Operand = Callable[[Json, Budget], list[Json]]
 
 
 class JSONPath:
-    """A compiled path, written without braces. The constructor raises `JSONPathError`."""
+    """A parsed JSONPath such as ``.spec.replicas``, without kubectl's braces. Invalid syntax raises `JSONPathError`."""
 
     __slots__ = ("_steps",)
 
@@ -60,7 +60,11 @@ class JSONPath:
         self._steps = tuple(_compile(source))
 
     def find(self, root: Json, budget: Budget | None = None) -> list[Json]:
-        """Return every result in order; a missing field has none. Raises `LookupFailed`."""
+        """Return every value in ``root`` that the path selects, in order. A missing field selects nothing.
+
+        Raises `LookupFailed` if, for example, an index is out of range or more values are visited than ``budget``
+        allows.
+        """
         budget = budget or Budget()
         results = [root]
         for step in self._steps:

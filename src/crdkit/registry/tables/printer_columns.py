@@ -21,9 +21,9 @@ _MAX_PATH_BYTES: Final = 32 * 1024
 
 
 def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
-    """Build the table of a CRD version, starting with Name.
+    """Build the ``kubectl get`` table of a CRD version: a Name column followed by its additionalPrinterColumns.
 
-    As in kube-apiserver, the first column with an invalid path is dropped together with all that follow it.
+    As in kube-apiserver, the first column with an invalid JSONPath is dropped together with all that follow it.
     """
     headers = [NAME]
     paths: list[tuple[JSONPath, str]] = []
@@ -44,7 +44,10 @@ def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
 
 
 def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:
-    """Return an object's cells. One budget bounds the time and size of the row; cells beyond it are null."""
+    """Return the table row of a custom resource: its name, then a value for each ``(JSONPath, column type)`` pair.
+
+    The work and output per row are limited. Once the limit is reached, the remaining cells are None.
+    """
     budget = Budget()
     cells = [obj["metadata"].get("name", "")]
     for path, column_type in paths:

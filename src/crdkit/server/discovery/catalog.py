@@ -1,4 +1,7 @@
-"""A snapshot of the served groups, versions and resources, in one form for built-in kinds and CRDs."""
+"""Collects the served API groups, versions and resources, from which the discovery documents are built.
+
+Built-in kinds and CRDs are reduced to the same `APIResource` records.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +50,10 @@ Catalog = dict[str, dict[str, list[APIResource]]]
 
 
 def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD]) -> Catalog:
-    """Return the catalog of a server. A CRD that is not established adds its versions, but no resources."""
+    """Return the resources to list in API discovery, as ``{group: {version: [resource, ...]}}``.
+
+    The versions of a CRD that is not yet established are included, but its resource is not.
+    """
     catalog: Catalog = {}
     for kind in kinds:
         catalog.setdefault(kind.group, {}).setdefault(kind.version, []).append(_builtin_resource(kind))

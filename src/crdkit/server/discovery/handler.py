@@ -23,7 +23,7 @@ _AGGREGATED: Final = {"g": "apidiscovery.k8s.io", "v": "v2", "as": "APIGroupDisc
 
 
 class DiscoveryHandler:
-    """Serves the discovery documents from a catalog that is rebuilt when a CRD changes."""
+    """Serves the discovery documents under ``/api`` and ``/apis``, and keeps them current as CRDs change."""
 
     def __init__(self, crds: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = "") -> None:
         self._crds = crds
@@ -36,7 +36,10 @@ class DiscoveryHandler:
         self._aggregated: dict[str, bytes] = {}
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
-        """Return the document at the request's path, or None. Raises `StatusError` (405 or 406)."""
+        """Serve the discovery document at the request's path, or return None if there is none.
+
+        Raises `StatusError` for an unsupported method (405) or Accept header (406).
+        """
         root, *rest = request.path.rstrip("/").removeprefix("/").split("/")
         if root not in ("api", "apis"):
             return None
@@ -86,9 +89,10 @@ class DiscoveryHandler:
 
 
 def _negotiate(accept: str, parameters: Mapping[str, str]) -> str | None:
-    """Return the preferred media type in an Accept header, or None if none is supported.
+    """Return the supported media type that an Accept header prefers, or None if there is none.
 
-    Only clauses whose ``g``, ``v`` and ``as`` (group, version and kind) equal those in ``parameters`` count.
+    Only entries whose ``g``, ``v`` and ``as`` parameters equal those in ``parameters`` are considered. Clients set
+    these to ask for aggregated discovery, so an empty mapping selects the unaggregated documents.
     """
     for clause in negotiation.parse_accept(accept or JSON):
         if all(clause.parameters.get(name) == parameters.get(name) for name in _AGGREGATED):

@@ -23,13 +23,16 @@ _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
 class RootHandler:
-    """Serves the root documents."""
+    """Serves ``/version``, the index of paths at ``/``, and OpenID discovery for ServiceAccount tokens."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
-        """Return the document at the request's path, or None. Raises `StatusError` (405 or 406)."""
+        """Serve ``/``, ``/version`` or OpenID discovery, or return None for any other path.
+
+        ``/version`` raises `StatusError` for an unsupported method (405) or Accept header (406).
+        """
         if request.path in ("/version", "/version/"):
             if request.method != "GET":
                 raise method_not_allowed()

@@ -1,4 +1,4 @@
-"""Converts between ASGI messages and the requests and responses of the handler chain."""
+"""Converts ASGI messages to an `HttpRequest`, and sends an `HttpResponse` as ASGI messages."""
 
 from __future__ import annotations
 

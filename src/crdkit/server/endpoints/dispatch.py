@@ -1,4 +1,4 @@
-"""The end of the handler chain: passes an authorized request to the registry or to a non-resource handler."""
+"""Passes an authorized request to the code that serves it: an API verb, or a handler for a path like ``/version``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,11 @@ from crdkit.server.endpoints.watch_stream import WatchStream
 
 
 class Dispatcher:
-    """Routes requests and negotiates their media types. ``path_handlers`` are tried in order for non-resource paths."""
+    """Sends each authorized request to its handler, and encodes the response as the client asked.
+
+    Requests for resources go to ``registry``. For other paths, such as ``/version``, ``path_handlers`` are tried in
+    order.
+    """
 
     def __init__(self, registry: Registry, path_handlers: Sequence[PathHandler]) -> None:
         self._registry = registry

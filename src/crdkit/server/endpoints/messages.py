@@ -1,4 +1,4 @@
-"""HTTP requests and responses as the handler chain sees them, and the interfaces of handlers and filters."""
+"""The server's HTTP request and response classes, and the signatures of handlers and filters (middleware)."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def _decode(value: bytes) -> str:
 
 @record(frozen=False)
 class HttpRequest:
-    """A request, together with what the filters have determined about it so far."""
+    """An HTTP request. Middleware adds to it along the way, for example the Kubernetes verb and the user."""
 
     method: str
     path: str
@@ -80,7 +80,7 @@ class HttpRequest:
 
     @property
     def in_process(self) -> bool:
-        """Whether the request was passed to the handler chain directly, without a connection."""
+        """Whether the request is a direct call from this process, such as from the test client, with no connection."""
         return self.abort_connection is None
 
     async def read_body(self) -> bytes:
@@ -100,7 +100,10 @@ class HttpRequest:
 
 @record(frozen=False)
 class HttpResponse:
-    """A response. Code that drops a `WatchStream` body instead of returning it must close it."""
+    """An HTTP response.
+
+    The body of a watch is a `WatchStream`. Code that discards such a response must close the stream, or it leaks.
+    """
 
     body: bytes | ChunkedBody | WatchStream
     code: int = 200

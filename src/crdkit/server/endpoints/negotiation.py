@@ -48,7 +48,10 @@ class Clause(NamedTuple):
 
 
 class Media(NamedTuple):
-    """The result of negotiation: the media type, the response format (such as Table), and whether to indent."""
+    """How to encode a response, as chosen from the Accept header.
+
+    It holds the media type, the representation (the object itself, a Table or metadata only) and whether to indent.
+    """
 
     type: str = JSON
     response_format: ResponseFormat = OBJECT_FORMAT
@@ -56,7 +59,7 @@ class Media(NamedTuple):
 
 
 class Payload(enum.Enum):
-    """The content of a response, which determines the media types and formats on offer."""
+    """Whether a response holds custom resources, built-in objects or a Status. Each supports different encodings."""
 
     CUSTOM = enum.auto()
     """Custom resources, of which only the metadata has a protobuf encoding."""
@@ -65,7 +68,10 @@ class Payload(enum.Enum):
 
 
 def for_objects(accept: str, payload: Payload = Payload.CUSTOM) -> Media:
-    """Negotiate the encoding of an object or list. Raises `StatusError` (406)."""
+    """Choose how to encode an object or list, given the Accept header. Raises `StatusError` (406) if nothing fits.
+
+    ``payload`` says whether the objects are built in or custom, since custom resources have no protobuf encoding.
+    """
     if media := _negotiate(accept[:MAX_HEADER_LENGTH], payload):
         return media
     raise not_acceptable(OBJECT_TYPES)
@@ -100,7 +106,11 @@ def _negotiate(accept: str, payload: Payload) -> Media | None:
 
 
 def _apply_parameters(parameters: Mapping[str, str], media_type: str, payload: Payload) -> Media | None:
-    """Return the encoding that the parameters of a clause select, or None if it is not available."""
+    """Return the response encoding that one entry of an Accept header asks for, or None if it is not supported.
+
+    ``parameters`` are the entry's, such as ``as=Table;g=meta.k8s.io;v=v1``. What is supported depends on
+    ``payload``: for example, a Status cannot be a Table.
+    """
     stream, server_version = parameters.get("stream"), parameters.get("sv")
     if stream and (media_type == YAML or stream != "watch"):
         return None
@@ -158,9 +168,9 @@ def _parse_clause(clause: str) -> Clause | None:
 
 
 def check_route_produces(accept: str, types: Sequence[str]) -> None:
-    """Raise `StatusError` (406) unless Accept lists one of ``types`` or ``*/*``.
+    """Raise `StatusError` (406) if an Accept header lists neither one of ``types`` nor ``*/*``.
 
-    Built-in paths make this coarse check while routing, before the actual negotiation.
+    For built-in APIs, kube-apiserver's router makes this check before content negotiation, with its own message.
     """
     if accept and _without_parameters(accept).isdisjoint((*types, "*/*")):
         message = f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}"
@@ -168,7 +178,10 @@ def check_route_produces(accept: str, types: Sequence[str]) -> None:
 
 
 def check_route_consumes(content_type: str, types: Sequence[str]) -> None:
-    """Raise the `StatusError` (415) of a built-in path unless Content-Type lists one of ``types``."""
+    """Raise `StatusError` (415) unless Content-Type is one of ``types``.
+
+    For built-in APIs, kube-apiserver's router makes this check before the handler does, with its own message.
+    """
     if _without_parameters(content_type).isdisjoint(types):
         raise StatusError(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
 

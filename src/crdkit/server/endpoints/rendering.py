@@ -27,7 +27,10 @@ _recent_protobuf: Final[LRUCache[tuple[KubeVersion, bytes], bytes]] = LRUCache(2
 
 
 async def render(document: bytes, media_type: str, kube: KubeVersion, *, pretty: bool = False) -> bytes:
-    """Convert compact JSON to a media type. Compact JSON ends with a newline and indented JSON does not."""
+    """Convert a compact JSON document to a response body in JSON, YAML or protobuf.
+
+    ``pretty`` indents JSON. As in kube-apiserver, JSON ends with a newline only if it is not indented.
+    """
     if media_type == YAML:
         return await _convert(_to_yaml, document, _MAX_INLINE_YAML_BYTES)
     if media_type == PROTOBUF:

@@ -36,7 +36,11 @@ class RequestInfo:
 
 
 def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
-    """Parse a request with a decoded path. Raises `PlainTextError` for ``/watch`` or ``/proxy`` without a resource."""
+    """Return the Kubernetes verb, resource, namespace and name that an HTTP method and URL refer to.
+
+    ``path`` must already be percent-decoded. Raises `PlainTextError` (500) for a path such as ``/api/v1/watch``,
+    which has a verb but no resource.
+    """
     segments = path.strip("/").split("/")
     if segments[0] == "apis" and len(segments) > 3:
         _, group, version, *segments = segments

@@ -30,7 +30,7 @@ def method_not_allowed() -> StatusError:
 
 
 class Router:
-    """Matches requests against the resources of a registry."""
+    """Checks that a request names a served resource and a verb that it supports, with kube-apiserver's errors."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
@@ -114,7 +114,10 @@ def _matches_scope(info: RequestInfo, *, namespaced: bool) -> bool:
 
 
 def _verbs_at(kind: BuiltinKind, info: RequestInfo, segments: list[str]) -> frozenset[str]:
-    """Return the verbs allowed on a built-in path, given its segments after the version; empty if it does not exist."""
+    """Return the verbs that a built-in kind allows at a URL path, or an empty set if the path does not exist.
+
+    ``segments`` are the parts of the path after the API version, such as ``["namespaces", "default", "pods"]``.
+    """
     is_namespace_kind = kind.plural == "namespaces"
     in_namespace = bool(info.namespace) and not is_namespace_kind
     if in_namespace and not kind.namespaced:

@@ -1,4 +1,4 @@
-"""The body of a watch response."""
+"""The streaming body of a watch response, which can be ended by a timeout, a disconnect or server shutdown."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 class WatchStream:
     """Yields encoded watch events until they run out, ``timeout`` seconds pass, or `end` is called.
 
-    The stream is a member of ``open_streams`` until it is closed. ``transcode`` converts the events from JSON.
+    The stream adds itself to ``open_streams`` until it is closed, so that the server can end all watches when it
+    stops. ``transcode``, if given, converts the JSON events to another encoding such as protobuf.
     """
 
     def __init__(
@@ -29,7 +30,10 @@ class WatchStream:
         open_streams.add(self)
 
     def end(self, last_event: bytes = b"") -> None:
-        """End the iteration after ``last_event``, if given, also for a reader that is waiting for the next event."""
+        """End the watch, waking up the task that is waiting for its next event.
+
+        ``last_event`` is an optional JSON line, such as an ERROR event, to send before the stream ends.
+        """
         if not self.ended:
             self.ended, self._last_event = True, last_event
             if self._reader is not None:

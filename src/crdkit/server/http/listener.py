@@ -88,9 +88,9 @@ class Listener:
         await asyncio.sleep(0)  # transports close their sockets in a callback
 
     async def _close_finished(self) -> None:
-        """Close the connections whose clients have received everything, or have stopped reading.
+        """During shutdown, abort the connections whose clients have received everything or have stopped reading.
 
-        TLS would wait for a close_notify, which clients do not send for the idle connections in their pools.
+        An orderly close would wait for the client's TLS close_notify, which idle pooled connections do not send.
         """
         flushed = {connection for connection in self._connections if _is_flushed(connection)}
         await asyncio.sleep(SHUTDOWN_POLL_INTERVAL)  # check twice: the event loop may still have had data buffered
@@ -138,7 +138,7 @@ class Listener:
             self._cancelled.discard(connection)
 
     def _reserve_slot(self) -> bool:
-        """Return whether another connection fits, after closing an idle one if necessary."""
+        """Return whether a new connection may be accepted. At the connection limit, evict an idle one to make room."""
         if len(self._connections) + len(self._handshakes) < self._max_connections:
             return True
         connections = self._connections.union(self._handshakes)  # a new connection is briefly in both
@@ -164,7 +164,11 @@ class Listener:
             self._loop.call_soon(handshake.cancel)  # a task cancelled before it starts would leak the socket
 
     def _sweep(self) -> None:
-        """Refresh the Date header, close connections that timed out, and resume accepting if that had failed."""
+        """Do the housekeeping that is due every second, and schedule the next round.
+
+        This refreshes the Date response header, closes timed-out connections, and resumes accepting connections if
+        an error had paused that.
+        """
         self._timer = self._loop.call_later(SWEEP_INTERVAL, self._sweep)
         self._state.default_headers = [(b"date", formatdate(usegmt=True).encode())]
         for connection in [each for each in self._connections if each.timed_out(WRITE_TIMEOUT)]:

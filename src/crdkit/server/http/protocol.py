@@ -37,7 +37,7 @@ _METHOD: Final = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}(?= )")
 
 
 class _ProtocolError(Exception):
-    """Stops the parser from inside a callback."""
+    """Raised in an HTTP parser callback to stop parsing and reject the request with ``status``."""
 
     def __init__(self, status: HTTPStatus) -> None:
         self.status = status
@@ -61,7 +61,11 @@ class _ResponseWriter:
 
 
 class HttpProtocol(HttpToolsProtocol):
-    """One connection. ``scope["state"]`` holds its ``abort`` method and any verified ``client_certificate``."""
+    """Handles one HTTP/1.1 connection, adding size limits and timeouts to uvicorn's implementation.
+
+    The ASGI application finds two extras in ``scope["state"]``: ``abort``, which drops the connection, and
+    ``client_certificate``, if the client presented a valid one.
+    """
 
     def __init__(self, config: Config, server_state: ServerState) -> None:
         super().__init__(config, server_state, app_state={})
@@ -83,7 +87,7 @@ class HttpProtocol(HttpToolsProtocol):
 
     @property
     def busy(self) -> bool:
-        """Whether a request is waiting for the end of its response."""
+        """Whether this connection has a request whose response has not been sent in full."""
         return bool(self._pending)
 
     def timed_out(self, write_timeout: float) -> bool:
@@ -140,7 +144,11 @@ class HttpProtocol(HttpToolsProtocol):
             self._reject(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
 
     def _parse(self, data: bytes) -> bytes:
-        """Feed the parser, and return the bytes that must be fed again because it had to be replaced."""
+        """Feed received bytes to the HTTP parser, and return any that the caller must feed again.
+
+        The parser gives up at an Upgrade request or an unknown method. It is then replaced with a new one, and the
+        result is the input for that. Otherwise the result is empty.
+        """
         at_request_start = not self._in_headers and not self._in_body
         previous_request = self.cycle
         try:
@@ -161,7 +169,11 @@ class HttpProtocol(HttpToolsProtocol):
         return b""
 
     def _decline_upgrade(self) -> None:
-        """Prepare a new parser for the body of an Upgrade or CONNECT request, which the old parser skipped."""
+        """Treat an Upgrade or CONNECT request as ordinary HTTP, so that its body is still read.
+
+        httptools stops parsing after the headers of such a request. A new parser is given a dummy request with the
+        same Content-Length or Transfer-Encoding, which leaves it expecting the body.
+        """
         framing = [
             b"%b: %b\r\n" % each for each in self.headers if each[0] in (b"content-length", b"transfer-encoding")
         ]
@@ -247,7 +259,10 @@ class HttpProtocol(HttpToolsProtocol):
             self._release_request()
 
     def _reject(self, status: HTTPStatus) -> None:
-        """Stop parsing and close the connection, with an error response unless another response is in the way."""
+        """Reject a malformed or oversized request with ``status`` and close the connection.
+
+        The error response is omitted if a response to this or an earlier pipelined request is already under way.
+        """
         self._discarding = True
         if self.busy and not self._in_body:  # the earlier requests are complete and get their responses
             self.shutdown()
@@ -269,6 +284,6 @@ class HttpProtocol(HttpToolsProtocol):
         self.pipeline.clear()
 
     def _release_request(self) -> None:
-        """Drop the last request, so that an idle connection holds no client input."""
+        """Forget the URL and headers of the finished request, so that idle connections do not keep them in memory."""
         self.url, self.headers = b"", []
         self.scope = self.cycle = None  # type: ignore[assignment]

@@ -27,7 +27,7 @@ class ProvidedCertificate:
         self._cert_file, self._key_file = cert_file, key_file
 
     def load(self) -> ssl.SSLContext:
-        """Return a server context. Raises an `OSError` that names the file at fault."""
+        """Return a server-side TLS context with this certificate. Raises an `OSError` that names the invalid file."""
         if not self.ca_bundle():
             raise OSError(errno.EINVAL, "no PEM certificates found", str(self._cert_file))
         try:
@@ -59,7 +59,10 @@ class GeneratedCertificate:
             self._start_generator()
 
     def load(self) -> ssl.SSLContext:
-        """Return a server context, replacing a missing or invalid certificate first. Raises `OSError`."""
+        """Return a server-side TLS context, first generating the certificate if it is missing or invalid.
+
+        Raises `OSError` if the files cannot be written.
+        """
         if context := self._load_if_valid():
             return context
         self._start_generator()

@@ -18,7 +18,7 @@ class AccessLog(LogWriter):
         super().__init__(_write_stderr)
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Queue the line for a request."""
+        """Write the access log line for a request that took ``seconds``, without waiting for the output."""
         info, user = request.info, request.authenticated_user
         resource = f"{GroupResource(info.group, info.resource)}/{info.subresource}".rstrip("/")
         fields = {

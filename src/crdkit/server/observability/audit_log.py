@@ -24,7 +24,7 @@ class AuditLog(LogWriter):
         super().__init__(RotatingFile(path).write)
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Queue the event for a request."""
+        """Write the audit event for a request that took ``seconds``, without waiting for the disk."""
         self.put(json.encode(_event(request, response, seconds)) + b"\n")
 
 

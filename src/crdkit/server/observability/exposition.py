@@ -25,7 +25,7 @@ _Grouped = dict[tuple[str, ...], list[Histogram]]
 
 
 class MetricsHandler:
-    """Serves ``/metrics``: request metrics, the state of the registry, and how many lines each log has dropped."""
+    """Serves ``/metrics``: request counts and latencies, object counts, conversion calls and dropped log lines."""
 
     def __init__(self, metrics: Metrics, registry: Registry, logs: Mapping[str, LogWriter]) -> None:
         self._metrics, self._registry, self._logs = metrics, registry, logs

@@ -42,7 +42,7 @@ class HealthHandler:
         self._cache = cache
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
-        """Run the checks of an endpoint, or a single one such as ``/livez/etcd``. Return None for other paths."""
+        """Serve ``/healthz``, ``/livez``, ``/readyz`` or one check such as ``/livez/etcd``. Otherwise return None."""
         endpoint, slash, name = request.path[1:].partition("/")
         checks = CHECKS.get(endpoint, ())
         if not checks or (slash and name not in checks):
@@ -62,7 +62,7 @@ class HealthHandler:
         return text_response(f"{report}{endpoint} check passed\n" if "verbose" in request.query else "ok")
 
     async def _run(self, checks: list[str]) -> dict[str, str]:
-        """Return the error message of each check that fails."""
+        """Run the named health checks, and return an error message for each one that fails, by check name."""
         failures: dict[str, str] = {}
         storage_checks = [check for check in checks if check.startswith("etcd")]
         if storage_checks and (message := await self._storage_error()):

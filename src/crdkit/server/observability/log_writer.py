@@ -18,7 +18,10 @@ FLUSH_TIMEOUT: Final = 5.0
 
 
 class LogWriter:
-    """Passes batches of lines to ``write``. Lines that overflow the buffer or fail to write count as ``dropped``."""
+    """Buffers log lines and passes them to the function ``write`` in a background thread.
+
+    If the buffer is full or writing fails, the lines are lost and counted in the ``dropped`` attribute.
+    """
 
     def __init__(self, write: Callable[[bytes], object], *, max_bytes: int = MAX_BUFFER_BYTES) -> None:
         self.dropped = 0

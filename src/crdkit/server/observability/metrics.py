@@ -1,4 +1,8 @@
-"""Collects request counts and latencies. `exposition` publishes them, so prometheus-client loads only when scraped."""
+"""Collects request counts and latencies.
+
+Serving them at ``/metrics`` is left to the `exposition` module, so that prometheus-client is not imported until the
+first scrape.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,7 @@ _METHODS: Final = {"get", "head", "post", "put", "patch", "delete", "options"}
 
 
 class RequestLabels(NamedTuple):
-    """The labels of one time series."""
+    """The Prometheus labels by which requests are counted, as in the ``apiserver_request_total`` metric."""
 
     verb: str
     group: str = ""
@@ -53,7 +57,10 @@ class Metrics:
         self._series[labels].observe(seconds)
 
     def series(self) -> Mapping[RequestLabels, Histogram]:
-        """Return a snapshot of the set of series. The histograms in it keep counting."""
+        """Return the latency histogram for each combination of labels.
+
+        The mapping is a copy; the histograms are not.
+        """
         return dict(self._series)
 
     def _labels(self, request: HttpRequest, code: int) -> RequestLabels:

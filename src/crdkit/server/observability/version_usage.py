@@ -15,7 +15,7 @@ from crdkit.server.observability.log_writer import rotated_path
 
 @record(frozen=False)
 class VersionUsage:
-    """The requests of one user and user agent for one version."""
+    """How often, and when last, one client (a user and user agent) requested one API version of a CRD."""
 
     version: str
     user: str
@@ -26,7 +26,10 @@ class VersionUsage:
 
 
 class UsageReport(NamedTuple):
-    """The usage of a CRD, and how many lines of the log were and were not audit events."""
+    """The clients of each version of a CRD according to an audit log.
+
+    ``events`` counts all audit events in the log, and ``invalid_lines`` the lines that were not audit events.
+    """
 
     usage: list[VersionUsage]
     events: int
@@ -42,7 +45,10 @@ def read_audit_log(log: Path) -> Iterator[bytes]:
 
 
 def summarize_usage(lines: Iterable[bytes], group: str, plural: str) -> UsageReport:
-    """Count the requests for a resource. The result is sorted by version, then by descending count."""
+    """Count the requests for a resource in the lines of an audit log, by API version, user and user agent.
+
+    The result is sorted by version, then by descending count.
+    """
     clients: dict[tuple[str, str, str], VersionUsage] = {}
     events = invalid_lines = 0
     for line in filter(bytes.strip, lines):

@@ -15,7 +15,11 @@ from crdkit.scheme.types import from_openapi_name
 
 @cache
 def descriptions() -> Mapping[str, Mapping[str, str]]:
-    """Return the descriptions by type name and field. The sections ``common`` and ``parameters`` are not types."""
+    """Return the description texts for the OpenAPI documents, as ``{type name: {field name: text}}``.
+
+    The field ``_`` describes the type itself. Two keys are not types: ``common`` has the fields that all kinds
+    share, and ``parameters`` has the request parameters.
+    """
     merged: dict[str, dict[str, str]] = {}
     for name in ("descriptions.toml", "fixed_descriptions.toml"):
         for section, entries in tomllib.loads(Path(__file__).with_name(name).read_text(encoding="utf-8")).items():
@@ -24,7 +28,10 @@ def descriptions() -> Mapping[str, Mapping[str, str]]:
 
 
 def collect(names: Iterable[str], kube: KubeVersion) -> dict[str, JsonObject]:
-    """Return the named schemas, the metadata schemas that CRDs use, and all schemas that these refer to."""
+    """Return the OpenAPI schemas of the named built-in types and of every type that they refer to, by name.
+
+    ObjectMeta and ListMeta are always included, because the schemas of CRDs refer to them.
+    """
     schemas: dict[str, JsonObject] = {}
     pending = [*names, f"{META}ObjectMeta", f"{META}ListMeta"]
     while pending:
@@ -49,7 +56,7 @@ def _with_descriptions(name: str, schema: JsonObject) -> JsonObject:
 
 
 def _kind_descriptions(kind: str) -> Mapping[str, str]:
-    """Return the descriptions that all objects, or all lists, have in common."""
+    """Return the OpenAPI descriptions of a kind's standard fields, such as apiVersion and metadata, by field name."""
     common = descriptions()["common"]
     if kind == "Status":
         return {**common, "metadata": common["listMetadata"]}

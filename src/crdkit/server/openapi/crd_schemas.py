@@ -1,4 +1,7 @@
-"""The published schemas of CRDs: almost unchanged in OpenAPI v3, and reduced to what v2 can express in v2."""
+"""Converts the schemas of CRDs to the form served under ``/openapi``.
+
+OpenAPI v3 gets them almost unchanged. For v2, everything that it cannot express is removed.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +61,10 @@ def schema_name(version: CRDVersion, kind: str) -> str:
 
 
 def collect(versions: Iterable[CRDVersion], object_schema: Callable[[CRDVersion], JsonObject]) -> dict[str, JsonObject]:
-    """Return the object schema and the list schema of each CRD version, by name."""
+    """Return the OpenAPI schemas of each CRD version's kind and list kind, by names like ``com.example.v1.Kite``.
+
+    ``object_schema`` builds the schema of the kind, for either OpenAPI v2 or v3.
+    """
     schemas = {}
     for version in versions:
         names = version.crd.spec_names
@@ -74,9 +80,10 @@ def object_schema_v3(version: CRDVersion) -> JsonObject:
 
 
 def object_schema_v2(version: CRDVersion) -> JsonObject:
-    """Return the OpenAPI v2 schema of a custom resource, with references still in v3 syntax.
+    """Return the OpenAPI v2 schema of a custom resource. The caller must still convert its ``$ref``s to v2 syntax.
 
-    Clients of v2 reject fields that are not among the properties, so a schema that preserves unknown fields lists none.
+    Clients of v2 reject any field that ``properties`` does not list. A schema that preserves unknown fields is
+    therefore published without ``properties``.
     """
     if version.schema.get("x-kubernetes-preserve-unknown-fields") or version.crd.spec.get("preserveUnknownFields"):
         return {"type": "object", **_kind_extensions(version)}
@@ -117,9 +124,10 @@ def _describe(schema: JsonObject, key: str) -> JsonObject:
 
 
 def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
-    """Return the schemas of apiVersion, kind and metadata.
+    """Return the OpenAPI schemas of the apiVersion, kind and metadata fields, by field name.
 
-    The arguments are the keys under which the descriptions of apiVersion and kind are looked up.
+    The arguments choose the description texts for apiVersion and kind, which differ for embedded resources. They are
+    keys in the ``common`` section of `descriptions`.
     """
     return {
         "apiVersion": _describe({"type": "string"}, api_version_key),
@@ -129,7 +137,10 @@ def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
 
 
 def _as_root(schema: JsonObject) -> JsonObject:
-    """Return a root schema with the standard apiVersion, kind and metadata. Embedded resources already have them."""
+    """Return a CRD's top-level schema with the apiVersion, kind and metadata properties added.
+
+    A schema marked ``x-kubernetes-embedded-resource`` has them already and is returned unchanged.
+    """
     if schema.get("x-kubernetes-embedded-resource"):
         return schema
     return {**schema, "properties": schema.get("properties", {}) | _standard_properties("apiVersion", "kind")}
@@ -143,7 +154,7 @@ def _as_embedded(schema: JsonObject) -> JsonObject:
 
 
 class _Publisher:
-    """Converts the nodes of a schema to the form that kube-apiserver publishes."""
+    """Recursively converts a CRD schema to the form that kube-apiserver serves in OpenAPI v3, or in v2 if ``v2``."""
 
     def __init__(self, kube: KubeVersion, *, v2: bool) -> None:
         self._keywords = _KEYWORDS | _DOCUMENTATION if kube.has(Feature.STRUCTURAL_DOCUMENTATION) else _KEYWORDS
@@ -161,7 +172,10 @@ class _Publisher:
         return result
 
     def _is_published(self, key: str, value: Json) -> bool:
-        """Report whether to publish a keyword that contains no schema. Unset and empty ones are omitted."""
+        """Return whether a schema keyword such as ``maxLength`` is copied to the OpenAPI document.
+
+        Unset and empty values are left out. Keywords with nested schemas, such as ``items``, are handled separately.
+        """
         if key == "default":
             return value is not None and not self._v2
         if key in _FLAGS:

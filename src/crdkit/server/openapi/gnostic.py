@@ -1,4 +1,4 @@
-"""OpenAPI documents as the protobuf messages of the gnostic library, which client-go reads.
+"""Encodes OpenAPI documents as protobuf, in the messages of Google's gnostic library, which client-go reads.
 
 The field numbers are those of gnostic's OpenAPIv2.proto and OpenAPIv3.proto, for the keywords that crdkit publishes.
 """
@@ -33,7 +33,7 @@ from crdkit.scheme.protobuf.codec import (
 
 
 def encode(document: JsonObject) -> bytes:
-    """Encode an OpenAPI v2 or v3 document."""
+    """Encode an OpenAPI v2 or v3 document in the protobuf format that kubectl and client-go request."""
     return (_V2_DOCUMENT if "swagger" in document else _V3_DOCUMENT).encode(document)
 
 
@@ -46,7 +46,10 @@ def _wrap(number: int, codec: Codec) -> Codec:
 
 
 def _named(number: int, codec: Codec) -> Codec:
-    """Return the codec for a message of name-value pairs, which are encoded like a protobuf map."""
+    """Return a protobuf codec that encodes a JSON object as repeated name-value pairs in field ``number``.
+
+    ``codec`` encodes the values. This is how OpenAPI maps such as ``properties`` and ``paths`` are represented.
+    """
     return wrapper(MapField("value", number, codec))
 
 
@@ -76,7 +79,7 @@ _EXTERNAL_DOCS: Final = _message(*_consecutive(1, STRING, "description", "url"))
 
 
 class _Extensions(InlineField):
-    """The ``x-`` keys of the enclosing object, as name-value pairs."""
+    """A protobuf field that encodes an OpenAPI object's vendor extensions (its ``x-`` keys) as name-value pairs."""
 
     def __init__(self, number: int) -> None:
         super().__init__("extensions", number, _ANY)
@@ -89,7 +92,10 @@ class _Extensions(InlineField):
 
 
 def _validation_fields(first: int) -> Iterator[Field]:
-    """Yield the validation keywords, which v2 and v3 number in the same order."""
+    """Yield the protobuf fields for a schema's validation keywords, such as ``maximum`` and ``pattern``.
+
+    OpenAPI v2 and v3 have them in the same order, and differ only in the ``first`` field number.
+    """
     yield from _consecutive(first, DOUBLE, "multipleOf", "maximum")
     yield Field("exclusiveMaximum", first + 2, BOOL)
     yield Field("minimum", first + 3, DOUBLE)
@@ -104,7 +110,10 @@ def _validation_fields(first: int) -> Iterator[Field]:
 
 
 def _items(schema: Codec) -> Codec:
-    """Return the message for ``items``, which is a list only in CRDs that were created as v1beta1."""
+    """Return the protobuf codec for the ``items`` keyword, given the codec for a schema.
+
+    Protobuf always holds a list of schemas there, so a single schema is wrapped in one.
+    """
     message = _message(RepeatedField("schemas", 1, schema))
     return Adapter(message, lambda value: {"schemas": value if isinstance(value, list) else [value]}, dict)
 

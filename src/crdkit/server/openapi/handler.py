@@ -39,9 +39,9 @@ class EncodedDocument:
 
 
 class DocumentSource:
-    """The resources that one document describes, with its cached encodings.
+    """The built-in kinds and CRD versions that one OpenAPI document describes, and its cached JSON and protobuf.
 
-    The ETag is a digest of these inputs, so it is known without building the document.
+    The ETag is a hash of those kinds and CRDs, so it is known without building the document.
     """
 
     def __init__(self, etag: str, kinds: Sequence[BuiltinKind] = (), versions: Sequence[CRDVersion] = ()) -> None:
@@ -104,7 +104,10 @@ class OpenAPIHandler:
         return response
 
     async def _encode(self, source: DocumentSource, openapi_version: str, media_type: str) -> EncodedDocument:
-        """Return a document in a media type. Concurrent requests share one build."""
+        """Return the OpenAPI document for the kinds in ``source`` as JSON or protobuf, building it on first use.
+
+        ``openapi_version`` is ``v2`` or ``v3``. Concurrent requests wait for the same build.
+        """
         build = v2.build_document if openapi_version == "v2" else v3.build_document
 
         def serialize() -> bytes:
@@ -117,7 +120,10 @@ class OpenAPIHandler:
         return source.encodings[media_type]
 
     async def _refresh(self) -> None:
-        """Replace the sources if any CRD has changed, keeping the encodings of unchanged documents."""
+        """Recompute which kinds each OpenAPI document covers, if any CRD has changed since the last call.
+
+        Documents that the change does not affect stay cached.
+        """
         generation = self._crds.generation
         if generation == self._generation:
             return
@@ -130,7 +136,10 @@ class OpenAPIHandler:
         self._generation, self._v2_source, self._v3_sources = generation, v2_source, v3_sources
 
     def _group_by_version(self, crds: Sequence[CRD]) -> dict[str, DocumentSource]:
-        """Return the source of each v3 document by path. Built-in kinds hide CRDs in the same group version."""
+        """Group the served kinds into OpenAPI v3 documents, keyed by paths such as ``apis/apps/v1``.
+
+        A CRD version is left out if built-in kinds have the same group and version.
+        """
         versions: dict[str, list[CRDVersion]] = {}
         for crd in sorted(crds, key=lambda crd: crd.name):
             for version in crd.served_versions if crd.established else ():

@@ -1,4 +1,4 @@
-"""The path and query parameters of each API action."""
+"""The path and query parameters that the OpenAPI documents list for each operation, such as list or patch."""
 
 from __future__ import annotations
 
@@ -56,7 +56,11 @@ class Parameter(NamedTuple):
 
 
 def parameters_for(action: str, path: str, kind: str, kube: KubeVersion, *, builtin: bool) -> list[Parameter]:
-    """Return the parameters of an action on a path template, sorted by name."""
+    """Return the OpenAPI parameters of an operation, sorted by name.
+
+    ``action`` is its ``x-kubernetes-action``, such as ``list`` or ``put``, and ``path`` is a template such as
+    ``/api/v1/nodes/{name}``. ``builtin`` is False for custom resources, whose parameters differ slightly.
+    """
     described = descriptions()["parameters"]
     options = (_BUILTIN_OPTIONS if builtin else _OPTIONS_BY_ACTION)[action]
     parameters = [

@@ -1,4 +1,4 @@
-"""The paths and operations of a resource, independent of the OpenAPI version."""
+"""Describes the URL paths and operations of each resource, for the ``paths`` section of both OpenAPI v2 and v3."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class RequestBody(NamedTuple):
 
 @record(kw_only=True)
 class Operation:
-    """One HTTP method of a path. ``parameters`` excludes those that the whole path shares."""
+    """An OpenAPI operation: one HTTP method on one path. ``parameters`` omits those common to all of its methods."""
 
     action: Action
     operation_id: str
@@ -93,7 +93,10 @@ def referenced_schemas(routes: Iterable[Route]) -> set[str]:
 
 
 def camel_case(name: str, *, capitalize: bool = False) -> str:
-    """Turn a name into an identifier by dropping other characters and capitalizing the letter after each."""
+    """Convert a name to camel case for OpenAPI operation IDs and tags: ``cert-manager.io`` gives ``certManagerIo``.
+
+    ``capitalize`` also makes the first letter uppercase.
+    """
     letters = []
     for index, letter in enumerate(name):
         if letter.isalpha() or letter == "_" or (index and letter.isdecimal()):
@@ -106,7 +109,7 @@ def camel_case(name: str, *, capitalize: bool = False) -> str:
 
 @record(kw_only=True)
 class _Resource:
-    """The properties of a resource that determine its routes."""
+    """The facts about a built-in or custom resource from which its OpenAPI paths and operations are generated."""
 
     api_version: str
     kind: str
@@ -131,7 +134,11 @@ class _Resource:
             yield from self._route(f"{item}/{subresource.name}", subresource.verbs, subresource, kube)
 
     def _route(self, path: str, verbs: Iterable[str], target: Subresource, kube: KubeVersion) -> Iterator[Route]:
-        """Yield the route for those of the verbs that the target supports, if there are any."""
+        """Yield the OpenAPI description of ``path``, with an operation for each of ``verbs`` that is supported.
+
+        ``target`` is the subresource at that path, or one with an empty name for the resource itself. Nothing is
+        yielded if it supports none of the verbs.
+        """
         actions = [(_BUILTIN_ACTIONS if self.builtin else _ACTIONS)[verb] for verb in verbs if verb in target.verbs]
         if not actions:
             return

@@ -50,7 +50,7 @@ def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion],
 
 
 def convert_schema(schema: JsonObject) -> JsonObject:
-    """Convert a schema from v3 syntax: drop defaults, and unwrap references from ``allOf``."""
+    """Convert an OpenAPI v3 schema to v2: drop defaults, and replace ``allOf: [{$ref}]`` with a plain ``$ref``."""
     converted = {
         key: _convert_keyword(key, value) for key, value in schema.items() if key not in ("default", "allOf", "oneOf")
     }
@@ -74,14 +74,20 @@ def _convert_keyword(key: str, value: Json) -> Json:
 
 
 class _SharedParameters:
-    """Collects common parameters for the top of the document, named by a hash of their JSON as in kube-apiserver."""
+    """Collects the parameters that many operations use, for the top-level ``parameters`` of the OpenAPI v2 document.
+
+    As in kube-apiserver, each is listed under its name plus a hash of its JSON.
+    """
 
     def __init__(self) -> None:
         self.by_name: dict[str, JsonObject] = {}
         self._references: dict[Parameter | RequestBody, JsonObject] = {}
 
     def render(self, source: Parameter | RequestBody) -> JsonObject:
-        """Return a parameter object, or a reference to it if it is shared."""
+        """Return the OpenAPI v2 entry for a parameter or request body.
+
+        One that many operations use is added to the document's shared parameters, and a ``$ref`` to it is returned.
+        """
         if source not in self._references:
             if isinstance(source, RequestBody):
                 parameter, is_shared = _body_parameter(source), source.schema.startswith(META)

@@ -1,4 +1,4 @@
-"""A filter that fails, delays or drops chosen requests, and ends chosen watches."""
+"""Fault injection for tests: middleware that fails or delays chosen requests, drops responses and ends watches."""
 
 from __future__ import annotations
 
@@ -74,7 +74,11 @@ class Fault:
 
 
 class FaultInjector:
-    """Applies the oldest active fault that matches a request. Requests from the server's own process are exempt."""
+    """Middleware that injects errors, delays and dropped responses into matching requests.
+
+    If several faults match, the oldest active one applies. Direct calls from the server's own process, such as the
+    test client's, are never affected.
+    """
 
     def __init__(self) -> None:
         self.faults: list[Fault] = []
@@ -102,7 +106,7 @@ class FaultInjector:
         return len(streams)
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
-        """Handle a request as a filter of the handler chain."""
+        """Pass a request on to ``call_next``, applying a fault if one matches. Track watches for `end_watches`."""
         fault = self._find(request)
         response = await (call_next(request) if fault is None else _inject(fault, call_next, request))
         if isinstance(response.body, WatchStream):

@@ -30,14 +30,17 @@ _FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
 
 
 class HooksHandler:
-    """Owns a server's fault injector and request recorder, and serves them to members of ``system:masters``."""
+    """Serves the HTTP API under ``/crdkit/`` for injecting faults and reading recorded requests.
+
+    Only members of ``system:masters`` may use it.
+    """
 
     def __init__(self) -> None:
         self.injector = FaultInjector()
         self.recorder = RequestRecorder()
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
-        """Serve a path under `PREFIX`, or return None. Raises `StatusError`."""
+        """Serve the fault injection API under ``/crdkit/``, or return None for other paths. Raises `StatusError`."""
         if not request.path.startswith(PREFIX):
             return None
         if MASTERS not in request.user.groups:  # RBAC is not enough: it may be off, or grant all non-resource URLs.

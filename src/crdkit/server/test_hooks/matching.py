@@ -13,9 +13,10 @@ _VERBS: Final = ("get", "list", "watch", *WRITE_VERBS, "write")
 
 @dataclass(frozen=True, kw_only=True)
 class RequestMatcher:
-    """Matches resource requests; None matches any value. Raises `ValueError` for an unknown verb.
+    """Selects API requests, to inject faults into them or to find them in a recording.
 
-    ``resource`` is a plural name, and the verb ``write`` stands for all verbs that modify objects.
+    A field that is None matches any value. ``resource`` is a plural name, and the verb ``write`` stands for all
+    verbs that modify objects. An unknown verb raises `ValueError`.
     """
 
     verb: str | None = None

@@ -1,4 +1,4 @@
-"""An observer that keeps recent requests in memory."""
+"""Records recent API requests in memory, so that tests can check what an operator sent."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _MAX_MESSAGE_LENGTH: Final = 500
 
 
 class RecordingOverflow(RuntimeError):
-    """Old requests were discarded, so a query over all requests would be incomplete."""
+    """The request recorder reached its memory limit and discarded old requests, so results would be incomplete."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -49,7 +49,7 @@ class RecordedRequest:
         return yaml.read(self.raw_body).value if "yaml" in self.content_type else json.decode(self.raw_body)
 
     def matches(self, matcher: RequestMatcher) -> bool:
-        """Return whether this request came from a client and matches."""
+        """Return whether ``matcher`` selects this request. The test's own in-process requests never match."""
         return not self.in_process and matcher.matches(self.info, self.user)
 
     def __repr__(self) -> str:
@@ -68,7 +68,10 @@ class RequestRecorder:
         self._overflowed = False
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Record a request, unless it is an in-process read: a test that polls would crowd out everything else."""
+        """Record a finished request.
+
+        The test's own in-process GETs are skipped, because polling would push everything else out of the recording.
+        """
         if request.in_process and request.method == "GET":
             return
         recorded = RecordedRequest(
@@ -89,7 +92,10 @@ class RequestRecorder:
             self._overflowed = True
 
     def select(self, matcher: RequestMatcher) -> list[RecordedRequest]:
-        """Return the matching requests of clients, oldest first. Raises `RecordingOverflow`."""
+        """Return the recorded network requests that ``matcher`` selects, oldest first.
+
+        Raises `RecordingOverflow` if any request has been discarded for lack of space.
+        """
         if self._overflowed:
             raise RecordingOverflow(f"more than {MAX_BYTES >> 20} MiB of requests were recorded; clear them more often")
         return [request for request in self.recent if request.matches(matcher)]

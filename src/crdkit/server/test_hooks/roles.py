@@ -19,7 +19,10 @@ class _Permission(NamedTuple):
 
 
 def minimal_roles(requests: Iterable[RecordedRequest], name: str) -> str:
-    """Return YAML with a ClusterRole for cluster-wide requests, and a Role for each namespace that needs more."""
+    """Return the YAML of the smallest RBAC roles, all called ``name``, that allow the recorded requests.
+
+    Cluster-wide requests go into a ClusterRole. Each namespace gets a Role for what the ClusterRole does not cover.
+    """
     needed = {permission for request in requests for permission in _permissions(request)}
     by_namespace: defaultdict[str, list[_Permission]] = defaultdict(list)
     for permission in sorted(needed):
@@ -49,7 +52,7 @@ def _permissions(request: RecordedRequest) -> Iterator[_Permission]:
 
 
 def _rules(permissions: Iterable[_Permission]) -> list[JsonObject]:
-    """Return one rule for each API group and set of verbs."""
+    """Combine permissions into RBAC policy rules. Resources with the same API group and verbs share a rule."""
     verbs: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for permission in permissions:
         verbs[permission.group, permission.resource].append(permission.verb)
