@@ -22,7 +22,7 @@ class Params:
     find_kind: Callable[[str, str], Resource | None]
 
     def find(self, api_version: str, kind: str) -> ParamObjects | None:
-        """Return an object that gets and lists the objects of a kind, or None if the kind is not served from storage."""
+        """Return a reader for the stored objects of a kind, or None if the kind is not served or not stored."""
         resource = self.find_kind(api_version, kind)
         return ParamObjects(self.cache, resource) if resource and resource.info.prefix else None
 

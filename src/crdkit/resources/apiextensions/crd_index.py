@@ -135,7 +135,7 @@ class CRDIndex:
         self.generation += 1
 
     def _retire(self, state: _ServingState) -> None:
-        """Stop writes through the REST resources of a changed or deleted CRD, and end their watches shortly afterward."""
+        """Stop writes through the REST resources of a changed or deleted CRD, and end their watches soon after."""
         for resource in state.resources.values():
             resource.retired = True
             if resource.watches:

@@ -58,7 +58,7 @@ def unless_empty(check: Check) -> Check:
 
 
 def not_empty(*checks: Check, detail: str = "") -> Check:
-    """Return a check that reports "Required value" with ``detail`` for an empty value, and otherwise runs ``checks``."""
+    """Return a check that reports "Required value" with ``detail`` for an empty value, or else runs ``checks``."""
     check = all_of(*checks)
     return lambda value, path, scope: check(value, path, scope) if value else (errors.required(path, detail),)
 
@@ -197,7 +197,7 @@ def string_format(describe: Callable[[str], Iterable[str]]) -> Check:
 
 
 def forbid(*fields: str, detail: str) -> Check:
-    """Return a check that reports "Forbidden" with the message ``detail`` for each of ``fields`` that an object sets."""
+    """Return a check that reports "Forbidden" with ``detail`` for each of ``fields`` that an object sets."""
     return lambda obj, path, _: [errors.forbidden(path / name, detail) for name in fields if name in obj]
 
 

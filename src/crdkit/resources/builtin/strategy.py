@@ -190,7 +190,7 @@ class BuiltinStrategy(Strategy):
         yield from self._validate_finalizers(obj)
 
     def validate_metadata_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        """Validate how an update changes metadata, such as the immutable UID, unless the kind opts out of this check."""
+        """Validate how an update changes metadata, such as the immutable UID, unless the kind skips this check."""
         if self.metadata_rules.update_checks:
             yield from objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
             yield from self._validate_finalizers(new)

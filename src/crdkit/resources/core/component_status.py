@@ -1,4 +1,4 @@
-"""ComponentStatus (v1), which is computed instead of stored."""
+"""Serves the deprecated ComponentStatus kind (core/v1), whose objects are computed on request instead of stored."""
 
 from __future__ import annotations
 
@@ -20,7 +20,11 @@ from crdkit.storage.types import ABSENT, Entry
 
 
 class ComponentStatusStrategy(BuiltinStrategy):
-    """Reports the store as ``etcd-0`` and the built-in controllers as ``controller-manager``."""
+    """Reports control plane health for ``kubectl get componentstatuses``.
+
+    ``etcd-0`` is always healthy, ``scheduler`` never is, and ``controller-manager`` is healthy if the built-in
+    controllers are enabled.
+    """
 
     @override
     def deprecation_warning(self) -> str:

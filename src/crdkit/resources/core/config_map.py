@@ -1,4 +1,4 @@
-"""ConfigMap (v1), and the rules that it shares with Secret."""
+"""Validation and table columns for ConfigMaps (core/v1), with the size and immutability checks that Secrets share."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class ConfigMapStrategy(BuiltinStrategy):
 
 
 def validate_immutable_data(new: JsonObject, old: JsonObject, *fields: str) -> Iterator[FieldError]:
-    """Reject changes to ``fields``, and to ``immutable`` itself, once ``immutable`` is true."""
+    """Reject an update to an immutable ConfigMap or Secret that changes one of ``fields`` or unsets ``immutable``."""
     if old.get("immutable"):
         for field in ("immutable", *fields):
             if new.get(field) != old.get(field):

@@ -1,4 +1,7 @@
-"""Event (v1). Events written through events.k8s.io are stored in this version too."""
+"""Validation, field selectors and table columns for core/v1 Events.
+
+Events written through events.k8s.io are stored in this version too.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,7 @@ _MAX_BYTES: Final = {"reportingInstance": 128, "action": 128, "reason": 128, "me
 
 
 class EventStrategy(BuiltinStrategy):
-    """The rules of core Events, which are lenient unless ``eventTime`` is set."""
+    """Validates core/v1 Events. Most checks apply only to new-style Events, which have an ``eventTime``."""
 
     allow_create_on_update = True
     controller_field = "reportingComponent"

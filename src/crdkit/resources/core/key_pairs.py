@@ -1,4 +1,4 @@
-"""Checks a certificate against its private key, with the messages of Go's ``tls.X509KeyPair``."""
+"""Checks that a TLS Secret's certificate matches its private key, with the messages of Go's ``tls.X509KeyPair``."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ def key_pair_error(certificate: bytes, key: bytes) -> str | None:
 
 
 def _select_blocks(data: bytes, is_wanted: Callable[[str], bool]) -> tuple[list[bytes], list[str]]:
-    """Return the contents of the PEM blocks of the wanted types, and the types of the other blocks."""
+    """Split PEM data into the decoded blocks whose type satisfies ``is_wanted``, and the type names of the rest.
+
+    A block's type is the label in its BEGIN line, such as ``CERTIFICATE``.
+    """
     blocks = [(block.type, block.body) for block in pem.blocks(data) if block.body is not None]
     return [body for kind, body in blocks if is_wanted(kind)], [kind for kind, _ in blocks if not is_wanted(kind)]
 

@@ -1,4 +1,4 @@
-"""Namespace (v1), with its /status and /finalize subresources."""
+"""Defaults, validation and deletion of Namespaces (core/v1), and their /status and /finalize subresources."""
 
 from __future__ import annotations
 
@@ -36,7 +36,10 @@ _FINALIZERS: Final = ROOT / "spec" / "finalizers"
 
 
 class NamespaceStrategy(BuiltinStrategy):
-    """The strategy for Namespaces. One is removed only when its metadata and its spec have no finalizers left."""
+    """Defaults and validates Namespaces.
+
+    A deleted Namespace stays Terminating until both ``metadata.finalizers`` and ``spec.finalizers`` are empty.
+    """
 
     metadata_rules = CORE_METADATA_RULES
 
@@ -114,7 +117,7 @@ class NamespaceStrategy(BuiltinStrategy):
 
 
 class _FinalizeStrategy(SubresourceStrategy):
-    """The only way to change ``spec.finalizers``."""
+    """The /finalize subresource, which is the only way to change a Namespace's ``spec.finalizers``."""
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

@@ -29,7 +29,7 @@ _SECRETS_DESCRIPTION: Final = (
 
 
 class ServiceAccountStrategy(BuiltinStrategy):
-    """The strategy for ServiceAccounts. References to Secrets keep only their name."""
+    """Prepares ServiceAccounts for storage, reducing each entry of ``secrets`` to its name, and provides /token."""
 
     metadata_rules = CORE_METADATA_RULES
     return_deleted_object = True

@@ -62,7 +62,11 @@ def _lifetime(seconds: int | None, kube: KubeVersion) -> int:
 
 
 def _bound_objects(tokens: ServiceAccountTokens, reference: JsonObject, account: JsonObject) -> dict[str, JsonObject]:
-    """Return, by kind, the metadata of the object in ``boundObjectRef`` and, for a scheduled pod, of its node."""
+    """Look up the Pod, Secret or Node to which a TokenRequest's ``boundObjectRef`` ties the token.
+
+    Return its metadata keyed by kind, as in ``{"Pod": ..., "Node": ...}``: a scheduled pod's node is included.
+    ``account`` is the ServiceAccount's metadata. Raises `StatusError` if the reference is invalid.
+    """
     group, _, version = reference.get("apiVersion", "").rpartition("/")
     kind, name = reference.get("kind", ""), reference.get("name", "")
     if group or kind not in BINDABLE_KINDS:

@@ -103,7 +103,7 @@ class CustomCodec(Codec):
         self._version.compiled.prune(obj)
 
     def _is_writable(self, field: str) -> bool:
-        """Return whether this endpoint (the main resource or /status) may change a top-level field other than metadata."""
+        """Return whether a write to this endpoint may change a top-level field. Metadata is not counted."""
         if self._subresource:
             return field == "status"
         return field != "metadata" and not (field == "status" and self._version.has_status)

@@ -40,7 +40,7 @@ _UNSET_REPLICAS: Final = -(1 << 31)
 
 
 class CustomScaleEndpoint(ScaleEndpoint):
-    """The /scale subresource of a custom resource, backed by the fields that its CRD names, such as specReplicasPath."""
+    """The /scale subresource of a custom resource, backed by the paths in its CRD, such as specReplicasPath."""
 
     def __init__(self, resource: Resource, strategy: Strategy, crd: CRD, paths: Scale) -> None:
         replica_paths = {

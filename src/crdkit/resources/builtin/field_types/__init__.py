@@ -1,1 +1,1 @@
-"""Parsing and validation of field types that several kinds use, such as IP addresses, conditions and resource lists."""
+"""Parsing and validation of field types that several kinds use, such as IP addresses and resource lists."""

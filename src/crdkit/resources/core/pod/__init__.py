@@ -1,1 +1,1 @@
-"""Pods and their subresources. Workloads share the rules for pod templates through `template`."""
+"""Defaults, validation and subresources of Pods. Kinds with a pod template reuse them through `template`."""

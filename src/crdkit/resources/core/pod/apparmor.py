@@ -14,9 +14,10 @@ from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION
 
 
 def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
-    """Derive each container's missing AppArmor field from its annotation or, in older releases, the reverse.
+    """Set each container's missing ``appArmorProfile`` from the Pod's deprecated AppArmor annotation, in place.
 
-    Return a deprecation warning for each container whose profile is set only by an annotation.
+    Older Kubernetes releases also add a missing annotation from the field. Return a deprecation warning for each
+    container whose profile is set only by an annotation.
     """
     metadata, spec, warnings = pod["metadata"], pod["spec"], []
     if spec.get("os") == {"name": "windows"}:

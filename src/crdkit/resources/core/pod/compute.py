@@ -16,12 +16,16 @@ def is_sidecar(init_container: JsonObject) -> bool:
 
 
 def is_pod_level_resource(name: str) -> bool:
-    """Return whether a resource may appear in ``spec.resources``."""
+    """Return whether a resource may be set for a pod as a whole, in ``spec.resources``: CPU, memory or huge pages."""
     return name in CPU_AND_MEMORY or name.startswith(HUGE_PAGES)
 
 
 def container_total(spec: JsonObject, section: str) -> ResourceList:
-    """Return the peak of the containers' ``requests`` or ``limits``, during initialization or after it (KEP-753)."""
+    """Return the most of each resource that a pod's containers need at any one time (KEP-753).
+
+    ``section`` is ``requests`` or ``limits``. Regular containers and sidecars are summed. Other init containers run
+    one at a time, so each is added only to the sidecars that start before it.
+    """
     total: ResourceList = {}
     sidecars: ResourceList = {}
     init_peak: ResourceList = {}
@@ -48,7 +52,7 @@ def pod_requests(spec: JsonObject) -> ResourceList:
 
 
 def pod_limits(spec: JsonObject) -> ResourceList:
-    """Return the effective limits of a pod. Overhead counts only for resources that are limited."""
+    """Return a pod's total resource limits. ``spec.overhead`` is added only to resources that have a limit."""
     total: ResourceList = container_total(spec, "limits") | spec.get("resources", {}).get("limits", {})
     overhead = spec.get("overhead", {})
     add_lists(total, {name: overhead[name] for name in overhead if quantity(total.get(name, "0")).number})

@@ -7,17 +7,20 @@ from crdkit.meta.types import Json, JsonObject
 
 
 def find_condition(obj: JsonObject, condition_type: str) -> JsonObject:
-    """Return the first condition of a type, or an empty dictionary."""
+    """Return the entry of ``status.conditions`` that has the given type, or an empty dict if there is none."""
     return next((item for item in obj["status"].get("conditions", ()) if item["type"] == condition_type), {})
 
 
 def has_condition(obj: JsonObject, condition_type: str) -> bool:
-    """Return whether a condition is True."""
+    """Return whether an object has a condition of the given type with the status ``True``."""
     return find_condition(obj, condition_type).get("status") == "True"
 
 
 def set_condition(obj: JsonObject, condition_type: str, status: str, **fields: Json) -> None:
-    """Add or replace a condition. Its transition time changes only with its status."""
+    """Add or replace an entry of ``status.conditions`` in place, with extra ``fields`` such as ``reason``.
+
+    lastTransitionTime is set to the current time unless the condition already had this status.
+    """
     if not (condition := find_condition(obj, condition_type)):
         obj["status"].setdefault("conditions", []).append(condition)
     changed_at = condition.get("lastTransitionTime") if condition.get("status") == status else time.now()

@@ -1,4 +1,4 @@
-"""The defaults of pod specs, and the further defaults that only Pods get."""
+"""Sets default values in pod specs. Some, such as requests copied from limits, apply to Pods but not to templates."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ def _align_pod_ips(status: JsonObject) -> None:
 
 
 def set_source_defaults(volume: JsonObject) -> None:
-    """Apply the defaults of the source in a Volume or a PersistentVolumeSpec, in place."""
+    """Default the volume source (hostPath, iscsi and so on) of a pod's Volume or a PersistentVolumeSpec, in place."""
     _fill_members(volume, _VOLUME_SOURCES)
 
 

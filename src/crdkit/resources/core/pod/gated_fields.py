@@ -55,7 +55,10 @@ _STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
 
 
 def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
-    """Remove the disabled fields of a pod spec, except those that the old spec uses. ``old`` is empty on create."""
+    """Remove the pod spec fields whose feature gates are off, unless the stored spec already uses them.
+
+    ``old`` is the stored spec, or empty on create.
+    """
     containers = all_containers(spec)
     images = _holders([spec], "volumes.image")
     signals_only = [container for container in containers if container.get("lifecycle", {}).keys() == {"stopSignal"}]
@@ -72,7 +75,7 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
 
 
 def drop_disabled_status_fields(status: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
-    """Remove the disabled fields of a pod's status, except those that the old status uses."""
+    """Remove the pod status fields whose feature gates are off, unless the stored status ``old`` already uses them."""
     _drop(_STATUS_FIELDS, [status], [old], kube)
 
 
@@ -100,7 +103,10 @@ def _drop_named(objects: list[JsonObject], name: str, dropped: set[str]) -> None
 
 
 def _holders(objects: list[JsonObject], path: str) -> list[JsonObject]:
-    """Return the structs that have the last field of a dotted path."""
+    """Follow a dotted path from each of ``objects``, and return the dicts in which its last field is set.
+
+    Lists are searched item by item. For pod specs and ``volumes.image``, this returns the image volumes.
+    """
     name, _, rest = path.partition(".")
     objects = [obj for obj in objects if obj.get(name) is not None]
     if not objects or not rest:

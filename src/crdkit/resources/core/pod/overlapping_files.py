@@ -1,4 +1,4 @@
-"""Warnings about the files of a volume that hide each other."""
+"""Warns when a configMap, secret, downwardAPI or projected volume would write two files to overlapping paths."""
 
 from __future__ import annotations
 
@@ -44,7 +44,10 @@ def _describe(kind: str, source: JsonObject) -> str:
 
 
 def _overlaps(files: list[tuple[str, str]]) -> Iterator[str]:
-    """Describe the overlapping pairs of files, each given as its path and a note on its origin."""
+    """Yield a phrase such as ``"a" with "a/b"`` for each pair of paths that are equal or nested.
+
+    Each item of ``files`` is a path and a suffix to print after it, such as ``(Secret "tls")``.
+    """
     directories = [(f"{path.rstrip('/')}/", origin) for path, origin in files[:_MAX_FILES]]
     for index, (path, origin) in enumerate(directories):
         for earlier, earlier_origin in directories[:index]:

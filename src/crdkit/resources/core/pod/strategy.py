@@ -1,4 +1,4 @@
-"""Pods (core/v1)."""
+"""The entry point for Pods (core/v1), which ties together their defaults, validation, warnings and subresources."""
 
 from __future__ import annotations
 
@@ -134,7 +134,10 @@ class PodStrategy(BuiltinStrategy):
 
 
 def _merge_label_keys(term: JsonObject, labels: Mapping[str, str]) -> None:
-    """Add the pod's own values of matchLabelKeys and mismatchLabelKeys to a term's selector (KEP-3633)."""
+    """Expand the matchLabelKeys and mismatchLabelKeys of an affinity term or spread constraint, in place (KEP-3633).
+
+    Each key that is among the pod's ``labels`` adds an In or NotIn requirement for its value to the labelSelector.
+    """
     for name, operator in (("matchLabelKeys", "In"), ("mismatchLabelKeys", "NotIn")):
         for key in term.get(name, ()):
             # An overlong label is invalid anyway, and copies of it could exhaust memory.

@@ -1,4 +1,4 @@
-"""The table of Pods, whose Ready, Status and Restarts cells summarize the container statuses."""
+"""The columns of ``kubectl get pods``, of which Ready, Status and Restarts summarize the container statuses."""
 
 from __future__ import annotations
 
@@ -54,7 +54,10 @@ def _sidecar_names(pod: JsonObject) -> set[str]:
 
 
 class _Progress(NamedTuple):
-    """The container statuses that count for a pod, given how far its initialization has come."""
+    """How far a pod's initialization has come, and which container statuses ``kubectl get pods`` should summarize.
+
+    ``blocked`` means that an init container has not finished. ``regular`` is empty until the pod is initialized.
+    """
 
     init: list[JsonObject]
     """The init containers up to and including the first unfinished one."""
@@ -80,7 +83,10 @@ def _exit_code(item: JsonObject) -> Json:
 
 
 def _reason(item: JsonObject) -> str:
-    """Return why a container is not running, or an empty string."""
+    """Return why a container is waiting or terminated, such as ``CrashLoopBackOff`` or ``ExitCode:1``, or else "".
+
+    ``item`` is the container's status.
+    """
     if terminated := item["state"].get("terminated"):
         code = f"Signal:{terminated['signal']}" if "signal" in terminated else f"ExitCode:{terminated['exitCode']}"
         return str(terminated.get("reason", code))
@@ -117,9 +123,10 @@ def _status(kube: KubeVersion, pod: JsonObject) -> str:
 
 
 def _container_summary(pod: JsonObject, statuses: list[JsonObject], kube: KubeVersion) -> str:
-    """Return why the first non-running container is not running, for the Status column, or "".
+    """Return the Status column text that a pod's containers call for, such as ``CrashLoopBackOff``, or "" if none.
 
-    One completed container does not make the pod Completed while another is running and ready.
+    This is normally the reason of the first waiting or terminated container. However, one completed container does
+    not make the pod ``Completed`` while another is running and ready.
     """
     reason = next(filter(None, map(_reason, statuses)), "")
     if reason != "Completed":

@@ -1,4 +1,4 @@
-"""The rules for pod templates (PodTemplateSpec), which every workload kind calls."""
+"""Defaults, validation and warnings for the pod templates in Deployments, Jobs and other workloads."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from crdkit.resources.core.pod.warnings import pod_warnings
 
 
 def set_template_defaults(template: JsonObject) -> None:
-    """Apply the defaults of a decoded template in place."""
+    """Set the default values of a pod template in place."""
     set_spec_defaults(template["spec"])
 
 
@@ -31,11 +31,15 @@ def validate_template(
     *,
     allow_privileged: bool = True,
 ) -> list[FieldError]:
-    """Validate a defaulted template. Values that only another release accepts stay valid if ``old`` has them."""
+    """Validate a pod template whose defaults have been set.
+
+    On update, ``old`` is the stored template. Errors that it already has are not reported, so that an object written
+    by another Kubernetes release can still be updated.
+    """
     existing = TEMPLATE(old, path, PodScope(kube, old["spec"])) if old else ()
     return without_existing(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing)
 
 
 def template_warnings(template: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
-    """Return the warnings for a valid template."""
+    """Return warnings about deprecated or ineffective settings in a pod template that has passed validation."""
     return pod_warnings(template, path, kube)

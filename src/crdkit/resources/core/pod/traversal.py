@@ -29,7 +29,7 @@ def all_containers(spec: JsonObject) -> list[JsonObject]:
 
 
 def containers_with_paths(spec: JsonObject, path: FieldPath) -> list[tuple[JsonObject, FieldPath]]:
-    """Return `all_containers`, each with its path."""
+    """Return the init, regular and ephemeral containers of a pod spec, each paired with its field path."""
     return [item for name in CONTAINER_LISTS for item in items(spec, name, path)]
 
 

@@ -47,7 +47,7 @@ _NULL_SELECTOR: Final = "labelSelector: a null labelSelector results in matching
 
 
 def pod_warnings(pod: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
-    """Return the warnings for a Pod or template."""
+    """Return warnings about deprecated, conflicting or ineffective settings in a Pod or pod template."""
     warnings, size = [], 0
     for warning in _all_warnings(pod, path, kube):
         warnings.append(warning)

@@ -1,4 +1,7 @@
-"""Decides whether a write fits a quota. Only the quota's status counts, not its spec."""
+"""Decides whether creating or updating an object would exceed a ResourceQuota.
+
+As in Kubernetes, the limits are read from the quota's ``status.hard``, not from ``spec.hard``.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +14,15 @@ from crdkit.resources.core.quota.usage import consumer_of, usage_of
 
 
 class QuotaError(Exception):
-    """A quota does not allow a write."""
+    """A ResourceQuota does not allow an object to be created or updated. The message says why."""
 
 
 def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None) -> ResourceList | None:
-    """Return a quota's ``status.used`` after a write, or None if it does not grow. Raises `QuotaError`."""
+    """Return a ResourceQuota's ``status.used`` as it would be after a write, or None if usage does not increase.
+
+    ``new`` is the object being written, ``old`` its stored version (None on create), and ``resource`` its resource,
+    such as ``pods``. Raises `QuotaError` if the quota does not allow the write.
+    """
     name, hard, used = quota["metadata"]["name"], quota["status"].get("hard", {}), quota["status"].get("used", {})
     tracked = sorted(key for key in hard if consumer_of(key) == resource)
     if not tracked or not in_scope(quota, resource, new):
@@ -39,13 +46,20 @@ def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | 
 
 
 def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject) -> None:
-    """Add an object's usage to the existing keys of ``used`` in place, if the object matches the quota's scopes."""
+    """Add what an object consumes to the running totals in ``used``, if it matches the ResourceQuota's scopes.
+
+    Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
+    """
     if in_scope(quota, resource, obj):
         add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
 
 
 def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
-    """Describe the containers that omit a CPU or memory amount for which there is a quota."""
+    """Yield a phrase such as ``limits.cpu for: app,proxy`` for each CPU or memory value that containers fail to set.
+
+    ``tracked`` lists the names that a ResourceQuota limits. Every container must set those, unless the pod has
+    pod-level resources.
+    """
     if spec.get("resources"):
         return
     for key in sorted(CPU_AND_MEMORY_QUOTAS.intersection(tracked)):

@@ -58,7 +58,10 @@ _ORDER: Final = (
     ("min", "default", "default", "min", "min value {} is greater than default value {}"),
     ("default", "max", "default", "max", "default value {} is greater than max value {}"),
 )
-"""The lower section, the higher one, and the path, value and detail of the error if they are out of order."""
+"""Pairs of fields of which the first may not exceed the second.
+
+Each pair is followed by the field at which the error is reported, the field whose value it shows, and its message.
+"""
 
 
 class LimitRangeStrategy(BuiltinStrategy):
@@ -120,7 +123,11 @@ def _validate_limit(limit: JsonObject, path: FieldPath, kube: KubeVersion) -> It
 
 
 def _contradictions(name: str, bounds: Mapping[str, str]) -> Iterator[tuple[str, str, str]]:
-    """Yield the section, value and detail of each error in one resource's bounds, which are keyed by section."""
+    """Find inconsistent LimitRange values for the resource ``name``, such as a minimum above the maximum.
+
+    ``bounds`` looks like ``{"min": "1", "max": "2"}``. Yields the field to report, the value to show and the
+    message.
+    """
     milli = {section: milli_value(value) for section, value in bounds.items()}
     for low, high, section, shown, detail in _ORDER:
         if low in milli and high in milli and milli[low] > milli[high]:

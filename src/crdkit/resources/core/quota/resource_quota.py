@@ -114,7 +114,10 @@ def _is_standard_for_quota(name: str) -> bool:
 def _validate_scope_resources(
     scopes: Iterable[str], standard: set[str], path: FieldPath, shown: Json
 ) -> Iterator[FieldError]:
-    """Yield an error for each standard resource that a scope cannot restrict."""
+    """Reject a ResourceQuota that limits a resource which its scopes do not support, such as CPU with BestEffort.
+
+    ``standard`` holds the standard resource names in ``spec.hard``. ``shown`` is the value to print in the errors.
+    """
     count = sum(len(standard - SCOPE_RESOURCES[scope]) for scope in scopes if scope in SCOPE_RESOURCES)
     for _ in range(min(count, _MAX_IDENTICAL_ERRORS)):
         yield errors.invalid(path, shown, "unsupported scope applied to resource")

@@ -1,4 +1,7 @@
-"""Quota scopes. See https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes."""
+"""Decides whether an object matches the scopes of a ResourceQuota, such as BestEffort or PriorityClass.
+
+See https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""How much quota an object uses. A ``resource`` is a plural with its group, such as ``pods`` or ``jobs.batch``."""
+"""Computes how much an object counts against a ResourceQuota.
+
+In this module, ``resource`` is an API resource with its group, such as ``pods`` or ``jobs.batch``.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,10 @@ _MAX_DEVICES: Final = 32
 
 
 def consumer_of(name: str) -> str | None:
-    """Return the resource whose objects count toward a quota name such as ``requests.cpu``, if there is one."""
+    """Return the API resource whose objects count toward a key of a ResourceQuota's ``hard``, or None if unknown.
+
+    For example, ``requests.cpu`` gives ``pods``, and ``count/jobs.batch`` gives ``jobs.batch``.
+    """
     if name.startswith("count/") or name in (*_COUNTED_BY_PLURAL, "pods"):
         return name.removeprefix("count/")
     if name in ("services", "services.nodeports", "services.loadbalancers"):
@@ -39,7 +45,7 @@ def consumer_of(name: str) -> str | None:
 
 
 def usage_of(resource: str, obj: JsonObject) -> ResourceList:
-    """Return the amounts that an object uses, by quota name."""
+    """Return what an object counts against a ResourceQuota, such as ``{"count/pods": "1", "requests.cpu": "100m"}``."""
     count = {f"count/{resource}": "1"}
     if resource in _COUNTED_BY_PLURAL:
         count[resource] = "1"
@@ -79,7 +85,7 @@ def _claim_usage(claim: JsonObject) -> ResourceList:
 
 
 def _device_usage(claim: JsonObject) -> ResourceList:
-    """Return the most devices of each class that a ResourceClaim could be allocated."""
+    """Return a ResourceClaim's quota usage: for each DeviceClass, the largest number of devices that it could get."""
     usage: ResourceList = {}
     for request in claim["spec"]["devices"].get("requests") or ():
         largest: ResourceList = {}

@@ -1,14 +1,14 @@
-"""Keeps cluster IPs and node ports unique.
+"""Ensures that no two Services get the same cluster IP or node port, even if several servers share one etcd.
 
 The stored Services are the only record of what is allocated, so a crash can neither leak a value nor free one early.
-Two mechanisms cover the writes that have not been committed yet:
+Two mechanisms cover the writes that have not been committed yet.
 
-- Within a server, a write reserves its values in memory until it ends.
-- Between servers, each value belongs to a shard, which has a storage key. A server takes over a shard by writing
-  that key, and makes its Service writes conditional on the key's revision. A write of the previous holder has then
-  either been committed, and is in the cache, or can no longer commit.
+Within a server, a write reserves its values in memory until it ends.
 
-Each server allocates consecutive values from a random position, so servers rarely want the same shard.
+Between servers, the values are divided into 64 shards, each with a storage key that acts as a lock. A server takes
+over a shard by writing that key, and makes its Service writes conditional on the key's revision. Any write of the
+previous holder is then either committed and visible, or can no longer commit. Each server allocates consecutive
+values from a random position, so servers rarely want the same shard.
 """
 
 from __future__ import annotations
@@ -39,7 +39,10 @@ _BLOCK_SIZE: Final = 32
 
 
 class Slot(NamedTuple):
-    """A value that only one Service may have. ``pool`` is an IP family or `NODE_PORT`."""
+    """A cluster IP or node port, which only one Service may have.
+
+    ``pool`` is ``IPv4``, ``IPv6`` or ``NodePort``. ``number`` is the port, or the address as an integer.
+    """
 
     pool: str
     number: int
@@ -60,7 +63,10 @@ def _slots_of(stored: bytes) -> Iterator[Slot]:
 
 
 class Allocator:
-    """The allocated values of the Services under a storage prefix, as one server sees them."""
+    """Tracks which cluster IPs and node ports are in use, by following the stored Services.
+
+    ``prefix`` is the common prefix of the Services' storage keys.
+    """
 
     def __init__(self, cache: Cache, prefix: str) -> None:
         self._cache, self._prefix = cache, prefix
@@ -76,7 +82,11 @@ class Allocator:
         return slot not in self._stored and slot not in self._reserved
 
     def candidates(self, pool: str, numbers: range) -> Iterator[int]:
-        """Yield all of ``numbers``, continuing after the last one that was taken from the pool."""
+        """Yield the IPs (as integers) or ports in ``numbers`` in the order in which to try allocating them.
+
+        The scan resumes where the last one for ``pool`` (``IPv4``, ``IPv6`` or ``NodePort``) stopped, or else starts
+        at a random position, and wraps around. The caller must check whether each value is free.
+        """
         if not numbers:
             return
         start = self._cursors.get(pool, -1)

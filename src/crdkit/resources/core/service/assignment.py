@@ -38,7 +38,11 @@ _PLACEHOLDER_PORTS: Final = range(32769, 65536)
 
 
 def _static_band(size: int, divisor: int, limit: int) -> int:
-    """Return how many low values of a range are left for explicit requests while others remain (KEP-3070, KEP-3668)."""
+    """Return how many IPs or ports at the start of a range are set aside for Services that request a specific one.
+
+    That is ``size / divisor``, but at least 16 and at most ``limit``, or none in a very small range. Automatic
+    allocation uses them only as a last resort (KEP-3070, KEP-3668).
+    """
     return min(max(size // divisor, _MIN_STATIC_BAND), limit) if size > _MIN_STATIC_BAND else 0
 
 
@@ -48,9 +52,10 @@ def _usable_addresses(network: IPv4Network | IPv6Network) -> range:
 
 
 class Assignment:
-    """Fills in the spec of one Service. ``allocator`` is None during offline validation.
+    """Assigns cluster IPs and node ports to a Service that is being created or updated.
 
-    As in kube-apiserver, a dry run gets placeholders, and notices neither a taken IP nor a node port out of range.
+    As in kube-apiserver, a dry run gets placeholder values, and does not detect an IP that is in use or a node port
+    that is out of range. ``allocator`` is None during offline validation, which works like a dry run.
     """
 
     def __init__(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None, allocator: Allocator | None) -> None:
@@ -67,7 +72,11 @@ class Assignment:
         self._scans: dict[str, Iterator[int]] = {}
 
     async def run(self) -> None:
-        """Assign and reserve the Service's cluster IPs and node ports. Raises `StatusError` or `ResourceChanged`."""
+        """Fill in the Service's cluster IPs and node ports, and reserve them until the write ends.
+
+        Raises `StatusError` if a value is invalid or unavailable, or `ResourceChanged` if another server got there
+        first and the request must be retried.
+        """
         await self._ctx.run(self._prepare)
         # Nothing is awaited between choosing and reserving, so no other write can choose the same values.
         if uses_cluster_ip(self._spec) and not is_headless(self._spec) and not is_headless(self._old):
@@ -97,7 +106,11 @@ class Assignment:
         return True
 
     def _take_next(self, pool: str, numbers: range, band: int, subject: str) -> int:
-        """Claim and return a free IP or port from ``numbers``, using the lowest ``band`` numbers as a last resort."""
+        """Claim and return a free IP (as an integer) or node port from ``numbers``.
+
+        The first ``band`` numbers are set aside for explicit requests and are tried last. If none is free, raises
+        `StatusError` with a message that names ``subject``, such as "a nodePort".
+        """
         if self._allocator is None or self._dry_run:
             scan = iter(_PLACEHOLDER_PORTS)
         else:
@@ -130,7 +143,7 @@ class Assignment:
         return str(network[number - int(network[0])])
 
     def _request_ip(self, family: str, string: str) -> str | None:
-        """Take a specific address, or return why that is not possible."""
+        """Claim the cluster IP that a Service requests. Return None on success, or else the reason for the failure."""
         address, network = parse_ip(string), self._networks[family]
         if address is None or int(address) not in _usable_addresses(network):
             if self._dry_run:
@@ -186,8 +199,8 @@ class Assignment:
         return self._take_next(NODE_PORT, self._port_range, band, subject)
 
     def _request_port(self, number: int) -> str | None:
-        """Take a specific node port, or return why that is not possible."""
-        # Checking the range once it must have overflowed bounds the work of a dry run.
+        """Claim the node port that a Service requests. Return None on success, or else the reason for the failure."""
+        # A dry run skips the range check, until it asks for more ports than the range has. That bounds its work.
         if number not in self._port_range and (not self._dry_run or len(self._slots) > len(self._port_range)):
             valid = f"{self._port_range.start}-{self._port_range.stop - 1}"
             return f"provided port is not in the valid range. The range of valid ports is {valid}"

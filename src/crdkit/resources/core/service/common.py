@@ -1,4 +1,4 @@
-"""The rules that Services share with Endpoints, EndpointSlices and Ingresses."""
+"""Checks of ports, IPs and load balancer status that Services share with Endpoints, EndpointSlices and Ingresses."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def service_name_problems(name: str, kube: KubeVersion) -> list[str]:
 
 
 def validate_routable_ip(string: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Reject the addresses through which traffic would reach the node itself or its local link."""
+    """Reject an endpoint or external IP that is malformed, unspecified (``0.0.0.0``), loopback or link-local."""
     if (address := parse_ip(string)) is None:
         yield errors.invalid(path, string, "must be a valid IP address")
     elif address.is_unspecified:
@@ -71,14 +71,17 @@ def ingress_points(obj: JsonObject) -> Sequence[JsonObject]:
 def validate_ingress_points(
     new: JsonObject, old: JsonObject, kube: KubeVersion, *checks: Check
 ) -> Iterable[FieldError]:
-    """Validate the load balancer addresses in a status update. ``checks`` also run on each of them."""
+    """Validate ``status.loadBalancer.ingress`` of a Service or Ingress, running any extra ``checks`` on each entry."""
     stored_ips = {point.get("ip") for point in ingress_points(old)}
     point = struct(*checks, ip=unless_stored(stored_ips, IP_ADDRESS), hostname=all_of(DNS_SUBDOMAIN, NOT_AN_IP))
     return each(point)(ingress_points(new), INGRESS_POINTS_PATH, Scope(kube))
 
 
 def unless_stored(stored: Collection[Json], check: Check) -> Check:
-    """Skip a check for the values that the old object has, which an earlier release may have accepted."""
+    """Return a check that accepts the values in ``stored`` and runs ``check`` on any other.
+
+    This lets an update keep values of the stored object that an earlier, more lenient release accepted.
+    """
     return lambda value, path, scope: () if value in stored else check(value, path, scope)
 
 

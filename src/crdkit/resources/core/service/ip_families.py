@@ -1,4 +1,4 @@
-"""The interplay of clusterIPs, ipFamilies and ipFamilyPolicy.
+"""Defaults and validates a Service's dual-stack fields: clusterIPs, ipFamilies and ipFamilyPolicy.
 
 See https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services.
 """
@@ -106,7 +106,10 @@ def _validate_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) ->
 
 
 def _apply_policy(spec: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-    """Drop the secondary family when changing to SingleStack, and report the lists that contradict the policy."""
+    """Validate that the lengths of a Service's clusterIPs and ipFamilies agree with its ipFamilyPolicy.
+
+    If an update switches to SingleStack and leaves a list unchanged, its second entry is removed from ``spec``.
+    """
     policy = spec["ipFamilyPolicy"]
     for name, (singular, plural) in _LISTS.items():
         values = spec.get(name, ())

@@ -17,32 +17,32 @@ def is_headless(spec: JsonObject) -> bool:
 
 
 def uses_cluster_ip(spec: JsonObject) -> bool:
-    """Return whether the cluster IP and IP family fields apply."""
+    """Return whether a Service's type allows the clusterIP and IP family fields, as all but ExternalName do."""
     return spec.get("type") != "ExternalName"
 
 
 def is_load_balancer(spec: JsonObject) -> bool:
-    """Return whether the load balancer fields apply."""
+    """Return whether a Service is of type LoadBalancer."""
     return spec.get("type") == "LoadBalancer"
 
 
 def uses_node_ports(spec: JsonObject) -> bool:
-    """Return whether the ports may have node ports."""
+    """Return whether a Service's type allows node ports, as NodePort and LoadBalancer do."""
     return spec.get("type") in ("NodePort", "LoadBalancer")
 
 
 def allocates_node_ports(spec: JsonObject) -> bool:
-    """Return whether ports that specify no node port receive one."""
+    """Return whether a Service's ports are assigned a node port automatically if they do not specify one."""
     return spec["type"] == "NodePort" or (is_load_balancer(spec) and spec.get("allocateLoadBalancerNodePorts", True))
 
 
 def is_externally_accessible(spec: JsonObject) -> bool:
-    """Return whether externalTrafficPolicy applies."""
+    """Return whether a Service is reachable from outside the cluster, so that externalTrafficPolicy applies."""
     return uses_node_ports(spec) or (spec["type"] == "ClusterIP" and "externalIPs" in spec)
 
 
 def uses_health_check(spec: JsonObject) -> bool:
-    """Return whether healthCheckNodePort applies."""
+    """Return whether a Service needs a healthCheckNodePort: it is a LoadBalancer with externalTrafficPolicy Local."""
     return is_load_balancer(spec) and spec.get("externalTrafficPolicy") == "Local"
 
 
@@ -52,7 +52,7 @@ def node_ports(spec: JsonObject) -> set[int]:
 
 
 def allocated_node_ports(spec: JsonObject) -> set[int]:
-    """Return the node ports that a stored Service holds. An ExternalName Service may list some, but holds none."""
+    """Return the node ports allocated to a Service. Only NodePort and LoadBalancer Services have any."""
     return node_ports(spec) if uses_node_ports(spec) else set()
 
 
@@ -68,7 +68,7 @@ _CONDITIONAL_FIELDS: Final = {
 
 
 def set_spec_defaults(spec: JsonObject) -> None:
-    """Apply the defaults that do not depend on the cluster, in place."""
+    """Set a Service spec's defaults in place, except for IP families and addresses, which depend on the cluster."""
     affinity = spec.setdefault("sessionAffinity", "None")
     if affinity == "None":
         spec.pop("sessionAffinityConfig", None)
@@ -87,7 +87,10 @@ def set_spec_defaults(spec: JsonObject) -> None:
 
 
 def keep_allocated_values(spec: JsonObject, old: JsonObject) -> None:
-    """Restore the allocated values that an update omits, so that the original manifest can be sent again."""
+    """Copy the cluster IP and node ports from a Service's ``old`` spec if an update omits them.
+
+    This lets a client send its original manifest again without losing the values that the server allocated.
+    """
     for name, applies in (("clusterIP", uses_cluster_ip), ("healthCheckNodePort", uses_health_check)):
         if name in old and applies(spec):
             spec.setdefault(name, old[name])
@@ -100,7 +103,10 @@ def keep_allocated_values(spec: JsonObject, old: JsonObject) -> None:
 
 
 def sync_cluster_ips(spec: JsonObject, old: JsonObject) -> None:
-    """Make clusterIPs follow clusterIP for clients that only know the latter. ``old`` is empty on create."""
+    """Update a Service's ``clusterIPs`` to match ``clusterIP``, for clients that set only the older, singular field.
+
+    ``old`` is the stored spec, or empty on create.
+    """
     changed = spec.get("clusterIP") != old.get("clusterIP")
     if "clusterIPs" in old and (uses_cluster_ip(spec) or not changed):
         spec.setdefault("clusterIPs", list(old["clusterIPs"]))
@@ -111,7 +117,10 @@ def sync_cluster_ips(spec: JsonObject, old: JsonObject) -> None:
 
 
 def drop_inapplicable_fields(spec: JsonObject, old: JsonObject) -> None:
-    """Remove the fields that an update makes inapplicable. Those that it also changes are left to fail validation."""
+    """Clear Service fields that no longer apply after an update, such as node ports after a change to ClusterIP.
+
+    A field that the same update also modifies is kept, so that validation rejects it.
+    """
     for group, applies in _CONDITIONAL_FIELDS.items():
         if applies(old) and not applies(spec) and all(spec.get(name) == old.get(name) for name in group):
             for name in group:

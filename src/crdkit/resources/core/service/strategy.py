@@ -1,4 +1,4 @@
-"""The strategy of Services, with their warnings and table."""
+"""The entry point for Services (core/v1), which ties together IP allocation, validation, warnings and columns."""
 
 from __future__ import annotations
 

@@ -81,7 +81,7 @@ def validate_service(new: JsonObject, old: JsonObject | None, kube: KubeVersion)
 
 
 def validate_status(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterable[FieldError]:
-    """Validate a write to /status."""
+    """Validate the load balancer addresses in an update of a Service's status."""
     if ingress_points(new) and not is_load_balancer(new["spec"]):
         return [errors.forbidden(INGRESS_POINTS_PATH, "may only be used when `spec.type` is 'LoadBalancer'")]
     return validate_ingress_points(new, old, kube, _validate_ip_mode)
@@ -132,7 +132,10 @@ def _validate_port_conflicts(spec: JsonObject, path: FieldPath, scope: Scope) ->
 
 
 def _source_ranges(obj: JsonObject) -> tuple[FieldPath | None, list[str]]:
-    """Return where a Service restricts its clients, in the spec or the older annotation, and the CIDRs."""
+    """Return the field path and CIDRs of a Service's load balancer source ranges, or ``(None, [])`` if it has none.
+
+    They come from ``spec.loadBalancerSourceRanges`` or, failing that, from the older annotation.
+    """
     if ranges := obj["spec"].get("loadBalancerSourceRanges"):
         return SPEC / "LoadBalancerSourceRanges", ranges
     if (joined := (obj["metadata"].get("annotations") or {}).get(_SOURCE_RANGES)) is not None:

@@ -1,1 +1,1 @@
-"""PersistentVolume and PersistentVolumeClaim (v1)."""
+"""Defaults, validation and table columns for PersistentVolumes and PersistentVolumeClaims (core/v1)."""

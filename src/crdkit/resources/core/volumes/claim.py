@@ -63,7 +63,11 @@ def requested_size(claim: JsonObject) -> Quantity:
 
 
 def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
-    """Fill in a claim's dataSource and dataSourceRef from each other, dropping ignored ones (KEP-1495, KEP-3294)."""
+    """Copy a PVC's ``dataSource`` to ``dataSourceRef``, or the reverse, if only one is set (KEP-1495, KEP-3294).
+
+    A cross-namespace reference is dropped, and so is a lone dataSource that is neither a PVC nor a VolumeSnapshot,
+    unless the stored spec ``old`` already has that field.
+    """
     if spec.get("dataSourceRef", {}).get("namespace") and "dataSourceRef" not in old:
         del spec["dataSourceRef"]
     if reference := spec.get("dataSourceRef"):
@@ -77,7 +81,10 @@ def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
 
 
 def _permitted_spec(new: JsonObject, old: JsonObject) -> JsonObject:
-    """Return the old spec with those changes of an update that are allowed."""
+    """Return a copy of a PVC's old spec to which only the allowed changes in ``new``, such as a resize, are applied.
+
+    If the result differs from the new spec, the update changes an immutable field.
+    """
     spec: JsonObject = deep_copy(old["spec"])
     _normalize_data_sources(spec, old["spec"])
     if "volumeName" not in spec:
@@ -92,7 +99,7 @@ def _permitted_spec(new: JsonObject, old: JsonObject) -> JsonObject:
 
 
 def _validate_class_annotation(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-    """Reject a change of the class annotation, unless its value moves to storageClassName."""
+    """Reject a change to a PVC's deprecated storage-class annotation, unless its value moves to storageClassName."""
     value, previous = annotated_class(new) or "", annotated_class(old) or ""
     moved = not value and "storageClassName" not in old["spec"] and new["spec"].get("storageClassName") == previous
     if value != previous and not moved:

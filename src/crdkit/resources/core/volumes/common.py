@@ -40,7 +40,7 @@ def storage_class_name(obj: JsonObject) -> str | None:
 
 
 def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
-    """Warn if a volume or claim has the deprecated class annotation."""
+    """Warn if a PV or PVC has the deprecated ``volume.beta.kubernetes.io/storage-class`` annotation."""
     if annotated_class(obj) is not None:
         advice = 'use "storageClassName" attribute instead'
         yield f"metadata.annotations[{CLASS_ANNOTATION}]: deprecated since v1.8; {advice}"
@@ -60,7 +60,7 @@ def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> 
 
 
 def format_access_modes(holder: JsonObject) -> str:
-    """Abbreviate the access modes in a spec or status."""
+    """Format the ``accessModes`` in a PV's spec or a PVC's status for a table cell, as in ``RWO,ROX``."""
     return ",".join(short for mode, short in _ACCESS_MODES.items() if mode in holder.get("accessModes", ()))
 
 

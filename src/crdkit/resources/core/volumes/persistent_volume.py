@@ -67,7 +67,7 @@ def _validate_capacity(capacity: JsonObject, path: FieldPath, scope: Scope) -> I
 
 
 def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
-    """Validate the fields whose values depend on the volume source."""
+    """Validate the PersistentVolume settings that depend on its type, such as no Recycle policy for hostPath ``/``."""
     spec, metadata = obj["spec"], obj["metadata"]
     mounts_root = not posixpath.normpath(spec.get("hostPath", {}).get("path", "")).strip("/")
     if mounts_root and spec["persistentVolumeReclaimPolicy"] == "Recycle":

@@ -1,4 +1,7 @@
-"""The volume sources of a PersistentVolumeSpec: those of pods, but with namespaces in their references."""
+"""Validation of a PersistentVolume's source, such as csi or nfs.
+
+Most checks are those of pod volumes, extended because a PersistentVolume's Secret references have a namespace.
+"""
 
 from __future__ import annotations
 
@@ -74,7 +77,10 @@ WITHOUT_MOUNT_ANNOTATION: Final = (
 
 
 def sources_of(spec: JsonObject) -> JsonObject:
-    """Return the volume source fields of a PersistentVolumeSpec in order of precedence. A valid spec has one."""
+    """Return the volume source fields, such as ``csi``, that a PersistentVolumeSpec sets. A valid spec has one.
+
+    They are in the order in which kube-apiserver checks them.
+    """
     return {name: spec[name] for name in _PRECEDENCE if name in spec}
 
 

@@ -16,7 +16,10 @@ def count_column(name: str, description: str, path: str, cell_type: str = "integ
 
 
 def container_columns(pod_template: Callable[[JsonObject], JsonObject]) -> tuple[TableColumn, TableColumn]:
-    """Define the wide columns with the names and images of a template's containers."""
+    """Return the Containers and Images columns of ``kubectl get -o wide`` for a workload.
+
+    ``pod_template`` extracts the pod template from an object.
+    """
 
     def join(obj: JsonObject, field: str) -> str:
         return ",".join(container.get(field, "") for container in pod_template(obj)["spec"]["containers"] or ())
@@ -28,7 +31,7 @@ def container_columns(pod_template: Callable[[JsonObject], JsonObject]) -> tuple
 
 
 def selector_column(selector: Callable[[JsonObject], str]) -> TableColumn:
-    """Define the wide column with an object's label selector."""
+    """Return the Selector column of ``kubectl get -o wide``. ``selector`` formats an object's label selector."""
     return column("Selector", "The label selector for pods.", lambda obj: selector(obj) or "<none>", wide=True)
 
 

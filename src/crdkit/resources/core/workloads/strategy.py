@@ -1,4 +1,4 @@
-"""The base strategy of workloads."""
+"""The base class for the defaults and validation of kinds with a pod template, such as Deployment and Job."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ TEMPLATE: Final = SPEC / "template"
 
 
 class WorkloadStrategy(BuiltinStrategy):
-    """Applies the rules for pod templates to a kind that has one."""
+    """The base for kinds with a pod template, such as Deployment. It defaults the template and warns about it.
+
+    Subclasses implement `validate_spec` and call `validate_pod_template` from there.
+    """
 
     tracks_generation = True
     metadata_rules = MetadataRules(standard_finalizers=True)
@@ -39,7 +42,7 @@ class WorkloadStrategy(BuiltinStrategy):
         return template
 
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        """Run the checks that apply to both creates and updates."""
+        """Validate a workload's spec, on create (``old`` is None) and on update. Each kind overrides this."""
         return ()
 
     def validate_pod_template(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
@@ -50,7 +53,7 @@ class WorkloadStrategy(BuiltinStrategy):
         )
 
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
-        """Return the warnings for a new or changed spec."""
+        """Return the API warnings for a workload that is created or whose spec changes: by default, its template's."""
         return template_warnings(self.pod_template(obj), self.template_path, self.kube)
 
     @override

@@ -20,7 +20,7 @@ _SELECTOR_TYPE: Final = "*meta.v1.LabelSelector"
 
 
 def invalid_selector(spec: JsonObject, detail: str, kube: KubeVersion, path: FieldPath = SPEC) -> FieldError:
-    """Return an error for the selector of a spec."""
+    """Return an "Invalid value" error with the message ``detail`` for a workload's ``spec.selector``."""
     return errors.invalid(path / "selector", error_value(_SELECTOR_TYPE, spec.get("selector"), kube), detail)
 
 
@@ -67,7 +67,11 @@ def validate_long_running(spec: JsonObject, kind: str) -> Iterator[FieldError]:
 def validate_replica_counts(
     status: JsonObject, subsets: Sequence[str], ready_label: str = "readyReplicas"
 ) -> Iterator[FieldError]:
-    """Validate that the counts named in ``subsets`` are within ``replicas``, and that available pods are ready."""
+    """Validate that a workload's status counts are consistent with each other.
+
+    The fields named in ``subsets`` may not exceed ``replicas``, and availableReplicas may not exceed readyReplicas.
+    ``ready_label`` is the spelling of readyReplicas in that message, which differs between kinds.
+    """
     for name in subsets:
         if status.get(name, 0) > status.get("replicas", 0):
             yield errors.invalid(STATUS / name, status.get(name, 0), "cannot be greater than status.replicas")

@@ -17,7 +17,7 @@ CREATED: Final[JsonObject] = {"kind": "Status", "apiVersion": "v1", "metadata": 
 
 
 async def read_pod(store: Store, pods: Resource, namespace: str, name: str) -> tuple[JsonObject, Entry]:
-    """Return a pod and its storage entry. Raises `StatusError` (404)."""
+    """Return a decoded pod and its raw storage entry, which has its key and revision. Raises `StatusError` (404)."""
     if (entry := store.cache.get(pods.info.key(namespace, name))) is None:
         raise not_found(pods.info.group_resource, name)
     return await pods.read(entry), entry
@@ -26,7 +26,11 @@ async def read_pod(store: Store, pods: Resource, namespace: str, name: str) -> t
 async def change_pod(
     store: Store, pods: Resource, ctx: WriteContext, name: str, change: Callable[[JsonObject], None]
 ) -> None:
-    """Store a change to a pod without admission, validation or a field manager. Raises `StatusError`."""
+    """Read a pod, let ``change`` modify it in place, and store it, retrying if another write gets there first.
+
+    This skips admission, validation and managedFields, as binding and eviction do in kube-apiserver. A dry run
+    stores nothing. Raises `StatusError` (404) if the pod does not exist.
+    """
     while True:
         pod, entry = await read_pod(store, pods, ctx.request.namespace, name)
         change(pod)

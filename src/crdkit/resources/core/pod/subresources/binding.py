@@ -31,7 +31,7 @@ _SUBRESOURCE: Final = GroupResource("", "pods/binding")
 
 
 class BindingStrategy(BuiltinStrategy):
-    """The bindings resource, whose objects name their pod and are not stored."""
+    """The legacy ``bindings`` resource. Posting a Binding assigns the pod of the same name to a node."""
 
     @override
     def actions(self) -> Mapping[str, ActionHandler]:
@@ -40,7 +40,7 @@ class BindingStrategy(BuiltinStrategy):
 
 
 async def bind(store: Store, pods: Resource, ctx: WriteContext, binding: JsonObject) -> JsonObject:
-    """Assign a pod to the target of a Binding. Raises `StatusError`."""
+    """Assign a pod to the node that a Binding names, and return a success Status. Raises `StatusError` on failure."""
     name = binding["metadata"].get("name", "")
     if ctx.request.subresource and name != ctx.request.name:
         raise bad_request("name in URL does not match name in Binding object")

@@ -56,7 +56,10 @@ async def evict(store: Store, pods: Resource, ctx: WriteContext, eviction: JsonO
 
 
 async def _charge_budget(cluster: Cluster, pod: JsonObject, kube: KubeVersion, *, dry_run: bool) -> None:
-    """Take one disruption from the pod's budget, if it has one. Raises `StatusError`."""
+    """Decrement ``disruptionsAllowed`` in the PodDisruptionBudget that covers a pod being evicted, if there is one.
+
+    Raises `StatusError`, usually 429, if the budget does not allow the eviction. A dry run only checks.
+    """
     for attempts_left in reversed(range(_MAX_ATTEMPTS)):
         budget = await _find_budget(cluster, pod)
         if budget is None or _is_exempt(pod, budget):
@@ -90,7 +93,10 @@ async def _find_budget(cluster: Cluster, pod: JsonObject) -> JsonObject | None:
 
 
 def _is_exempt(pod: JsonObject, budget: JsonObject) -> bool:
-    """Return whether a pod is unhealthy, and its budget lets such pods go without counting them."""
+    """Return whether a pod is not ready and may therefore be evicted without using up its PodDisruptionBudget.
+
+    That requires the AlwaysAllow policy for unhealthy pods, or a budget that has enough healthy ones.
+    """
     always = budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
     satisfied = budget["status"]["currentHealthy"] >= budget["status"]["desiredHealthy"] > 0
     return bool(always or satisfied) and not has_condition(pod, "Ready")

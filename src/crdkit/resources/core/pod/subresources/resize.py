@@ -108,11 +108,15 @@ def _amounts(holder: JsonObject, section: str) -> ResourceList:
 
 
 def _shrunk_sections(new: JsonObject, old: JsonObject) -> list[str]:
+    """Return those of ``requests`` and ``limits`` from which a resize of a container or pod removes a resource."""
     return [section for section in _SECTIONS if _amounts(old, section).keys() - _amounts(new, section).keys()]
 
 
 def _fixed_resources(holder: JsonObject) -> object:
-    """Return the resources of a container or pod that cannot be resized, in a form that can be compared."""
+    """Return the claims of a container or pod spec, and its requests and limits other than CPU and memory.
+
+    A resize may not change these, so the results for the old and the new object must be equal.
+    """
     amounts = {
         (section, name): milli_value(value)
         for section in _SECTIONS

@@ -20,11 +20,14 @@ WHOLE_POD: Final = "[]"
 
 
 class SpecUpdateStrategy(SubresourceStrategy, ABC):
-    """Takes a part of the spec from the request, and the rest of the Pod from storage."""
+    """The base for Pod subresources, such as /resize, that update a few spec fields and ignore all other changes."""
 
     @abstractmethod
     def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
-        """Copy the subresource's fields from the requested spec to a copy of the old one."""
+        """Copy the fields that this subresource may change from ``requested``, the client's pod spec, into ``spec``.
+
+        ``spec`` starts as a copy of the stored spec.
+        """
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:

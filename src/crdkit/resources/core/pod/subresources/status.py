@@ -1,4 +1,4 @@
-"""The pods/status subresource."""
+"""Validation of writes to pods/status: conditions, IP addresses and container state transitions."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope, with
 
 
 class PodStatusStrategy(StatusStrategy):
-    """The rules of a Pod's status."""
+    """Prepares and validates writes to a Pod's /status subresource."""
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:

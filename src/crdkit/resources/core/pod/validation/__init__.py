@@ -1,1 +1,1 @@
-"""Validation of pod specs, written as tables of `crdkit.resources.builtin.rules`. Start at `spec`."""
+"""Validation of pod specs, with one module per topic. The `spec` module combines them and is the place to start."""

@@ -1,4 +1,4 @@
-"""Validation of the annotations that have a meaning for pods."""
+"""Validation of the pod annotations that Kubernetes interprets, such as seccomp, AppArmor and deletion cost."""
 
 from __future__ import annotations
 
@@ -30,14 +30,17 @@ _PROFILE_TYPES: Final = {"unconfined": "Unconfined", "runtime/default": "Runtime
 
 
 def parse_profile(annotation: str) -> JsonObject:
-    """Convert a seccomp or AppArmor annotation to the field that replaces it. An invalid one gets an empty type."""
+    """Convert a seccomp or AppArmor annotation value to the equivalent securityContext profile.
+
+    For example, ``runtime/default`` becomes ``{"type": "RuntimeDefault"}``. An invalid value gets the type "".
+    """
     if annotation.startswith("localhost/"):
         return {"type": "Localhost", "localhostProfile": annotation.removeprefix("localhost/")}
     return {"type": _PROFILE_TYPES.get(annotation, "")}
 
 
 def format_profile(profile: JsonObject) -> str:
-    """Convert a valid seccomp or AppArmor field to its annotation."""
+    """Convert a seccompProfile or appArmorProfile to the equivalent annotation value, such as ``runtime/default``."""
     if profile["type"] == "Localhost":
         return f"localhost/{profile['localhostProfile']}"
     return next(annotation for annotation, name in _PROFILE_TYPES.items() if name == profile["type"])

@@ -1,4 +1,4 @@
-"""The scope of pod validation, and the checks that several parts of a pod spec use."""
+"""Helpers shared by the pod validation modules: common checks, and the context object that every check receives."""
 
 from __future__ import annotations
 
@@ -26,7 +26,10 @@ TRIMMED_IMAGE: Final = invalid_if(
 
 @dataclass
 class PodScope(Scope):
-    """The Pod or template that is being validated."""
+    """The context passed to every check of a Pod or pod template, so that it can look at the rest of the spec.
+
+    For example, the check of a volume mount uses it to find out whether the volume exists.
+    """
 
     spec: JsonObject
     allow_privileged: bool = True
@@ -47,7 +50,11 @@ class PodScope(Scope):
 
 
 def union(noun: str, members: Mapping[str, Check]) -> Check:
-    """Require exactly one of the members of a struct. The first that is present is validated."""
+    """Return a check that an object sets exactly one of several fields, such as a probe's ``exec`` or ``httpGet``.
+
+    ``members`` maps each field to its own check, which runs only for the first field that is set. ``noun`` appears
+    in messages such as "must specify a handler type".
+    """
 
     def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
         if present := [name for name in members if name in obj]:
@@ -61,14 +68,14 @@ def union(noun: str, members: Mapping[str, Check]) -> Check:
 
 
 _MISSPELLED: Final = {"cephfs": "cephFS", "downwardAPI": "downwarAPI"}
-"""How kube-apiserver names these volume sources when they are surplus."""
+"""How kube-apiserver spells these fields in the error about a volume that has more than one source."""
 
 
 def without_existing(found: Iterable[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
-    """Return the errors in ``found`` that are not among the stored object's ``existing`` errors.
+    """Return the errors ``found`` in an updated object, leaving out those that the stored object already had.
 
-    A stored object can be invalid if another release wrote it. ``existing`` is consumed only if ``found`` has
-    errors.
+    A stored object can be invalid if another Kubernetes release wrote it. Pass its errors, ``existing``, as a
+    generator: they are computed only if ``found`` is not empty.
     """
     field_errors = list(found)
     messages = {error.text() for error in existing} if field_errors else ()

@@ -43,7 +43,7 @@ _NOT_EPHEMERAL: Final = "cannot be set for an Ephemeral Container"
 
 
 def validate_container_names(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Validate that names are unique across all kinds of containers, and that debugging targets exist."""
+    """Validate that a pod's container names are unique, and that each ``targetContainerName`` names a container."""
     targets = items(spec, "containers", path) + items(spec, "initContainers", path)
     containers = targets + items(spec, "ephemeralContainers", path)
     for index, name in repeated(container["name"] for container, _ in containers):

@@ -108,7 +108,7 @@ def _validate_file_volume(name: str, path: FieldPath, scope: PodScope) -> Iterat
 
 
 def _name_prefix(name: str) -> list[str]:
-    """Validate a name that may end with a dash, as kube-apiserver does in envFrom."""
+    """Return the problems with a ConfigMap or Secret name in ``envFrom``, where kube-apiserver allows a final dash."""
     return names.dns1123_subdomain(f"{name[:-2]}a" if name[1:].endswith("-") else name)
 
 

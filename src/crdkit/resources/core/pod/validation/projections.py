@@ -41,7 +41,7 @@ def _validate_downward_source(item: JsonObject, path: FieldPath, scope: Scope) -
 
 
 def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    """Validate that each source has one type, and that the sources' files do not collide."""
+    """Validate that no source of a projected volume has several types, and that no two files have the same path."""
     files: list[tuple[str, str]] = []
     for source, source_path in items(volume, "sources", path):
         if token := source.get("serviceAccountToken"):

@@ -83,7 +83,10 @@ def _validate_against_limits(resources: JsonObject, path: FieldPath, _scope: Sco
 
 
 def _validate_claims(claims: list[JsonObject], path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    """Validate that each claim exists, and is used either whole or by distinct requests."""
+    """Validate that each entry of ``resources.claims`` names one of the pod's resourceClaims and is not a duplicate.
+
+    A claim may be listed more than once only if each entry names a different ``request``.
+    """
     used: dict[str, set[str]] = {}
     for index, claim in enumerate(claims):
         name, request = claim["name"], claim.get("request", "")

@@ -82,7 +82,11 @@ def _validate_label_keys(term: JsonObject, path: FieldPath, scope: Scope) -> Ite
 
 
 def _validate_merged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Reject the matchLabelKeys that occur repeatedly in a term's labelSelector. Pod creation adds each key once."""
+    """Reject a key that the client put in both ``matchLabelKeys`` and ``labelSelector``.
+
+    ``term`` is a pod affinity term or spread constraint. The server itself adds each of its matchLabelKeys to the
+    selector when a Pod is created, so only a second occurrence there is an error.
+    """
     positions = {key: index for index, key in enumerate(term.get("matchLabelKeys", ()))}
     for _, key in repeated(_selector_keys(term)):
         if key in positions:

@@ -37,7 +37,7 @@ _NAMESPACED_SYSCTLS: Final = {
 
 
 def validate_host_namespaces(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    """Reject the Linux namespace settings that exclude each other."""
+    """Reject conflicting Linux namespace settings in a pod spec, such as ``hostPID`` with ``hostUsers: false``."""
     if (shared := spec.get("shareProcessNamespace")) and "hostPID" in spec:
         detail = "ShareProcessNamespace and HostPID cannot both be enabled"
         yield errors.invalid(path / "securityContext" / "shareProcessNamespace", shared, detail)

@@ -1,4 +1,4 @@
-"""The rules of a whole pod spec, and what Pods and templates each add to them."""
+"""Combines the checks of individual fields into the validation of a whole Pod or pod template."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ _NEW_POD: Final = all_of(
 def validate_pod(
     pod: JsonObject, old: JsonObject | None, kube: KubeVersion, *, allow_privileged: bool
 ) -> list[FieldError]:
-    """Validate a Pod's spec and annotations. An update may keep the errors that ``old`` has."""
+    """Validate a Pod's spec and annotations. On update, errors that the stored Pod ``old`` already has are ignored."""
     name = pod["metadata"].get("name", "")
     field_errors = (_POD if old else _NEW_POD)(pod, ROOT, PodScope(kube, pod["spec"], allow_privileged, name))
     return without_existing(field_errors, _POD(old, ROOT, PodScope(kube, old["spec"], pod_name=name)) if old else ())

@@ -27,7 +27,10 @@ _IMAGES: Final = each(struct(image=Required(TRIMMED_IMAGE)))
 
 
 def validate_spec_update(new: JsonObject, old: JsonObject, scope: Scope) -> Iterator[FieldError]:
-    """Validate a Pod's spec against the old one. As in kube-apiserver, some errors of the spec itself repeat."""
+    """Validate that an update changes only the mutable parts of a Pod's spec, such as images and tolerations.
+
+    Like kube-apiserver, this validates those fields again, so a client may see the same error twice.
+    """
     if new == old:
         return
     for name in ("containers", "initContainers"):
@@ -84,7 +87,10 @@ def _validate_tolerations_and_gates(new: JsonObject, old: JsonObject, scope: Sco
 
 
 def _validate_narrowed_placement(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that the update of a gated pod only narrows its choice of nodes (KEP-3838)."""
+    """Validate that an update only adds restrictions to a pod's nodeSelector and required node affinity.
+
+    Such updates are allowed while the pod has scheduling gates (KEP-3838).
+    """
     if not old.get("nodeSelector", {}).items() <= new.get("nodeSelector", {}).items():
         value = error_value("map[string]string", new.get("nodeSelector"), kube)
         yield errors.invalid(

@@ -1,4 +1,4 @@
-"""The rules of each volume source. Many also apply to the source of the same name in a PersistentVolume."""
+"""Validation of each type of pod volume, such as hostPath, nfs and csi. PersistentVolumes reuse many of the checks."""
 
 from __future__ import annotations
 
@@ -179,4 +179,4 @@ SOURCES: Final[Mapping[str, Check]] = {
     "ephemeral": struct(volumeClaimTemplate=Required(_CLAIM_TEMPLATE)),
     "image": struct(reference=Always(_validate_image_reference), pullPolicy=PULL_POLICY),
 }
-"""If a volume has several sources, all but the first in this order are surplus."""
+"""The check for each type of volume. If a volume sets several, all but the first in this order are rejected."""

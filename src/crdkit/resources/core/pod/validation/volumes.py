@@ -29,7 +29,7 @@ from crdkit.resources.core.pod.validation.volume_sources import SOURCES
 
 
 def validate_volumes(volumes: list[JsonObject], path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    """Validate the volumes of a pod, and record the valid ones in the scope."""
+    """Validate a pod's volumes, and add the valid ones to ``scope.volumes`` for the later checks of volume mounts."""
     generated_claims = {_claim_name(volume, scope) for volume in volumes}
     for index, volume in enumerate(volumes):
         item_path = path.index(index)
@@ -42,7 +42,7 @@ def validate_volumes(volumes: list[JsonObject], path: FieldPath, scope: PodScope
 
 
 def _claim_name(volume: JsonObject, scope: PodScope) -> str | None:
-    """Return the name of the claim that is created for an ephemeral volume of a Pod."""
+    """Return the name of the PVC that a generic ephemeral volume will get, or None for other volumes and templates."""
     if scope.pod_name and volume["name"] and "ephemeral" in volume:
         return f"{scope.pod_name[: names.SUBDOMAIN_LIMIT]}-{volume['name']}"
     return None
@@ -101,7 +101,7 @@ def _distinct(name: str) -> Check:
 
 
 def validate_volume_usage(container: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Validate a container's mounts against its privileges and its devices."""
+    """Reject volume mounts that clash with a container's volumeDevices, or are Bidirectional without ``privileged``."""
     for mount in container.get("volumeMounts", ()):
         if mount.get("mountPropagation") == "Bidirectional" and not container.get("securityContext", {}).get(
             "privileged"
