@@ -1,4 +1,4 @@
-"""Durations in the syntax of Go's time.ParseDuration."""
+"""Parsing of durations such as ``1h30m``, with the syntax and error messages of Go's time.ParseDuration."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _UNIT_PREFIXES: Final = {
 
 
 class DurationError(ValueError):
-    """A string is not a duration. The message is Go's."""
+    """Raised for a string that is not a valid duration, with the message that Go gives for it."""
 
 
 def parse(string: str) -> int:

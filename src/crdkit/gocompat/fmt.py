@@ -27,7 +27,11 @@ _JSON_SPECIAL: Final = re.compile('["\\\\\x00-\x1f<>&\u2028\u2029\ud800-\udfff]'
 
 @dataclass(frozen=True, slots=True)
 class Typed:
-    """A value of a named Go type, with its JSON value and its ``%#v`` format, such as ``[]string{"v2"}``."""
+    """A value to show in an error message, together with its spelling as a Go literal.
+
+    Depending on its release, kube-apiserver prints an invalid value as JSON or in Go syntax. ``value`` is used for
+    the former, such as ``["v2"]``, and ``go`` is the latter, such as ``[]string{"v2"}``.
+    """
 
     value: Any
     go: str
@@ -35,21 +39,24 @@ class Typed:
 
 @dataclass(frozen=True, slots=True)
 class Ordered:
-    """A Go struct. Unlike the keys of a map, its fields are not sorted when it is encoded."""
+    """A JSON object whose fields `to_json` writes in the given order, as Go does for a struct, instead of sorted."""
 
     fields: dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
 class Rendered:
-    """A value that is already formatted, both as JSON and as ``%#v``."""
+    """A value to show in an error message, already formatted in both styles that kube-apiserver uses.
+
+    ``json`` is its JSON text and ``go`` its spelling as a Go literal.
+    """
 
     json: str
     go: str
 
 
 def strings(values: list[str] | None) -> Typed:
-    """Return a Go ``[]string``; None is the nil slice."""
+    """Wrap a list so that error messages print it as a Go string slice: ``[]string{"a"}``, or nil for None."""
     if values is None:
         return Typed(None, "[]string(nil)")
     return Typed(values, "[]string{" + ", ".join(quote(value) for value in values) + "}")
@@ -76,7 +83,10 @@ def quote(text: str) -> str:
 
 
 def _digits(value: float) -> tuple[str, str, int]:
-    """Return the sign, shortest digits and decimal exponent of a finite float: ``("", "125", 1)`` for 12.5."""
+    """Split a finite float into the sign, digits and exponent of its scientific notation.
+
+    For example, 12.5 is 1.25e1, which gives ``("", "125", 1)``.
+    """
     number = Decimal(repr(value))
     digits = "".join(map(str, number.as_tuple().digits)).rstrip("0")
     return "-" if number.is_signed() else "", digits or "0", number.adjusted() if digits else 0
@@ -150,7 +160,7 @@ def to_json(value: Any) -> str:
 
 
 def format_value(value: Any) -> str:
-    """Format a JSON value as ``%v`` does, such as ``map[a:1 b:[x y]]`` or ``<nil>``."""
+    """Format a decoded JSON value in Go's default style (``%v``), such as ``map[a:1 b:[x y]]`` or ``<nil>``."""
     if value is None:
         return "<nil>"
     if isinstance(value, bool):
@@ -176,7 +186,7 @@ def type_of(value: Any) -> str:
 
 
 def go_syntax(value: Any) -> str:
-    """Format a JSON value as ``%#v`` does."""
+    """Format a decoded JSON value as a Go literal (``%#v``), such as ``[]interface {}{"a", 1}``."""
     if value is None:
         return "interface {}(nil)"
     if isinstance(value, str):

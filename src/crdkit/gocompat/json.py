@@ -52,7 +52,10 @@ def decode(data: bytes) -> Any:
 
 
 def decode_strict(data: bytes) -> tuple[Any, list[str]]:
-    """Decode a document and list its duplicates, such as ``duplicate field "spec.a"``. Raises `JsonError`."""
+    """Decode JSON and detect keys that occur twice in one object. Raises `JsonError`.
+
+    Returns the value and a message for each repeated key, such as ``duplicate field "spec.a"``.
+    """
     try:
         value = _loads(data)
         # Dropping a duplicate field loses a colon, unless an escaped colon makes up for it.
@@ -66,7 +69,8 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
 
 def _loads(data: bytes) -> Any:
     value = orjson.loads(data)
-    # orjson keeps integers up to uint64, which have 19 digits. Every fourth byte rules those out in most documents.
+    # Integers from 2**63 up must become floats, but orjson keeps them. They have at least 19 digits, so a look at every
+    # fourth byte is enough to rule them out in most documents.
     if b"0000" in data[::4].translate(_DIGITS_TO_ZERO) and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
         return _limit_to_int64(value)
     return value
@@ -81,12 +85,19 @@ def _limit_to_int64(value: Any) -> Any:
 
 
 def encode(value: Any, *, sort: bool = False) -> bytes:
-    """Encode a value compactly, with Go's number format (``1.0`` as ``1``). ``sort`` sorts keys. Raises `TooDeep`."""
+    """Encode a value as compact JSON, with numbers formatted as in Go (``1.0`` becomes ``1``).
+
+    ``sort`` sorts object keys. Raises `TooDeep` if the value is nested more than `MAX_DEPTH` levels deep.
+    """
     return encode_checked(value, sort=sort)[0]
 
 
 def encode_checked(value: Any, *, sort: bool = False) -> tuple[bytes, bool]:
-    """Return ``(data, exact)``: the result of `encode`, and whether it is certain to decode to an identical value."""
+    """Encode a value as `encode` does, and also return whether decoding the JSON is certain to give it back.
+
+    If so, the caller can keep using ``value`` instead of decoding. The flag is False if, for example, the float
+    ``1.0`` was written as ``1``.
+    """
     option = orjson.OPT_SORT_KEYS if sort else None
     try:
         data = orjson.dumps(value, option=option)
@@ -108,16 +119,16 @@ def encode_without_floats(value: Any, *, sort: bool = False) -> bytes:
 
 
 def unsigned_zeros(data: bytes) -> bytes:
-    """Replace the number ``-0`` with ``0`` in a compact document, as decoding and encoding it again would."""
+    """Replace the number ``-0`` with ``0`` in compact JSON, as decoding and encoding it again would."""
     if b"-0" not in data:
         return data
     return _STRING_OR_NEGATIVE_ZERO.sub(lambda match: b"0" if match[0] == b"-0" else match[0], data)
 
 
 def _may_have_floats(data: bytes) -> bool:
-    """Return whether JSON may contain a float that Go formats differently, such as ``1.0``.
+    """Return whether orjson's output may contain a float that Go would write differently, such as ``1.0``.
 
-    This check is about ten times faster than searching with `_NON_GO_FLOAT`.
+    This is a quick filter with false positives. It saves most documents a regex search that is ten times slower.
     """
     if b".0" in data and (b".0," in data or b".0}" in data or b".0]" in data):
         return True

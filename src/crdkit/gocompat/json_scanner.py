@@ -1,4 +1,7 @@
-"""A slow JSON parser with the syntax errors of encoding/json and the duplicate detection of sigs.k8s.io/json."""
+"""A pure-Python JSON parser that reports syntax errors and duplicate keys in kube-apiserver's words.
+
+It is slow, so it runs only on documents that orjson rejects or that may have duplicate keys.
+"""
 
 from __future__ import annotations
 
@@ -21,11 +24,14 @@ _LITERALS: Final = {"t": ("true", True), "f": ("false", False), "n": ("null", No
 
 
 class JsonError(ValueError):
-    """A document is not valid JSON. The message is Go's."""
+    """Raised for a document that is not valid JSON, with the message that Go gives for it."""
 
 
 class NumberError(JsonError):
-    """A valid document has a number that overflows a float64. ``value`` is the document, with infinity in its place."""
+    """Raised for well-formed JSON that contains a number too large for a float64, such as ``1e999``.
+
+    ``value`` is the decoded document, with infinity in place of that number.
+    """
 
     def __init__(self, message: str, value: Any) -> None:
         super().__init__(message)
@@ -33,7 +39,10 @@ class NumberError(JsonError):
 
 
 def scan(source: str) -> tuple[Any, list[str]]:
-    """Return a document's value and its duplicates, such as ``duplicate field "spec.a"``. Raises `JsonError`."""
+    """Parse JSON and detect keys that occur twice in one object. Raises `JsonError`.
+
+    Returns the value and a message for each repeated key, such as ``duplicate field "spec.a"``.
+    """
     return _Scanner(source).scan()
 
 
@@ -163,7 +172,7 @@ class _Scanner:
             raise JsonError("unexpected end of JSON input")
 
     def _peek(self) -> str:
-        """Return the next character. At the end of the input, Go's scanner sees a space."""
+        """Return the next character without consuming it, or a space at the end of the input, as in Go."""
         return self._source[self._position : self._position + 1] or " "
 
     def _accept(self, chars: str) -> bool:

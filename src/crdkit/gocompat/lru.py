@@ -37,7 +37,10 @@ class LRUCache(Generic[K, V]):
             return entry[0]
 
     def put(self, key: K, value: V, size: int) -> None:
-        """Cache a value, unless it exceeds the whole cache. ``size`` estimates the bytes of key and value together."""
+        """Cache a value, evicting older entries to make room. A value too large for the whole cache is not stored.
+
+        ``size`` is the caller's estimate of the bytes that the key and the value take together.
+        """
         size += ENTRY_OVERHEAD
         with self._lock:
             self.discard(key)

@@ -11,7 +11,7 @@ from typing import Final
 MAX_DEPTH: Final = 1_024
 """Equal to orjson's limit, so values that it decodes need no further check."""
 _FRAMES: Final = 12_000
-"""About twelve per level.
+"""The recursion limit, which allows about twelve Python frames per level of nesting.
 
 An 8 MiB thread stack holds about 15,000 of the largest frames, those of nested generators.
 """
@@ -22,6 +22,6 @@ class TooDeep(RecursionError):
 
 
 def raise_recursion_limit() -> None:
-    """Raise Python's recursion limit enough to walk a value of the maximum depth."""
+    """Raise Python's recursion limit so that recursive code can walk JSON nested `MAX_DEPTH` levels deep."""
     if sys.getrecursionlimit() < _FRAMES:
         sys.setrecursionlimit(_FRAMES)

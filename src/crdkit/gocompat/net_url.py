@@ -32,15 +32,16 @@ _BAD_IN_ZONE: Final = re.compile(
 
 
 class UrlError(ValueError):
-    """A string is not a URL. The message is Go's, such as ``parse "://x": missing protocol scheme``."""
+    """Raised for an invalid URL, with Go's message, such as ``parse "://x": missing protocol scheme``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Url:
     """The components of a URL as written, except that the scheme is lower case and the host is unescaped.
 
-    ``user`` and ``query`` are None if there is no ``@`` or ``?``. ``opaque`` follows a scheme without a slash, and
-    ``hostless`` marks a path directly after the scheme, as in ``file:/etc``.
+    ``user`` is None if there is no ``@``, and ``query`` if there is no ``?``. ``opaque`` is the rest of a URL that
+    has no slash after its scheme, such as ``mailto:me``. ``hostless`` is true if the path directly follows the
+    scheme, as in ``file:/etc``.
     """
 
     scheme: str = ""
@@ -167,7 +168,10 @@ def _checked_user(raw_url: str, user: str) -> str:
 
 
 def _parse_host(raw_url: str, host: str, *, lenient: bool) -> str:
-    """Validate a host with an optional port, and return it unescaped."""
+    """Validate the ``host[:port]`` part of a URL and return it with percent escapes decoded.
+
+    ``lenient`` allows colons in the host name. ``raw_url`` is the whole URL, for error messages.
+    """
     if "[" in host:
         return _parse_ip_literal(raw_url, host)
     colon = host.rfind(":") if lenient else host.find(":")

@@ -14,7 +14,7 @@ _HEX_DIGITS: Final = frozenset("0123456789abcdefABCDEF")
 
 
 class AddressError(ValueError):
-    """A string is not an IP address or prefix. The message is Go's."""
+    """Raised for a string that is not an IP address or CIDR, with the message that Go gives for it."""
 
 
 class ParsedAddress(NamedTuple):
@@ -26,7 +26,7 @@ class ParsedAddress(NamedTuple):
 
 
 def parse_prefix(string: str) -> tuple[ParsedAddress, int]:
-    """Parse CIDR notation into the address, including its host bits, and the prefix length. Raises `AddressError`."""
+    """Parse a CIDR such as ``10.0.0.1/8`` into its unmasked address and prefix length. Raises `AddressError`."""
     try:
         return _parse_prefix(string)
     except AddressError as error:
@@ -66,7 +66,7 @@ def parse_address(string: str) -> ParsedAddress:
 
 
 def _parse_ipv4(string: str, part: str) -> int:
-    """Parse ``part`` as dotted decimal. Error messages quote the whole ``string``."""
+    """Convert the IPv4 address ``part`` to an integer. ``string`` is the whole input, for error messages."""
     number = value = digits = dots = 0
     for index, char in enumerate(part):
         if char in _DIGITS:
@@ -90,7 +90,7 @@ def _parse_ipv4(string: str, part: str) -> int:
 
 
 def _parse_ipv6(string: str, rest: str) -> int:
-    """Parse eight colon-separated hexadecimal groups, in which ``::`` replaces one or more zero groups."""
+    """Convert the IPv6 address ``rest`` to an integer. ``string`` is the whole input, for error messages."""
     groups: list[int] = []
     ellipsis = -1
     if rest.startswith("::"):
@@ -131,7 +131,11 @@ def _group_size(string: str, rest: str) -> int:
 
 
 def _parse_embedded_ipv4(string: str, rest: str, group_count: int, ellipsis: int) -> list[int]:
-    """Parse a trailing IPv4 address into the last two groups."""
+    """Parse the IPv4 address that ends an IPv6 address, as in ``::ffff:1.2.3.4``, into two 16-bit groups.
+
+    ``rest`` is the IPv4 part of ``string``. ``group_count`` groups precede it, and ``ellipsis`` is the position of
+    ``::`` among them, or -1.
+    """
     if ellipsis < 0 and group_count != _GROUPS - 2:
         raise _error(string, "embedded IPv4 address must replace the final 2 fields of the address", rest)
     if group_count > _GROUPS - 2:

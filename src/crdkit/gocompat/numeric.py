@@ -1,4 +1,4 @@
-"""Integer parsing, and the effect of Go's JSON encoding on floats."""
+"""Numbers as Go handles them: parsing of int64 strings, and whole floats that become integers in JSON."""
 
 from __future__ import annotations
 
@@ -15,7 +15,11 @@ _EXACT: Final = 1 << 53
 
 
 def parse_decimal(string: str) -> int:
-    """Parse optionally signed decimal digits in linear time, clamping huge numbers to a value beyond 64 bits."""
+    """Convert digits with an optional sign to an integer, safely for input of any length.
+
+    `int` is slow or fails on thousands of digits. Here, a number with more than 40 is replaced by one that is still
+    too large for 64 bits, so the caller's range check rejects it.
+    """
     if len(string) <= _MAX_DIGITS:
         return int(string)
     digits = string.lstrip("+-0")
@@ -24,9 +28,10 @@ def parse_decimal(string: str) -> int:
 
 
 def round_trip(value: float) -> int | float:
-    """Return a float as Go decodes it after encoding it: whole numbers in the int64 range become integers.
+    """Return the number that results when kube-apiserver writes a float as JSON and reads it back.
 
-    Go writes the shortest digits that identify the float, so 9223372036854774784 becomes 9223372036854775000.
+    Whole numbers in the int64 range become integers: 2.0 gives 2. Go writes the shortest digits that identify the
+    float, so 9223372036854774784 gives 9223372036854775000.
     """
     if not value.is_integer() or not -(1 << 63) <= value < 1 << 63:
         return value
@@ -34,7 +39,7 @@ def round_trip(value: float) -> int | float:
 
 
 def canonical(value: Any) -> Any:
-    """Return a copy of a JSON value with `round_trip` applied to every float."""
+    """Return a copy of a JSON value in which whole floats are integers (2.0 becomes 2), as they are once stored."""
     if type(value) is float:
         return round_trip(value)
     if type(value) is list:

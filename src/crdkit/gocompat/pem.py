@@ -1,4 +1,4 @@
-"""PEM blocks (RFC 7468), found among other content as Go's encoding/pem does."""
+"""Extraction of PEM blocks (RFC 7468), such as certificates. As in Go, any text around them is ignored."""
 
 from __future__ import annotations
 

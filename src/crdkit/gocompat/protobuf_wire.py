@@ -21,7 +21,7 @@ _TRUNCATED: Final = "unexpected EOF"
 
 
 class ProtobufError(ValueError):
-    """The data is not a valid protobuf message. The error message is Go's."""
+    """Raised for bytes that are not a valid protobuf message, with the error text that Go gives for them."""
 
 
 def encode_varint(number: int) -> bytes:
@@ -102,7 +102,7 @@ def _read_span(data: memoryview, offset: int) -> tuple[int, int]:
 
 
 def _skip_field(data: memoryview, offset: int) -> int:
-    """Return the offset after a field, which may be a group with nested groups."""
+    """Skip the protobuf field that starts at ``offset``, with anything nested in it, and return where it ends."""
     depth = 0
     while offset < len(data):
         tag, offset = _read_varint(data, offset)

@@ -44,7 +44,7 @@ _cache: Final[LRUCache[str, Any]] = LRUCache(32 << 20)
 
 
 class PatternError(ValueError):
-    """A pattern does not compile. The message is Go's."""
+    """Raised for an invalid regular expression, with Go's message. ``fragment`` is the offending part of it."""
 
     def __init__(self, problem: str, fragment: str) -> None:
         super().__init__(f"error parsing regexp: {problem}: `{fragment}`")

@@ -1,4 +1,4 @@
-"""Timestamps as Go's time.Parse reads them, with its error messages, and as metav1.Time and MicroTime are written."""
+"""Parsing and normalization of the RFC 3339 timestamps in Kubernetes objects, with Go's error messages."""
 
 from __future__ import annotations
 
@@ -27,11 +27,14 @@ _RANGES: Final = {"01": ("month", 1, 12), "15": ("hour", 0, 23), "04": ("minute"
 
 
 class TimeError(ValueError):
-    """A string is not a valid timestamp. The message is Go's."""
+    """Raised for a string that is not a valid timestamp, with the message that Go gives for it."""
 
 
 def parse_error(string: str, layout: str) -> TimeError:
-    """Return the error of time.Parse for a string that is known to be invalid for a layout such as ``2006-01-02``."""
+    """Build the error that Go's time.Parse gives for a timestamp that the caller has found to be invalid.
+
+    ``layout`` is the expected format in Go's notation, in which ``2006-01-02`` means year-month-day.
+    """
     rest, prefix = string, f"parsing time {quote(string)}"
     matchers = _MATCHERS | {"05": _TWO_DIGITS} if layout == MICRO_LAYOUT else _MATCHERS
     for element in _LAYOUT_ELEMENT.findall(layout):
@@ -63,7 +66,10 @@ def _parse(string: str, layout: str) -> datetime:
 
 
 def canonical(string: str, layout: str = LAYOUT) -> str:
-    """Return a timestamp converted to UTC and formatted with the layout. Raises `TimeError`."""
+    """Normalize an RFC 3339 timestamp to UTC, as Kubernetes stores it. Raises `TimeError`.
+
+    ``layout`` is `LAYOUT` for whole seconds (metav1.Time) or `MICRO_LAYOUT` for microseconds (metav1.MicroTime).
+    """
     return _canonical_seconds(string) if layout == LAYOUT else _canonical(string, layout)
 
 

@@ -11,7 +11,7 @@ _LINE_ENDS: Final = "\r\n"
 
 
 class CorruptInput(ValueError):
-    """A string is not valid base64. The message is Go's."""
+    """Raised for invalid base64, with Go's message. ``position`` is the offset at which decoding failed."""
 
     def __init__(self, position: int) -> None:
         super().__init__(f"illegal base64 data at input byte {position}")
@@ -27,7 +27,7 @@ def decode(encoded: str) -> bytes:
 
 
 def _error_offset(encoded: str) -> int:
-    """Return the offset that Go reports for invalid input."""
+    """Return the N of Go's message ``illegal base64 data at input byte N`` for an invalid string."""
     count = 0
     position = 0
     while position < len(encoded):
@@ -45,7 +45,10 @@ def _error_offset(encoded: str) -> int:
 
 
 def _padding_error_offset(encoded: str, position: int, count: int) -> int:
-    """Return the error offset for padding at ``position``, after ``count`` characters of a group of four."""
+    """Return the offset that Go reports for base64 whose ``=`` padding is misplaced or followed by more data.
+
+    ``position`` is the index of the first ``=``. ``count`` characters precede it in its block of four.
+    """
     if count < 2:
         return position
     after = _skip_line_breaks(encoded, position + 1)

@@ -1,4 +1,7 @@
-"""The string formats shared by schemas and CEL, as kube-openapi's strfmt package validates them."""
+"""Checks for the date, date-time, base64 and UUID string formats, which both CRD schemas and CEL rules use.
+
+They accept the same strings as the strfmt package of kube-openapi.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,10 @@ def is_date(string: str) -> bool:
 
 
 def is_date_time(string: str) -> bool:
-    """Return whether a string is a date and time with a zone. Anything after a second ``T`` is ignored."""
+    """Return whether a string has the OpenAPI format ``date-time``, such as ``2026-01-31T12:00:00Z``.
+
+    Like Kubernetes, this ignores anything from a second ``T`` on.
+    """
     parts = string.lower().split("t")
     if len(parts) < 2 or not is_date(parts[0]):
         return False

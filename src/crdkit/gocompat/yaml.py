@@ -73,7 +73,11 @@ def _differs_in_yaml(data: bytes) -> bool:
 
 
 def _normalize_json(container: Any, depth: int) -> bool:
-    """Convert whole floats to integers in place. Returns False if the value may exceed a limit of libyaml."""
+    """Adjust decoded JSON in place to the result of decoding it as YAML, where ``1.0`` becomes ``1``.
+
+    Returns False if it has such long keys or deep nesting that the YAML parser might reject it. The caller must then
+    run that parser.
+    """
     is_map = type(container) is dict
     if depth > _SAFE_DEPTH or (is_map and container and max(map(len, container)) > _SAFE_KEY_LENGTH):
         return False
@@ -86,9 +90,10 @@ def _normalize_json(container: Any, depth: int) -> bool:
 
 
 def read(data: bytes, *, strict_merges: bool = True) -> Document:
-    """Decode the first document with the YAML parser. Raises `YamlError`.
+    """Decode the first document in a YAML stream, keeping its source for line numbers. Raises `YamlError`.
 
-    With ``strict_merges``, overriding a key that ``<<`` has merged counts as a duplicate, as in kube-apiserver.
+    With ``strict_merges``, overriding a key that was inherited through ``<<: *anchor`` counts as a duplicate key, as
+    in kube-apiserver.
     """
     try:
         source = data.decode("utf-8")
@@ -102,7 +107,10 @@ def read(data: bytes, *, strict_merges: bool = True) -> Document:
 
 
 def _syntax_message(error: pyyaml.YAMLError) -> str:
-    """Return Go's message, which omits line 0 and counts from 1 for scanner errors but from 0 for parser errors."""
+    """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
+
+    Go counts lines from 1 for scanner errors but from 0 for parser errors, and leaves out line 0.
+    """
     problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
     if problem == "exceeded maximum nesting depth":
         return _TOO_DEEP
@@ -114,7 +122,10 @@ def _syntax_message(error: pyyaml.YAMLError) -> str:
 
 
 class _Anchor(NamedTuple):
-    """An anchored value, and the nodes, bytes and levels that each alias of it adds to the document."""
+    """The value of a YAML anchor (``&name``) and its measurements, used to limit how far aliases expand.
+
+    Each alias (``*name``) adds ``nodes`` values, ``size`` characters and ``height`` levels of nesting.
+    """
 
     value: Any
     nodes: int
@@ -226,7 +237,10 @@ class _Decoder:
         return fields
 
     def _merged_fields(self, value: Any) -> list[tuple[str, Any]]:
-        """Return the fields that a ``<<`` key adds, ordered so that the first map wins."""
+        """Return the key-value pairs that a YAML merge key (``<<``) inherits from a map or a list of maps.
+
+        The first map's pairs come last, so that they take precedence when the caller assigns them in order.
+        """
         maps = value if type(value) is list else [value]
         if all(type(item) is dict for item in maps):
             return [field for item in reversed(maps) for field in item.items()]
@@ -246,11 +260,11 @@ class _Decoder:
 
 
 def _go_syntax(value: Any) -> str:
-    """Format a value with the Go types that it has before its keys are converted to strings."""
+    """Format a value as a Go literal for a YAML error message, where maps have the key type ``interface {}``."""
     return "<nil>" if value is None else fmt.go_syntax(value).replace("map[string]", "map[interface {}]")
 
 
 def _json_number(value: float) -> int | float:
-    """Return a float as it is decoded from the JSON that Go writes for it."""
+    """Convert a whole float to an integer if it fits an int64, as Kubernetes' YAML-to-JSON conversion does."""
     number = numeric.round_trip(value)
     return number if number >= -(2**63) else value

@@ -1,4 +1,8 @@
-"""Resolution of YAML scalars as go-yaml v2 does it: YAML 1.1, except that dates and base-60 numbers stay strings."""
+"""The rules that decide whether a YAML scalar is a string, a number, a boolean or null.
+
+Kubernetes uses go-yaml v2, which follows YAML 1.1 (``yes`` is true), except that dates and base-60 numbers such as
+``1:30`` stay strings.
+"""
 
 from __future__ import annotations
 
@@ -27,11 +31,11 @@ is_timestamp: Final = re.compile(
 
 
 class YamlError(ValueError):
-    """A document is not YAML or cannot be represented as JSON. The message is Go's."""
+    """Raised for a document that is not YAML or cannot be represented as JSON, with Go's message."""
 
 
 def resolve(scalar: str) -> Any:
-    """Return the value of an unquoted scalar without a tag."""
+    """Convert an unquoted YAML scalar to its value: ``yes`` to True, ``0x10`` to 16, and ``web`` to itself."""
     if scalar in _KEYWORDS:
         return _KEYWORDS[scalar]
     if scalar[0] not in "+-.0123456789":
@@ -45,7 +49,10 @@ def resolve(scalar: str) -> Any:
 
 
 def resolve_tagged(scalar: str, tag: str) -> Any:
-    """Return the value of a scalar with an explicit tag. An unknown tag gives a string. Raises `YamlError`."""
+    """Convert a tagged YAML scalar, such as ``!!int "3"``, to its value.
+
+    An unknown tag gives a string. Raises `YamlError` if the scalar does not fit the tag.
+    """
     tag = tag.replace("tag:yaml.org,2002:", "!!")
     if tag == "!!binary":
         try:

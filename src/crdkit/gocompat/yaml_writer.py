@@ -42,7 +42,10 @@ def _document(value: Any) -> Iterator[pyyaml.Event]:
 
 
 def _natural_order(key: str) -> list[tuple[int, int, str]]:
-    """Return go-yaml's sort key: numbers by value, then punctuation, then letters."""
+    """Return a sort key that orders map keys as go-yaml does, with ``a2`` before ``a10``.
+
+    Digits sort before punctuation, and punctuation before letters.
+    """
     return [
         (0, numeric.parse_decimal(part), part) if part.isdecimal() else (2 if part.isalpha() else 1, 0, part)
         for part in _KEY_PARTS.findall(key)

@@ -14,7 +14,10 @@ ENVIRONMENT_VARIABLE: Final = "CRDKIT_CODEGEN"
 
 
 def mode() -> str:
-    """Return ``auto`` (the default), ``always`` or ``never``. Raises `ValueError` for any other setting."""
+    """Read ``CRDKIT_CODEGEN``, which controls whether schemas and CEL rules are compiled to Python.
+
+    Returns ``auto`` (the default), ``always`` or ``never``. Raises `ValueError` for any other value.
+    """
     value = os.environ.get(ENVIRONMENT_VARIABLE) or "auto"
     if value not in ("auto", "always", "never"):
         raise ValueError(f"{ENVIRONMENT_VARIABLE} must be auto, always or never, not {value!r}")
@@ -22,5 +25,8 @@ def mode() -> str:
 
 
 def threshold(auto: int) -> float:
-    """Return how many runs to interpret before generating code; ``auto`` is the number for the default mode."""
+    """Return how often to interpret a schema or CEL rule before compiling it to Python.
+
+    The result is ``auto`` by default, 0 with ``CRDKIT_CODEGEN=always`` and infinity with ``CRDKIT_CODEGEN=never``.
+    """
     return {"auto": auto, "always": 0, "never": math.inf}[mode()]

@@ -1,4 +1,7 @@
-"""Field validation errors (apimachinery's field.Error), formatted for a Kubernetes version when they are reported."""
+"""Validation errors for single fields, the equivalent of apimachinery's field.Error.
+
+An error is kept as data and formatted only when it is reported, because the wording depends on the release.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +47,11 @@ _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_
 
 @record
 class FieldError:
-    """A validation error in one field. The ``path`` of an object's root is ``<nil>``."""
+    """A validation error in one field, such as ``spec.replicas: Invalid value: -1: must be positive``.
+
+    The parts of that message are ``path``, ``kind``, ``value`` and ``detail``. An error about the whole object has
+    the path ``<nil>``.
+    """
 
     kind: ErrorKind
     path: str

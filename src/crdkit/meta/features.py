@@ -11,7 +11,10 @@ from typing import Final, NamedTuple
 
 
 class Feature(enum.Enum):
-    """A behaviour of kube-apiserver, with the release that added it, a description and any release that removed it."""
+    """A behaviour of kube-apiserver that only some Kubernetes releases have.
+
+    Each member gives the first release that has it, a description and, optionally, the release that removed it.
+    """
 
     # Error messages
     JSON_ERROR_VALUES = "1.34", "Field errors show null and composite values as JSON instead of Go syntax."
@@ -137,7 +140,11 @@ class Feature(enum.Enum):
 
 
 class SchemeNames(NamedTuple):
-    """The names of kube-apiserver's schemes in decoding errors. Go names a scheme after the line that creates it."""
+    """The Go source locations that one release of kube-apiserver quotes in decoding errors.
+
+    In ``no kind "X" is registered ... in scheme "scheme.go:30"``, the scheme (a registry of Go types) is named after
+    the line that created it. There is one field for each scheme that clients can see.
+    """
 
     custom_resource: str
     client: str

@@ -25,7 +25,10 @@ class Histogram:
 
 
 def cumulative(histograms: Sequence[Histogram], exposed: Collection[float]) -> Iterator[tuple[str, float]]:
-    """Sum histograms with equal bounds, yielding the ``le`` label and cumulative count of each ``exposed`` bound."""
+    """Add up histograms that have the same buckets, and yield the result as Prometheus ``(le, count)`` pairs.
+
+    Only the upper bounds in ``exposed`` are yielded, followed by ``+Inf``.
+    """
     total = 0
     for index, bound in enumerate(histograms[0].bounds):
         total += sum(histogram.buckets[index] for histogram in histograms)

@@ -29,7 +29,10 @@ _SWITCH_INTERVAL: Final = 0.0005
 
 
 class BudgetExceeded(Exception):
-    """Work on the event loop used up its inline budget. It had no effect and should be repeated in a thread."""
+    """Raised to abandon a computation that turns out to be too expensive to finish on the event loop.
+
+    It has had no side effects, and the caller should run it again in a worker thread.
+    """
 
 
 def is_large(data: bytes) -> bool:
@@ -56,7 +59,10 @@ async def run_by_size(size: int, function: Callable[P, T], /, *args: P.args, **k
 
 
 async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine that never suspends in a worker thread. Raises `RuntimeError` if it does suspend."""
+    """Run a CPU-bound coroutine in a worker thread and return its result.
+
+    The thread has no event loop, so the coroutine must not wait for I/O or timers. Raises `RuntimeError` if it does.
+    """
     try:
         return await run_in_thread(_run_to_completion, coroutine)
     except asyncio.CancelledError:

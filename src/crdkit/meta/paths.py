@@ -6,9 +6,10 @@ from typing import Final
 
 
 class FieldPath:
-    """A linked path that is formatted only on demand.
+    """The location of a field in an object, such as ``spec.ports[0]``, for use in validation errors.
 
-    ``path / "name"`` appends a field; the root is an empty string.
+    Build one with ``(ROOT / "spec" / "ports").index(0)``. Each step only links to its parent, so no string is
+    assembled unless an error needs it.
     """
 
     __slots__ = ("parent", "part")

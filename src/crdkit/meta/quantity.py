@@ -30,14 +30,15 @@ _MAX_DIGITS: Final = 4000
 
 
 class QuantityError(ValueError):
-    """A string is not a quantity, or a sum is too long. Parse errors carry kube-apiserver's message."""
+    """Raised for an invalid resource quantity, with kube-apiserver's message, or for a sum with too many digits."""
 
 
 class Quantity:
-    """The value ``number * 10 ** exponent`` and its format. ``str()`` returns the form that Kubernetes stores.
+    """A resource quantity such as ``500m`` or ``2Gi``, with the value ``number * 10 ** exponent``.
 
-    Kubernetes holds a quantity either as a scaled int64 or with arbitrary precision. CEL rules can observe the
-    difference, so ``is_int64`` records it.
+    ``format`` is its style of suffix, and ``str()`` returns the form that Kubernetes stores. Kubernetes holds a
+    quantity either as a scaled int64 or with arbitrary precision. CEL rules can observe the difference, so
+    ``is_int64`` records it.
     """
 
     __slots__ = ("_string", "exponent", "format", "is_int64", "number")
@@ -74,7 +75,10 @@ class Quantity:
         return (self.number > 0) - (self.number < 0)
 
     def as_int64(self) -> int | None:
-        """Return the value if it is held as an int64 without a fraction; ``1.0`` is not, as in Kubernetes."""
+        """Return the quantity as an integer, or None where Kubernetes' ``AsInt64`` fails.
+
+        That is the case for very large values and for those written with a fraction, even ``1.0`` or ``1000m``.
+        """
         return _scale_int64(self.number, self.exponent) if self.is_int64 and self.exponent >= 0 else None
 
     def as_float(self) -> float:
@@ -86,7 +90,10 @@ class Quantity:
         return base * _power_of_ten(self.exponent)
 
     def add(self, other: Quantity) -> Quantity:
-        """Return the sum, in this quantity's format unless it is zero. Raises `QuantityError` if it is too long."""
+        """Return the sum of two quantities. Raises `QuantityError` if it would have thousands of digits.
+
+        The sum has this quantity's style of suffix (``Mi`` or ``M``), or that of ``other`` if this one is zero.
+        """
         format = self.format if self.number else other.format
         exponent = min(self.exponent, other.exponent)
         left_shift, right_shift = self.exponent - exponent, other.exponent - exponent
@@ -102,7 +109,7 @@ class Quantity:
         return Quantity(self.number * 10**left_shift + other.number * 10**right_shift, exponent, format, is_int64=False)
 
     def subtract(self, other: Quantity) -> Quantity:
-        """Return the difference; see `add`."""
+        """Return this quantity minus ``other``. Raises `QuantityError` if that would have thousands of digits."""
         wraps = self.is_int64 and other.is_int64 and other.number == _MIN_INT  # negation overflows in Go
         number = other.number if wraps else -other.number
         return self.add(Quantity(number, other.exponent, other.format, is_int64=other.is_int64))
@@ -138,7 +145,10 @@ def parse_quantity(string: str) -> Quantity:
 
 
 def _parse_suffix(suffix: str) -> tuple[int, str]:
-    """Return a suffix's exponent (of 2 for a binary suffix, otherwise of 10) and its format."""
+    """Return the exponent and format that a quantity's suffix stands for.
+
+    ``k`` gives ``(3, "DecimalSI")``, a power of ten, and ``Ki`` gives ``(10, "BinarySI")``, a power of two.
+    """
     if suffix in _DECIMAL_EXPONENTS:
         return _DECIMAL_EXPONENTS[suffix], DECIMAL_SI
     if suffix in _BINARY_EXPONENTS:
@@ -150,14 +160,21 @@ def _parse_suffix(suffix: str) -> tuple[int, str]:
 
 
 def _keeps_spelling(digits: str, scale: int, format: str) -> bool:
-    """Return whether Kubernetes assumes that the input is already canonical and keeps it, as with ``+1``."""
+    """Return whether Kubernetes stores a quantity exactly as the user wrote it instead of normalizing it.
+
+    It does so when the digits look normalized already, which is why ``+1`` keeps its sign. ``scale`` is the power of
+    ten by which ``digits`` are multiplied.
+    """
     if format == BINARY_SI:
         return int(digits) % 8 != 0
     return scale % 3 == 0 and not digits.endswith("000") and digits[0] != "0"
 
 
 def _round_to_nanos(number: int, scale: int, format: str) -> Quantity:
-    """Round away from zero to a multiple of 1n, and cap a binary quantity at the largest int64."""
+    """Build the quantity ``number * 10 ** scale``, rounded away from zero to nine decimal places.
+
+    As in Kubernetes, a quantity with a binary suffix such as ``Ei`` is also capped at the largest int64.
+    """
     magnitude, shift = abs(number), scale - _NANO
     if magnitude and shift < 0:
         magnitude, scale = 1 if -shift > magnitude.bit_length() else -(-magnitude // 10**-shift), _NANO
@@ -172,7 +189,10 @@ def _round_to_nanos(number: int, scale: int, format: str) -> Quantity:
 
 
 def _format_binary(quantity: Quantity) -> str | None:
-    """Format a binary quantity with the largest exact suffix; return None if it must be written in decimal."""
+    """Format a quantity with the largest binary suffix that divides it, so that ``2048Mi`` becomes ``2Gi``.
+
+    Returns None if the quantity is not in binary format, has a fraction or is less than 1024.
+    """
     exponent = quantity.exponent
     if quantity.format != BINARY_SI or abs(exponent) > _MAX_DIGITS:
         return None
@@ -186,7 +206,7 @@ def _format_binary(quantity: Quantity) -> str | None:
 
 
 def _format_decimal(quantity: Quantity) -> str:
-    """Format a quantity with the largest power of 1000 that needs no fraction."""
+    """Format a quantity with the largest decimal suffix that needs no fraction: 2000 as ``2k``, 1.5 as ``1500m``."""
     if not quantity.number:
         return "0"
     expanded = f"{Decimal(quantity.number):f}"  # str() rejects very long integers
@@ -209,7 +229,7 @@ def _scale_int64(number: int, exponent: int) -> int | None:
 
 
 def _power_of_ten(exponent: int) -> float:
-    """Return ``10 ** exponent`` with the rounding of Go's math.Pow10, which combines two factors."""
+    """Return ``10 ** exponent`` as a float, with the same rounding errors as Go's math.Pow10."""
     if exponent < -323:
         return 0.0
     if exponent > 308:

@@ -26,7 +26,7 @@ class StatusError(Exception):
 
 
 class PlainTextError(Exception):
-    """A request failed outside the API machinery, where kube-apiserver responds in plain text."""
+    """An HTTP error that is sent as plain text instead of as a Status object, such as ``404 page not found``."""
 
     def __init__(self, code: int, body: str) -> None:
         super().__init__(body)

@@ -32,8 +32,8 @@ class _TimeSliced(Generic[T]):
 
 
 def time_sliced(items: Iterable[T]) -> _TimeSliced[T]:
-    """Wrap ``items`` for ``async for``, yielding to the event loop each time the loop has run for `SLICE_SECONDS`.
+    """Wrap ``items`` for ``async for``, so that a long CPU-bound loop lets other tasks run every few milliseconds.
 
-    Other tasks run between items, so pass a copy of any collection that they may modify.
+    Those tasks run between items, so pass a copy of any collection that they may modify.
     """
     return _TimeSliced(items)

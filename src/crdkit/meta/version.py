@@ -9,7 +9,7 @@ from crdkit.meta.features import Feature
 
 
 class KubeVersion(NamedTuple):
-    """A Kubernetes minor release. Use `has` instead of comparing versions."""
+    """A Kubernetes minor release whose behaviour crdkit emulates, such as ``KubeVersion(1, 34)``."""
 
     major: int
     minor: int

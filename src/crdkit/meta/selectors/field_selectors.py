@@ -24,7 +24,7 @@ class Term:
 
 @record
 class FieldSelector:
-    """A conjunction of terms. An empty selector matches everything."""
+    """A parsed field selector. An object must satisfy all of its terms, so an empty selector matches everything."""
 
     terms: tuple[Term, ...] = ()
 

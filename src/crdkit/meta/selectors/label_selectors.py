@@ -52,7 +52,7 @@ class Requirement:
 
 @record
 class LabelSelector:
-    """A conjunction of requirements. An empty selector matches everything."""
+    """A parsed label selector. Labels must satisfy all of its requirements, so an empty one matches everything."""
 
     requirements: tuple[Requirement, ...] = ()
 
@@ -77,7 +77,11 @@ def parse(string: str, kube: KubeVersion) -> LabelSelector:
 
 
 def _scan(string: str) -> list[tuple[str, str]]:
-    """Return (kind, literal) tokens; a symbol or keyword is its own kind. As in Go, a NUL ends the input."""
+    """Split a label selector into ``(kind, text)`` tokens, followed by an end marker.
+
+    Keys and values have the kind `_NAME`. For operators and punctuation, the kind equals the text. As in Go, a NUL
+    character ends the input.
+    """
     literals = _TOKEN.findall(string.partition("\0")[0])
     return [*((literal if literal in _RESERVED else _NAME, literal) for literal in literals), (_END, "")]
 

@@ -18,7 +18,7 @@ _FORMATS: Final = {"In": "{} in ({})", "NotIn": "{} notin ({})", "Exists": "{}",
 def validate(
     selector: JsonObject, path: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
 ) -> Iterator[FieldError]:
-    """Validate a decoded selector. ``allow_invalid_values`` accepts values that no label can have."""
+    """Yield the errors in a LabelSelector object. ``allow_invalid_values`` skips the syntax check of label values."""
 
     def validate_value(value: str, value_path: FieldPath) -> Iterator[FieldError]:
         if not allow_invalid_values:
@@ -36,7 +36,7 @@ def validate(
 
 
 def validate_operator(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    """Validate that a requirement's operator is known, and that it has values if and only if it needs them."""
+    """Check the operator of a ``matchExpressions`` item: In and NotIn need values, and the other two forbid them."""
     operator, values = requirement["operator"], requirement.get("values")
     if operator in ("In", "NotIn"):
         if not values:

@@ -1,4 +1,4 @@
-"""Validation of domain-prefixed paths, which name controllers and the extra attributes of users."""
+"""Validation of names of the form ``example.com/path``, such as the controller of an IngressClass."""
 
 from __future__ import annotations
 

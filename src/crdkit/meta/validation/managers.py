@@ -36,7 +36,7 @@ def _is_valid_name(name: str) -> bool:
 
 
 def check_managed_fields(entries: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield the errors in managedFields entries. The field sets themselves are not checked."""
+    """Yield the errors in managedFields entries. The content of ``fieldsV1`` is not checked."""
     for index, entry in enumerate(entries):
         if (operation := entry.get("operation") or "") not in ("Apply", "Update"):
             yield errors.invalid(path.index(index) / "operation", operation, "must be `Apply` or `Update`")

@@ -21,7 +21,10 @@ _CONFIG_KEY: Final = "[-._a-zA-Z0-9]+"
 
 
 def _matcher(pattern: str) -> Callable[[str], re.Match[str] | None]:
-    """Compile a pattern from an error message for full matches, without the cost of capturing groups."""
+    """Return a function that matches a whole string against ``pattern``.
+
+    The patterns are written as error messages quote them. Their groups are made non-capturing here, for speed.
+    """
     return re.compile(pattern.replace("(", "(?:"), re.ASCII).fullmatch
 
 
@@ -58,7 +61,7 @@ def _byte_length(value: str) -> int:
 
 
 def dns1123_label(value: str) -> list[str]:
-    """Validate an RFC 1123 label, such as a namespace name."""
+    """Return error messages unless a value is an RFC 1123 DNS label, as a namespace name must be."""
     errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []
     if not _is_label_1123(value):
         if _is_subdomain_1123(value):
@@ -73,7 +76,10 @@ def dns1123_label(value: str) -> list[str]:
 
 
 def dns1123_subdomain(value: str, unit: str = "characters") -> list[str]:
-    """Validate an RFC 1123 subdomain, such as an object name. ``unit`` appears in the length error."""
+    """Return error messages unless a value is an RFC 1123 subdomain, as most object names must be.
+
+    ``unit`` is the last word of the message "must be no more than 253 characters".
+    """
     if len(value) <= SUBDOMAIN_LIMIT and _is_subdomain_1123(value):
         return []
     errors = [_too_long(SUBDOMAIN_LIMIT, unit)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
@@ -87,7 +93,7 @@ def dns1123_subdomain(value: str, unit: str = "characters") -> list[str]:
 
 
 def wildcard_subdomain(value: str) -> list[str]:
-    """Validate a host name pattern such as ``*.example.com``."""
+    """Return error messages unless a value is a wildcard host name such as ``*.example.com``."""
     errors = [_too_long(SUBDOMAIN_LIMIT)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
     if not (value.startswith("*.") and _is_subdomain_1123(value[2:])):
         rule = (
@@ -99,7 +105,7 @@ def wildcard_subdomain(value: str) -> list[str]:
 
 
 def dns1035_label(value: str) -> list[str]:
-    """Validate an RFC 1035 label, such as a resource's plural name."""
+    """Return error messages unless a value is an RFC 1035 DNS label, as a resource's plural name must be."""
     errors = [_too_long(LABEL_LIMIT)] if _byte_length(value) > LABEL_LIMIT else []
     if not _is_label_1035(value):
         rule = (
@@ -111,7 +117,7 @@ def dns1035_label(value: str) -> list[str]:
 
 
 def label_key(value: str, kube: KubeVersion) -> list[str]:
-    """Validate a label key or other qualified name, such as ``app`` or ``example.com/app``."""
+    """Return error messages unless a value is a valid label key, such as ``app`` or ``example.com/app``."""
     prefix, slash, name = value.rpartition("/")
     if len(name) <= LABEL_LIMIT and _is_key_name(name) and not (slash and dns1123_subdomain(prefix)):
         return []
@@ -136,7 +142,7 @@ def label_key(value: str, kube: KubeVersion) -> list[str]:
 
 
 def label_value(value: str, kube: KubeVersion) -> list[str]:
-    """Validate a label value."""
+    """Return error messages unless a string is a valid label value."""
     errors = [_too_long(LABEL_LIMIT, _length_unit(kube))] if _byte_length(value) > LABEL_LIMIT else []
     if not _is_value(value):
         rule = f"a valid label must be an empty string or {_LABEL_CHARACTERS}"
@@ -145,7 +151,7 @@ def label_value(value: str, kube: KubeVersion) -> list[str]:
 
 
 def config_key(value: str) -> list[str]:
-    """Validate a ConfigMap or Secret key, which must be a safe file name."""
+    """Return error messages unless a value is a valid ConfigMap or Secret key, which must be a safe file name."""
     errors = [_too_long(SUBDOMAIN_LIMIT)] if _byte_length(value) > SUBDOMAIN_LIMIT else []
     if not _is_config_key(value):
         rule = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'"
@@ -158,7 +164,7 @@ def config_key(value: str) -> list[str]:
 
 
 def path_segment(value: str) -> list[str]:
-    """Validate that a name can be one segment of a URL path, the minimum requirement for any name."""
+    """Return error messages unless a name can be one segment of a URL path, as every object name must."""
     if value in (".", ".."):
         return [f"may not be '{value}'"]
     if "/" not in value and "%" not in value:

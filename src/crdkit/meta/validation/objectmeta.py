@@ -31,7 +31,10 @@ NameCheck = Callable[[str], list[str]]
 def check_create(
     metadata: JsonObject, path: FieldPath, *, namespaced: bool, name_check: NameCheck, kube: KubeVersion
 ) -> list[FieldError]:
-    """Return the errors in the metadata of a new object, after any name has been generated."""
+    """Return the errors in the metadata of a new object, after ``generateName`` has been applied.
+
+    ``name_check`` is the kind's rule for names: a function that returns error messages for an invalid one.
+    """
     field_errors = list(_check_name(metadata, path, name_check))
     field_errors += _check_namespace(metadata.get("namespace") or "", path / "namespace", namespaced=namespaced)
     field_errors += _check_not_negative(metadata.get("generation") or 0, path)
@@ -52,7 +55,11 @@ def check_update(new: JsonObject, old: JsonObject, path: FieldPath, *, kube: Kub
 
 
 def check_transition(new: JsonObject, old: JsonObject, path: FieldPath) -> list[FieldError]:
-    """Return the errors of `check_update` that `check_create` cannot find, because they depend on the old metadata."""
+    """Return errors for metadata changes that an update may not make.
+
+    These are changing an immutable field, lowering the generation, omitting the resourceVersion, and adding a
+    finalizer during deletion.
+    """
     field_errors: list[FieldError] = []
     if old.get("deletionTimestamp"):
         field_errors += check_no_new_finalizers(
@@ -123,7 +130,7 @@ def _check_common(metadata: JsonObject, path: FieldPath, kube: KubeVersion) -> l
 
 
 def check_labels(labels: dict[str, str], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield an error, at the path of the map itself, for each invalid label key or value."""
+    """Yield an error for each invalid label key or value. All are reported at ``path``, without the key appended."""
     for key, value in labels.items():
         for message in names.label_key(key, kube):
             yield errors.invalid(path, key, message)
@@ -183,7 +190,10 @@ _GO_NAMES: Final = {
 
 
 def _address() -> str:
-    """Return a fake pointer address. Each is different, as in Go, so repeated errors are not deduplicated."""
+    """Make up a memory address for an error message in which kube-apiserver prints a Go pointer.
+
+    Every call gives a new one, as in Go, so that otherwise identical errors are not merged.
+    """
     return f"0xc{next(_addresses):09x}"
 
 
@@ -211,7 +221,10 @@ def check_finalizers(finalizers: list[str], path: FieldPath, kube: KubeVersion) 
 
 
 def check_standard_finalizers(finalizers: list[str], path: FieldPath) -> Iterator[FieldError]:
-    """Yield an error for each finalizer that built-in kinds reject: unqualified and not defined by Kubernetes."""
+    """Yield an error for each finalizer that has no domain prefix and is not one of Kubernetes' own.
+
+    Only built-in kinds reject such finalizers.
+    """
     for position, finalizer in enumerate(finalizers):
         if not is_standard_finalizer(finalizer):
             yield errors.invalid(path.index(position), finalizer, NO_STANDARD_FINALIZER)

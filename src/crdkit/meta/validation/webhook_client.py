@@ -40,7 +40,7 @@ def check_url(raw_url: str, field_path: FieldPath) -> Iterator[FieldError]:
 
 
 def check_service(service: JsonObject, field_path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield the errors in a defaulted service reference.
+    """Yield the errors in a webhook's ``clientConfig.service``, whose default port must already be filled in.
 
     Like kube-apiserver, this reports a missing name as a missing namespace and vice versa.
     """
@@ -72,7 +72,7 @@ def _check_path(path: str, field_path: FieldPath) -> Iterator[FieldError]:
 
 
 def check_ca_bundle(bundle: str, field_path: FieldPath) -> Iterator[FieldError]:
-    """Yield an error unless a base64 CA bundle contains a certificate or is empty, which selects the system roots."""
+    """Yield an error if a webhook's base64 ``caBundle`` is set but holds no valid certificate."""
     data = base64.b64decode(bundle)
     if problem := _bundle_problem(data):
         go_value = fmt.Typed(bundle, "[]byte{" + ", ".join(f"0x{byte:x}" for byte in data) + "}")
