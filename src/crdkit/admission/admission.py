@@ -1,4 +1,4 @@
-"""The entry point to admission, used by the write pipeline."""
+"""The entry point through which every create, update and delete runs admission webhooks and policies."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _EXEMPT: Final = frozenset((kind.group, kind.plural) for kind in KINDS)
 
 
 class Admission:
-    """Runs admission webhooks and policies. Call `matches` first to avoid building `Attributes` needlessly."""
+    """Runs a server's admission webhooks and policies on write requests.
+
+    Call `matches` first: if it returns False, there is no need to prepare the request for `mutate` and `validate`.
+    """
 
     def __init__(
         self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource

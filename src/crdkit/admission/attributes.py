@@ -50,14 +50,17 @@ class Target(Protocol):
 
     @property
     def requested(self) -> EquivalentResource:
-        """The version in the request URL."""
+        """The resource and kind in the API version that the request URL names."""
 
     @property
     def equivalents(self) -> Sequence[EquivalentResource]:
-        """Every version that serves this resource or subresource, for ``matchPolicy: Equivalent``."""
+        """Every API version that serves this resource, any of which can match under ``matchPolicy: Equivalent``."""
 
     becomes_unstructured: bool
-    """Whether kube-apiserver decodes a patched object into another Go type, making any patch count as a change."""
+    """Whether the first webhook patch counts as a change, and so triggers reinvocation, even if it changes nothing.
+    
+    This happens where kube-apiserver decodes the patched object into a different Go type.
+    """
 
     async def to_request_version(self, obj: JsonObject) -> JsonObject:
         """Convert a mutated object of any version to the requested version. Raises `ConversionFailed`."""
@@ -72,13 +75,17 @@ class Target(Protocol):
         ...
 
     def merge_type(self, kind: GroupVersionKind) -> Type | None:
-        """Return the server-side apply schema of a version, or None if it is unknown."""
+        """Return the schema that says how server-side apply merges objects of ``kind``, or None if there is none."""
         ...
 
 
 @record(frozen=False)
 class Attributes:
-    """A request under admission. Plugins replace ``obj`` and add to ``warnings`` and ``annotations``."""
+    """A write request as admission webhooks and policies see it: who is doing what to which object.
+
+    ``obj`` is None for a delete, and ``old`` for a create. Admission reports its results by replacing ``obj`` and
+    adding to ``warnings`` and ``annotations``.
+    """
 
     target: Target
     operation: str
@@ -106,7 +113,10 @@ class Attributes:
         return self.target.requested.resource[::2] == ("", "namespaces")
 
     def admission_request(self, matched: EquivalentResource) -> JsonObject:
-        """Return the AdmissionRequest for a webhook or policy that matched this version, without uid and objects."""
+        """Build the ``request`` field of an AdmissionReview, except for ``uid``, ``object`` and ``oldObject``.
+
+        ``matched`` is the API version that the webhook's or policy's rules matched, which may not be the client's.
+        """
         user = self.user
         extra = {key: list(values) for key, values in user.extra.items()}
         user_info = {"username": user.name, "uid": user.uid, "groups": list(user.groups), "extra": extra}

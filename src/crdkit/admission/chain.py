@@ -36,7 +36,7 @@ class _Instances(Generic[T]):
         self._built: dict[str, tuple[JsonObject, T]] = {}
 
     def refresh(self, configurations: Configurations, kube: KubeVersion) -> list[T]:
-        """Return the instances for the current objects, sorted by name."""
+        """Return what has been built from each stored object, in name order, rebuilding it if the object changed."""
         previous, self._built = self._built, {}
         for name, obj in sorted(configurations.objects(self._kind).items()):
             cached = previous.get(name)
@@ -73,7 +73,7 @@ class _Phase(Generic[P]):
 
 
 class Chain:
-    """The four admission plugins of a server."""
+    """Runs admission in order: mutating policies, mutating webhooks, validating policies and validating webhooks."""
 
     def __init__(self, configurations: Configurations, context: PluginContext) -> None:
         self._configurations, self._context = configurations, context
@@ -87,7 +87,10 @@ class Chain:
         )
 
     async def mutate(self, attributes: Attributes) -> None:
-        """Run the mutating plugins, and run them once more if the object changed. Raises `StatusError`."""
+        """Run the mutating policies and webhooks. Raises `StatusError` if one rejects the request.
+
+        If they change the object, a second pass runs those with ``reinvocationPolicy: IfNeeded``.
+        """
         self._mutating.refresh(self._configurations, self._context.kube)
         policies, webhooks = self._mutating.policies, self._mutating.webhooks
         policy_state, webhook_state = Reinvocation(), Reinvocation()
@@ -99,7 +102,7 @@ class Chain:
                 break
 
     async def validate(self, attributes: Attributes) -> None:
-        """Run the validating plugins. Raises `StatusError`."""
+        """Run the validating policies and then the webhooks. Raises `StatusError` if one rejects the request."""
         self._validating.refresh(self._configurations, self._context.kube)
         await run_validating_policies(self._context, self._validating.policies, attributes)
         await run_validating_webhooks(self._context, self._validating.webhooks, attributes)

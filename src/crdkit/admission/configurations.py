@@ -27,7 +27,10 @@ _MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*
 
 
 class Configurations:
-    """The decoded admissionregistration objects. ``generation`` increases whenever one of them changes."""
+    """An up-to-date, in-memory view of all webhook configurations, admission policies and policy bindings.
+
+    ``generation`` increases whenever one of them changes.
+    """
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
@@ -51,7 +54,10 @@ class Configurations:
             self._unsubscribe.pop()()
 
     def objects(self, kind: BuiltinKind) -> Mapping[str, JsonObject]:
-        """Return the objects of a kind by name. An update replaces an object instead of modifying it."""
+        """Return the stored objects of one kind, such as ValidatingAdmissionPolicy, by name.
+
+        An update produces a new dict, so callers can detect changes with ``is``.
+        """
         return self._objects[kind.plural]
 
     def rules_by_group(self) -> Mapping[str, Sequence[JsonObject]]:

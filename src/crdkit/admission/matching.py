@@ -14,18 +14,20 @@ from crdkit.meta.types import JsonObject
 
 
 def match_webhook(webhook: JsonObject, attributes: Attributes, namespaces: Namespaces) -> EquivalentResource | None:
-    """Return the resource version in which a webhook must see the request, or None if it does not match.
+    """Match a request against a webhook's rules and selectors.
 
-    Raises `StatusError` (404) if the namespace selector needs a namespace that does not exist.
+    Returns the API version in which the webhook must receive the object, or None if it does not match. Raises
+    `StatusError` (404) if the namespace selector needs a namespace that does not exist.
     """
     matched = _match_rules(webhook.get("rules") or (), webhook["matchPolicy"], attributes)
     return matched if matched and _selectors_match(webhook, attributes, namespaces) else None
 
 
 def match_resources(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> EquivalentResource | None:
-    """Return the resource version matched by a policy's matchConstraints or a binding's matchResources, or None.
+    """Match a request against ``criteria``: a policy's matchConstraints or a binding's matchResources.
 
-    Criteria without rules match every resource. Raises `StatusError` (404) as `match_webhook` does.
+    Returns the API version that matched, or None. Criteria without rules match every resource. Raises `StatusError`
+    (404) if the namespace selector needs a namespace that does not exist.
     """
     match_policy = criteria["matchPolicy"]
     if _match_rules(criteria.get("excludeResourceRules") or (), match_policy, attributes):
@@ -48,7 +50,10 @@ def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: st
 
 
 def _match_rules(rules: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> EquivalentResource | None:
-    """Return the requested version if any rule matches it, otherwise the first equivalent version that matches."""
+    """Return the API version in which admission rules match a request, or None if they do not match it.
+
+    The client's version is preferred. With ``matchPolicy: Equivalent``, the resource's other versions are tried too.
+    """
     target = attributes.target
     if any(_rule_matches(rule, attributes, target.requested) for rule in rules):
         return target.requested
@@ -79,7 +84,7 @@ def _lists(values: Sequence[str] | None, value: str) -> bool:
 
 
 def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> bool:
-    """Evaluate objectSelector against the new and the old object, then namespaceSelector."""
+    """Return whether objectSelector matches the new or the old object, and namespaceSelector its namespace."""
     selector = criteria["objectSelector"]
     objects = (obj for obj in (attributes.obj, attributes.old) if obj is not None)
     if not _is_empty(selector) and not any(structured_selectors.matches(selector, _labels(obj)) for obj in objects):
@@ -95,7 +100,10 @@ def _is_empty(selector: JsonObject) -> bool:
 
 
 def _labels(obj: JsonObject) -> Mapping[str, str]:
-    """Return the labels of an unvalidated object: null counts as "", and any other non-string hides all labels."""
+    """Return the labels of an object that has not been validated yet, so they may be malformed.
+
+    A null value is read as "". If any other value is not a string, the object is treated as having no labels.
+    """
     metadata = obj.get("metadata")
     labels = metadata.get("labels") if isinstance(metadata, dict) else None
     if not isinstance(labels, dict):

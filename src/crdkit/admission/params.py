@@ -14,7 +14,7 @@ class ConfigurationError(Exception):
 
 
 class ParamResource(Protocol):
-    """Read access to the objects of a parameter kind."""
+    """Read access to the objects of the kind that an admission policy names in ``paramKind``, such as ConfigMaps."""
 
     namespaced: bool
 
@@ -27,14 +27,17 @@ class ParamResource(Protocol):
 
 
 class ParamSource(Protocol):
-    """Looks up built-in and custom kinds for use as parameters."""
+    """Finds the built-in or custom resource that an admission policy names in ``paramKind``."""
 
     def find(self, api_version: str, kind: str) -> ParamResource | None:
-        """Return the resource of a kind, or None if it is not served."""
+        """Return a reader for the objects of a kind, or None if the server does not serve that kind."""
 
 
 def find_param_resource(spec: JsonObject, source: ParamSource) -> ParamResource | None:
-    """Return the resource of a policy's paramKind, or None if it has none. Raises `ConfigurationError`."""
+    """Return a reader for the objects of a policy's ``paramKind``, or None if its spec has no ``paramKind``.
+
+    Raises `ConfigurationError` if the server does not serve that kind.
+    """
     param = spec.get("paramKind")
     if param is None:
         return None
@@ -49,9 +52,10 @@ def find_param_resource(spec: JsonObject, source: ParamSource) -> ParamResource 
 async def collect_params(
     resource: ParamResource | None, binding: JsonObject, namespace: str
 ) -> Sequence[JsonObject | None]:
-    """Return the parameters that a binding selects for a request in ``namespace``. Raises `ConfigurationError`.
+    """Return the objects that a policy binding's ``paramRef`` selects for a request in ``namespace``.
 
-    Without a paramKind or paramRef, the policy is evaluated once, with the parameter None.
+    The policy is evaluated once with each as ``params``. Without a paramKind or paramRef, the result is ``(None,)``.
+    Raises `ConfigurationError` if the reference is invalid or a required object is missing.
     """
     ref = binding.get("paramRef")
     if resource is None or ref is None:

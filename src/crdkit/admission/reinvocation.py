@@ -9,7 +9,11 @@ from crdkit.meta.values import deep_equal
 
 
 class Reinvocation:
-    """The state of one mutating plugin across the two passes over a request."""
+    """Tracks which mutating webhooks or policies must run a second time for one request.
+
+    One with ``reinvocationPolicy: IfNeeded`` runs again if the object changed after its first run. The webhook
+    plugin and the policy plugin each have their own instance.
+    """
 
     def __init__(self) -> None:
         self.is_second_pass = False
@@ -19,7 +23,10 @@ class Reinvocation:
         self._output: JsonObject | None = None
 
     def begin(self, obj: JsonObject | None) -> None:
-        """Start a pass, recording a change if another plugin has modified the object since this one ran."""
+        """Note that a plugin (webhooks or policies) is about to run on ``obj``.
+
+        If the other plugin has changed the object since this one's first pass, its ``IfNeeded`` members run again.
+        """
         if self.is_second_pass and not deep_equal(self._output, obj):
             self.record_change()
 
@@ -42,5 +49,5 @@ class Reinvocation:
             self._invoked.add(key)
 
     def skips(self, key: Hashable) -> bool:
-        """Return whether the current pass must skip a webhook or policy."""
+        """Return whether this is the second round of mutation and a webhook or policy does not need to run again."""
         return self.is_second_pass and key not in self._pending

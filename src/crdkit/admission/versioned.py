@@ -9,21 +9,21 @@ from crdkit.meta.types import JsonObject
 
 
 class Objects(NamedTuple):
-    """The new and the old object of a request, in one version."""
+    """The new and the old object of a write request, both in the same API version."""
 
     new: JsonObject | None
     old: JsonObject | None
 
 
 class VersionedObjects:
-    """A request's objects, converted at most once per version."""
+    """Converts a request's new and old object to the API versions that webhooks or policies need, with caching."""
 
     def __init__(self, attributes: Attributes) -> None:
         self.attributes = attributes
         self._by_kind: dict[GroupVersionKind, Objects] = {}
 
     async def get(self, kind: GroupVersionKind) -> Objects:
-        """Return the objects in the version of ``kind``. Raises `ConversionFailed`."""
+        """Return the request's new and old object in the API version of ``kind``. Raises `ConversionFailed`."""
         if kind not in self._by_kind:
             old = await _convert(self.attributes.target, self.attributes.old, kind)
             self._by_kind[kind] = Objects(await _convert(self.attributes.target, self.attributes.obj, kind), old)
@@ -31,7 +31,11 @@ class VersionedObjects:
 
 
 class WorkingCopy:
-    """A request's objects while webhooks patch them, kept in the version that the latest webhook matched."""
+    """Holds a request's new and old object while mutating webhooks take turns patching the new one.
+
+    They stay in the API version of the last webhook called, to avoid needless conversions. `write_back` hands the
+    result to the request.
+    """
 
     def __init__(self, attributes: Attributes) -> None:
         self.attributes = attributes
@@ -40,7 +44,10 @@ class WorkingCopy:
         self._kind = attributes.target.requested.kind
 
     async def convert_to(self, kind: GroupVersionKind) -> None:
-        """Switch to another version, by way of the requested version. Raises `ConversionFailed`."""
+        """Convert the new and the old object to the API version that the next webhook needs.
+
+        A patched object is first converted back to the client's version. Raises `ConversionFailed`.
+        """
         if kind != self._kind:
             old = await _convert(self.attributes.target, self.attributes.old, kind)
             await self.write_back()
@@ -52,7 +59,10 @@ class WorkingCopy:
         self.objects, self.dirty = Objects(obj, self.objects.old), True
 
     async def write_back(self) -> None:
-        """Store a patched object in the attributes, in the requested version. Raises `ConversionFailed`."""
+        """Convert the patched object, if any, to the client's API version and make it the request's object.
+
+        Raises `ConversionFailed`.
+        """
         if self.dirty and self.objects.new is not None:
             self.attributes.obj = await self.attributes.target.to_request_version(self.objects.new)
             self.dirty = False

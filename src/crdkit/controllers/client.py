@@ -23,7 +23,10 @@ from crdkit.storage.types import Conflict, Entry
 
 @contextlib.contextmanager
 def ignore_concurrent_changes() -> Iterator[None]:
-    """Ignore a request that fails because its object was changed or deleted. The controller gets that event next."""
+    """Suppress Conflict and NotFound errors from a controller's write.
+
+    They mean that someone else changed or deleted the object, and that change will trigger another reconcile.
+    """
     try:
         yield
     except StatusError as error:
@@ -32,7 +35,11 @@ def ignore_concurrent_changes() -> Iterator[None]:
 
 
 class Client:
-    """An in-process API client. Methods that take a user pass through admission and raise `StatusError`."""
+    """The API client through which controllers write objects, without HTTP.
+
+    Methods with a ``user`` parameter act like a request from that user: they run admission and raise `StatusError`
+    if rejected. The others skip admission.
+    """
 
     def __init__(self, registry: Registry) -> None:
         self._registry, self._cache, self._store = registry, registry.cache, registry.store
@@ -55,16 +62,22 @@ class Client:
         return result
 
     async def patch_metadata(self, resource: Resource, entry: Entry, metadata: JsonObject, user: User) -> None:
-        """Merge-patch an object's metadata. Fails with a conflict if ``entry`` is no longer current."""
+        """Merge-patch the metadata of the stored object ``entry``.
+
+        Fails with 409 if it has changed since it was read.
+        """
         patch = {"metadata": {"resourceVersion": str(entry.revision), **metadata}}
         await self._send("patch", resource, *resource.info.split_key(entry.key), patch, user)
 
     async def delete(self, resource: Resource, key: str, options: JsonObject, user: User) -> None:
-        """Delete the object at a storage key, with the given DeleteOptions."""
+        """Delete the object at a storage key, such as ``/registry/pods/default/web``, with the given DeleteOptions."""
         await self._send("delete", resource, *resource.info.split_key(key), options, user)
 
     async def delete_all(self, resource: Resource, prefix: str, options: DeleteOptions) -> list[str]:
-        """Delete every object under a storage prefix, without admission, and return the distinct error messages."""
+        """Delete every object whose storage key starts with ``prefix``, such as ``/registry/pods/default/``.
+
+        Admission is skipped. Returns the distinct error messages of the deletions that failed.
+        """
         self._cache.require_readable(prefix)
         errors: dict[str, None] = {}
         async for entry in time_sliced(self._cache.list(prefix).entries):

@@ -1,4 +1,4 @@
-"""The base class of all controllers: watch cache events go in, keys are queued, and each key is reconciled."""
+"""The base class of all controllers, which watch stored objects and reconcile them through a work queue."""
 
 from __future__ import annotations
 
@@ -16,12 +16,16 @@ from crdkit.storage.types import Event, EventKind
 
 
 def is_terminating(value: bytes) -> bool:
-    """Return whether a stored object has a deletionTimestamp. Most values need not be decoded."""
+    """Return whether an object's stored JSON has a deletionTimestamp, decoding it only if that word occurs in it."""
     return b'"deletionTimestamp"' in value and bool(json.decode(value)["metadata"].get("deletionTimestamp"))
 
 
 class Controller(ABC):
-    """Watches the keys under ``prefix``. Reconciling begins after `on_event` has seen every existing object."""
+    """The base class of background controllers: `on_event` queues work, and `reconcile` does it.
+
+    A controller watches the objects whose storage keys start with ``prefix``, such as ``/registry/pods/``.
+    Reconciling begins after `on_event` has seen every existing object.
+    """
 
     prefix: ClassVar[str]
     workers: ClassVar[int] = 1
@@ -34,11 +38,14 @@ class Controller(ABC):
 
     @abstractmethod
     def on_event(self, event: Event) -> None:
-        """Queue the keys that a change affects. Objects that exist at start-up arrive as creations."""
+        """React to a change to a watched object by adding whatever needs reconciling to the work queue.
+
+        At start-up, this is also called for each existing object, as if it had just been created.
+        """
 
     @abstractmethod
     async def reconcile(self, key: str) -> None:
-        """Do the work for a queued key. If this raises, the key is retried with backoff."""
+        """Process one work queue item, usually an object's name or storage key. A failure is retried with backoff."""
 
     @property
     def idle(self) -> bool:
@@ -64,7 +71,7 @@ class Controller(ABC):
         await self.queue.drain()
 
     def subscribe(self, prefix: str, callback: Callable[[Event], None]) -> None:
-        """Call ``callback`` for each change under ``prefix`` until the controller stops."""
+        """Call ``callback`` for each change to an object whose storage key starts with ``prefix``, until stopped."""
         self._unsubscribe.append(self.cache.subscribe(prefix, callback))
 
     async def _list_existing(self) -> None:

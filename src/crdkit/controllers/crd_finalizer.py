@@ -22,12 +22,18 @@ WAIT_SECONDS: Final = 60.0
 """How long to wait for the finalizers of custom resources before reporting that some remain."""
 RETRY_SECONDS: Final = 1.0
 HELD_CRD_DELAY_SECONDS: Final = 0.1
-"""The delay before cleaning up a CRD that another finalizer holds anyway. Before 1.37, creates are rejected only until
-the cleanup ends, and ours would otherwise end before the client's next request, which kube-apiserver's does not."""
+"""The delay before cleaning up a CRD that has other finalizers, and so cannot be removed yet anyway.
+
+Before 1.37, creates are rejected only while the cleanup runs. Without a delay, it would end before the client's next
+request, unlike on a real cluster.
+"""
 
 
 class CRDFinalizer(Controller):
-    """Handles the ``customresourcecleanup.apiextensions.k8s.io`` finalizer. Keys are CRD names."""
+    """Deletes all custom resources of a CRD that is being deleted, then removes the CRD's cleanup finalizer.
+
+    The work queue holds CRD names.
+    """
 
     prefix = CUSTOM_RESOURCE_DEFINITION.prefix
     workers = 5
@@ -90,7 +96,10 @@ class CRDFinalizer(Controller):
         return bool(self.cache.list(_instance_prefix(name), limit=1).entries)
 
     async def _update(self, name: str, transition: Callable[..., JsonObject | None], *message: str) -> None:
-        """Apply one of the cleanup transitions in `crdkit.crd.status`, if the CRD is still terminating."""
+        """Record the progress of a CRD's cleanup in its status, unless the cleanup is already over.
+
+        ``transition`` takes the CRD, the current time and any ``message``, and returns the updated CRD.
+        """
         await self.client.update(
             CUSTOM_RESOURCE_DEFINITION,
             name,

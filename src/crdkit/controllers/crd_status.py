@@ -1,7 +1,7 @@
-"""The CRD naming and establishing controller.
+"""The controller that sets the NamesAccepted and Established conditions of CRDs.
 
-kube-apiserver has one controller per condition. Here they share a queue and write in turn, in the order that
-`crdkit.crd.status.next_status` defines, so a watch sees the same updates without the controllers racing.
+kube-apiserver has one controller per condition. Here a single one makes the same status updates one after another,
+in the order that `crdkit.crd.status.next_status` defines.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ from crdkit.storage.types import Event
 
 
 class CRDStatusController(Controller):
-    """Accepts or rejects each CRD's names and then establishes it. Keys are CRD names."""
+    """Checks each CRD's names for conflicts within its API group, then marks it Established so that it is served.
+
+    The work queue holds CRD names.
+    """
 
     prefix = CUSTOM_RESOURCE_DEFINITION.prefix
     workers = 1  # two workers could give the same name to two CRDs

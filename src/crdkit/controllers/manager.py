@@ -31,7 +31,7 @@ class _ControllerSet:
             await controller.start()
 
     async def drain(self) -> None:
-        """Wait until each controller in turn has done the work that is ready."""
+        """Wait for each controller in turn to empty its work queue, apart from delayed work and retries."""
         for controller in self.controllers:
             await controller.sync()
 
@@ -54,10 +54,10 @@ class CRDControllers(_ControllerSet):
 
 
 class ControllerManager(_ControllerSet):
-    """The controllers that ``--no-controllers`` disables.
+    """The equivalent of kube-controller-manager: garbage collection, namespace deletion and the like.
 
-    ``grace`` is the delay before emptying a namespace, and ``root_ca`` the PEM bundle to publish in each, if any.
-    ``simulate`` adds the controllers that simulate workloads.
+    ``--no-controllers`` disables it. ``grace`` is the seconds to wait before emptying a deleted namespace.
+    ``root_ca`` is the PEM bundle to publish in every namespace, if any. ``simulate`` adds simulated workloads.
     """
 
     def __init__(

@@ -21,9 +21,10 @@ _ROOT_CA: Final = "kube-root-ca.crt"
 
 
 class NamespaceDefaultsController(Controller):
-    """Publishes the PEM bundle ``root_ca``, unless it is None. Keys are namespace names.
+    """Creates the ``default`` ServiceAccount and the ``kube-root-ca.crt`` ConfigMap in every namespace.
 
-    Like the bootstrap objects, both objects are stored directly, so that start-up does not load their kinds.
+    The ConfigMap holds the PEM bundle ``root_ca``, and is left out if that is None. Both objects are written
+    straight to storage, which keeps start-up fast. The work queue holds namespace names.
     """
 
     prefix = NAMESPACE.prefix
@@ -58,9 +59,9 @@ class NamespaceDefaultsController(Controller):
                 await self._ensure(namespace, CONFIG_MAP, _ROOT_CA, {"data": {"ca.crt": self._root_ca}})
 
     async def _ensure(self, namespace: Entry, kind: BuiltinKind, name: str, content: JsonObject) -> None:
-        """Create an object with the top-level fields in ``content``.
+        """Make sure that a namespace has an object with this kind and name and the top-level fields in ``content``.
 
-        If the object exists, reset those fields instead, unless other servers share the store.
+        An existing object is corrected, unless other API servers share the storage and may have written it.
         """
         resource = self.registry.resource_of(kind)
         metadata = {"name": name, "namespace": namespace.key.removeprefix(self.prefix)}

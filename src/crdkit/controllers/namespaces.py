@@ -95,7 +95,10 @@ def _needs_finalizing(namespace: JsonObject) -> bool:
 
 
 class NamespaceController(Controller):
-    """Handles the ``kubernetes`` finalizer, ``grace`` seconds after a deletion. Keys are namespace names."""
+    """Deletes everything in a terminating namespace, then removes the namespace's ``kubernetes`` finalizer.
+
+    It starts ``grace`` seconds after the namespace is deleted. The work queue holds namespace names.
+    """
 
     prefix = NAMESPACE.prefix
     workers = 10

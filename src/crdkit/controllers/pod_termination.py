@@ -19,9 +19,9 @@ _RECHECK_SECONDS: Final = 5.0
 
 
 class PodTerminationController(Controller):
-    """Deletes terminating pods at once, unless their node has a Lease and thus a kubelet to do it.
+    """Stands in for the kubelet by removing terminating pods at once, without waiting for their grace period.
 
-    The work queue holds the pods' storage keys.
+    A pod whose node has a heartbeat Lease is left to that node's kubelet.
     """
 
     prefix = _POD.prefix

@@ -17,13 +17,14 @@ from crdkit.storage.types import Conflict, Event
 
 _QUOTA: Final = find_kind("v1", "ResourceQuota")
 _RECOUNT_SECONDS: Final = 30.0
-"""How soon the charge for a write that failed after admission is released."""
+"""The interval between recounts, which free any quota that admission reserved for writes that then failed."""
 
 
 class QuotaStatusController(Controller):
-    """Recounts a quota when its spec changes or its usage may have fallen. Keys are storage keys.
+    """Recomputes a ResourceQuota's status when its spec changes, or a counted object is updated or deleted.
 
-    Creations are left to admission: a recount would drop the charges of writes that are not yet stored.
+    Creating an object does not trigger this. Admission has already added it to ``status.used``, and a recount would
+    lose the usage of other objects that are admitted but not yet stored.
     """
 
     prefix = _QUOTA.prefix

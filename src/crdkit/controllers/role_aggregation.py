@@ -35,7 +35,7 @@ async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> li
 
 
 class RoleAggregationController(Controller):
-    """Recomputes every aggregated ClusterRole when any ClusterRole changes, so its queue has a single key."""
+    """Recomputes the rules of every ClusterRole with an ``aggregationRule`` whenever any ClusterRole changes."""
 
     prefix = CLUSTER_ROLE.prefix
 

@@ -84,7 +84,10 @@ def mark_finished(migration: JsonObject, now: str, failure: str | None) -> JsonO
 
 
 class StorageMigrationController(Controller):
-    """Runs StorageVersionMigrations. Keys are ``plural.group``, which for a custom resource is its CRD's name."""
+    """Carries out StorageVersionMigrations by rewriting every object of a resource in its current storage version.
+
+    The work queue holds the resources to migrate, such as ``widgets.example.com``.
+    """
 
     prefix = MIGRATION.prefix
     workers = 100  # most of a migration's time is spent waiting
@@ -127,7 +130,10 @@ class StorageMigrationController(Controller):
         await self._update_status(name, lambda migration: mark_finished(migration, time.now(), failure))
 
     async def _mark_crd(self, name: str, target: str) -> int | None:
-        """Set StorageMigrating on the target's CRD, if any, and return the generation at which migration began."""
+        """Set the StorageMigrating condition on the CRD ``target``, on behalf of the migration ``name``.
+
+        Returns the generation that the CRD had when the migration began, or None if there is no such CRD.
+        """
         crd = self.registry.crds.get(target)
         if crd is None:
             return None
@@ -145,7 +151,10 @@ class StorageMigrationController(Controller):
                     await self._rewrite(resource, entry)
 
     async def _discover(self, name: str, target: str) -> Resource | None:
-        """Wait for the target to be served. Return None for a core resource that has no objects here."""
+        """Wait until ``target`` (``plural.group``), the resource of the migration ``name``, is served, and return it.
+
+        Raises `_MigrationFailed` if it does not appear in time or cannot be listed and updated.
+        """
         plural, _, group = target.partition(".")
         if (group, plural) == ("", "componentstatuses"):
             raise _unsupported(group, "v1", plural)
@@ -173,7 +182,7 @@ class StorageMigrationController(Controller):
         return None
 
     async def _rewrite(self, resource: Resource, entry: Entry) -> None:
-        """Send an empty patch, which stores the object in the storage version."""
+        """Migrate one object by sending an empty patch, which makes the server save it in the storage version."""
         failed = "migration encountered unhandled error"
         try:
             await self.client.patch_metadata(resource, entry, {}, _USER)

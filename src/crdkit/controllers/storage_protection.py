@@ -26,9 +26,10 @@ _VOLUME: Final = find_kind("v1", "PersistentVolume")
 
 
 class _ProtectionController(Controller):
-    """Removes the protection finalizer of a terminating object of ``kind`` once no object of ``user_kinds`` uses it.
+    """The base class of controllers that delay the deletion of an object, such as a claim, while it is in use.
 
-    The work queue holds storage keys.
+    It removes the protection finalizer from a terminating object of ``kind`` once no object of ``user_kinds``, such
+    as a pod, uses it.
     """
 
     kind: ClassVar[BuiltinKind]
@@ -87,7 +88,7 @@ class _ProtectionController(Controller):
 
 
 class ClaimProtectionController(_ProtectionController):
-    """Holds a PersistentVolumeClaim while a scheduled pod refers to it."""
+    """Delays the deletion of a PersistentVolumeClaim while a scheduled pod refers to it."""
 
     kind, user_kinds, short_name = _CLAIM, (_POD,), "pvc"
     prefix = kind.prefix
@@ -102,7 +103,7 @@ class ClaimProtectionController(_ProtectionController):
 
 
 class VolumeProtectionController(_ProtectionController):
-    """Holds a PersistentVolume while it is bound to a claim that exists."""
+    """Delays the deletion of a PersistentVolume while it is bound to a claim that exists."""
 
     kind, user_kinds, short_name = _VOLUME, (_CLAIM,), "pv"
     prefix = kind.prefix
@@ -115,7 +116,7 @@ class VolumeProtectionController(_ProtectionController):
 
 
 class AttributesClassProtectionController(_ProtectionController):
-    """Holds a VolumeAttributesClass while a claim or volume names it."""
+    """Delays the deletion of a VolumeAttributesClass while a claim or volume names it."""
 
     kind, user_kinds, short_name = find_kind("storage.k8s.io/v1", "VolumeAttributesClass"), (_CLAIM, _VOLUME), "vac"
     prefix = kind.prefix

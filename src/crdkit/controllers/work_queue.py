@@ -21,7 +21,10 @@ MAX_STORAGE_BACKOFF: Final = 5.0
 
 
 class WorkQueue:
-    """Calls ``reconcile`` for each added key, in up to ``workers`` tasks that only exist while there is work."""
+    """A controller's work queue, which calls ``reconcile`` for each added key in up to ``workers`` concurrent tasks.
+
+    A key is queued at most once and never processed by two tasks at a time. Failures are retried with backoff.
+    """
 
     def __init__(self, reconcile: Callable[[str], Awaitable[None]], *, name: str, workers: int) -> None:
         self._reconcile, self._name, self._max_workers = reconcile, name, workers
@@ -38,10 +41,10 @@ class WorkQueue:
         return len(self._ready) + len(self._processing) + len(self._timers)
 
     def start(self) -> None:
-        """Start processing keys.
+        """Start processing the queued keys.
 
-        Workers inherit this caller's context variables, including any leadership precondition on writes (see
-        `crdkit.storage.fencing`), regardless of which task adds a key.
+        Workers inherit the context variables of this caller, not of the task that adds a key. That is how their
+        writes stay conditional on this server being the leader (see `crdkit.storage.fencing`).
         """
         self._context = copy_context()
         self._spawn_workers()

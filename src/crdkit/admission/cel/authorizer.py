@@ -11,7 +11,7 @@ from crdkit.meta.records import record
 
 @record
 class BoundAuthorizer:
-    """An authorizer bound to one user."""
+    """Performs the permission checks that a CEL expression makes through ``authorizer``, on behalf of one user."""
 
     authorizer: Authorizer
     user: User
@@ -26,7 +26,10 @@ class BoundAuthorizer:
         return self._authorize(request)
 
     def as_service_account(self, namespace: str, name: str) -> UserAuthorizer:
-        """Return an authorizer for a ServiceAccount. As in kube-apiserver, it is not in ``system:authenticated``."""
+        """Return an authorizer that checks the permissions of a ServiceAccount instead of the current user's.
+
+        As in kube-apiserver, the account is not treated as a member of ``system:authenticated``.
+        """
         return BoundAuthorizer(self.authorizer, service_account_user(namespace, name))
 
     def _authorize(self, request: RequestAttributes) -> AuthorizationResult:

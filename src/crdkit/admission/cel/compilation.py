@@ -98,10 +98,11 @@ class CompiledExpression:
 
 
 class Compiler:
-    """Compiles the expressions of one policy or webhook.
+    """Compiles the CEL expressions of one admission policy or webhook.
 
-    ``stored`` holds the expressions that are already persisted; None means all of them. Only those may use the CEL
-    libraries added in the current release, so that a cluster can be rolled back.
+    ``has_params`` and ``has_variables`` make ``params`` and ``variables`` available to them. ``stored`` holds the
+    expressions that are already persisted; None means all of them. Only those may use the CEL libraries added in the
+    current release, so that a cluster can be rolled back.
     """
 
     def __init__(
@@ -126,7 +127,7 @@ class Compiler:
         return self.variables[name]
 
     def condition(self, source: str) -> CompiledExpression:
-        """Compile a match condition or a validation."""
+        """Compile a CEL expression that must return a boolean: an item of ``matchConditions`` or ``validations``."""
         return self._compile(source, (BOOL,))
 
     def message(self, source: str) -> CompiledExpression:
@@ -175,21 +176,24 @@ def _result_type_error(actual: Type, expected: Sequence[Type]) -> str:
 
 
 def _format_type(type_: Type) -> str:
-    """Format a type as cel-go does outside the type checker's own messages."""
+    """Format a CEL type, such as ``list(string)``, for the error about an expression with the wrong result type."""
     if not type_.parameters:
         return type_.name
     return f"{type_.name}({', '.join(map(_format_type, type_.parameters))})"
 
 
 def _variable_type(type_: Type) -> Type:
-    """Return the type that a policy variable is declared with: object and opaque types become ``dyn``."""
+    """Return the CEL type that ``variables.<name>`` has, given the type of the expression that defines it.
+
+    Only scalars, lists and maps keep their type. Anything else becomes ``dyn``, which is checked at run time.
+    """
     if type_.kind is Kind.LIST or type_.kind is Kind.MAP:
         return Type(type_.kind, type_.name, tuple(map(_variable_type, type_.parameters)))
     return DYN if type_.kind in (Kind.OBJECT, Kind.OPAQUE, Kind.WRAPPER, Kind.TYPE, Kind.PARAMETER) else type_
 
 
 class _TypeProvider:
-    """Provides the types of ``request``, ``namespaceObject`` and ``variables``."""
+    """Describes the fields of ``request``, ``namespaceObject`` and ``variables`` to the CEL type checker."""
 
     def __init__(self, variables: Mapping[str, CompiledExpression]) -> None:
         self._variables = variables
@@ -204,7 +208,7 @@ class _TypeProvider:
 
 
 class _MutationTypeProvider(_TypeProvider):
-    """Adds the ``Object`` and ``JSONPatch`` types that mutations construct."""
+    """Extends the types known to CEL with ``Object{...}`` and ``JSONPatch{...}``, which mutating policies build."""
 
     def find_type(self, name: str) -> Type | None:
         if name == mutation_types.JSON_PATCH.name or _is_object(name):

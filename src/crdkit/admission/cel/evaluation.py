@@ -25,7 +25,7 @@ _MAX_VARIABLE_DEPTH: Final = 100
 
 
 class OutOfBudget(Exception):
-    """The expressions together cost more than their budget."""
+    """Raised when the CEL expressions of a policy or webhook together exceed their runtime cost limit."""
 
     def __init__(self) -> None:
         super().__init__("validation failed due to running out of cost budget, no further validation rules will be run")
@@ -36,7 +36,10 @@ class ExpressionFailed(Exception):
 
 
 class Activation(NamedTuple):
-    """The inputs of an admission expression."""
+    """The data that a CEL admission expression can read: the request, its objects, its namespace and ``params``.
+
+    ``obj`` and ``old`` have been converted to ``matched``, the API version that the policy or webhook matched.
+    """
 
     attributes: Attributes
     matched: EquivalentResource
@@ -49,7 +52,7 @@ class Activation(NamedTuple):
     """The cost above which evaluation raises `BudgetExceeded`, to be repeated in a worker thread."""
 
     def bindings(self) -> dict[str, Value]:
-        """Return the values of the CEL variables other than ``variables``."""
+        """Return the values of ``object``, ``oldObject``, ``request`` and the other predefined CEL variables."""
         attributes = self.attributes
         bindings: dict[str, Value] = {
             "object": self.obj,
@@ -69,7 +72,10 @@ class Activation(NamedTuple):
 
 
 class Evaluator:
-    """Evaluates expressions against one activation. ``budget`` is the cost that remains."""
+    """Evaluates a series of CEL expressions for one admission request, under a shared cost limit.
+
+    ``variables`` are the policy's ``spec.variables``. ``budget`` is the CEL cost that may still be spent.
+    """
 
     def __init__(
         self, activation: Activation, variables: Mapping[str, CompiledExpression], budget: int = POLICY_COST_BUDGET
@@ -84,7 +90,11 @@ class Evaluator:
         self._timer = InlineTimer()
 
     def evaluate(self, expression: CompiledExpression) -> Value:
-        """Return the value of an expression. Raises `ExpressionFailed`, `OutOfBudget` or `BudgetExceeded`."""
+        """Evaluate a CEL expression and return its value, or raise `ExpressionFailed`.
+
+        Raises `OutOfBudget` if the shared cost limit is used up, and `BudgetExceeded` if the work is too expensive
+        for the event loop and must be repeated in a thread.
+        """
         if expression.program is None:
             raise ExpressionFailed(f"compilation error: {expression.error}")
         result = self._run(expression.program)
@@ -93,7 +103,7 @@ class Evaluator:
         return result
 
     def _run(self, program: Program) -> Value | CelError:
-        """Run a program and charge its cost, even if it fails."""
+        """Run a compiled CEL expression and deduct its cost from the budget. A CEL error is returned, not raised."""
         inline_budget = self._inline_budget
         if inline_budget is not None:
             self._timer.check()
@@ -151,7 +161,11 @@ class _LazyVariables(MapValue):
 
 
 async def evaluate_without_blocking(evaluate: Callable[[Activation], T], activation: Activation) -> T:
-    """Evaluate on the event loop, starting over in a worker thread if that proves expensive."""
+    """Return ``evaluate(activation)`` without letting costly CEL expressions stall other requests.
+
+    It is first tried on the event loop with a small cost limit, then run again in a worker thread if it exceeds
+    that.
+    """
     try:
         return evaluate(activation._replace(inline_budget=_INLINE_COST_BUDGET))
     except BudgetExceeded:

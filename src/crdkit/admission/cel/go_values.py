@@ -1,7 +1,8 @@
-"""Convert an ``Object{...}`` value to the Go values that kube-apiserver merges, including those invalid in JSON.
+"""Convert the ``Object{...}`` that a mutating policy's CEL expression returns into data to merge into an object.
 
-A list or map literal is converted only if it is the direct value of a field. A nested one keeps its CEL
-representation and fails validation, unless it came from an input object or from list concatenation.
+kube-apiserver's conversion is incomplete: it leaves values such as timestamps, or a list literal inside another
+list, as Go values that then fail validation. They are represented here by `NonJsonValue`, so that the same policies
+fail with the same messages.
 """
 
 from __future__ import annotations
@@ -41,14 +42,21 @@ class NonStringKey(Exception):
 
 
 class GoValueConverter:
-    """Converts the result of one expression. ``inputs`` are the values of the variables that it could read."""
+    """Converts the ``Object{...}`` result of a mutating policy's CEL expression to JSON, as kube-apiserver does.
+
+    ``inputs`` are the values that the expression could read, such as ``object``. Lists and maps taken from them are
+    JSON already and pass through unchanged.
+    """
 
     def __init__(self, inputs: Iterable[Value]) -> None:
         self._inputs = inputs
         self._input_ids: set[int] | None = None
 
     def convert(self, value: ObjectValue) -> JsonObject:
-        """Convert an object, using `NonJsonValue` for values that JSON lacks. Raises `NonStringKey`."""
+        """Convert a CEL ``Object{...}`` to a dict. Raises `NonStringKey` for a map with a key that is not a string.
+
+        A value without a JSON form, such as a timestamp, becomes a `NonJsonValue` placeholder for error messages.
+        """
         converted: JsonObject = {}
         for name, field in value.fields.items():
             try:
@@ -181,7 +189,11 @@ def _timestamp(value: Timestamp) -> NonJsonValue:
 
 
 def to_struct_value(value: Json) -> Json:
-    """Convert a Go value to a protobuf Struct value, in which all numbers are doubles. Raises `NotJson`."""
+    """Prepare a converted CEL ``Object{...}`` for use as the ``value`` of a JSON Patch operation.
+
+    kube-apiserver passes it through a protobuf Struct, so numbers are rounded to doubles and bytes become base64.
+    Raises `NotJson` for a value that a Struct cannot hold.
+    """
     if isinstance(value, dict):
         return {name: to_struct_value(child) for name, child in value.items()}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""The matchConditions of a webhook or policy."""
+"""Evaluation of ``matchConditions``, the CEL filters that decide whether a webhook or policy sees a request."""
 
 from __future__ import annotations
 
@@ -21,9 +21,10 @@ class MatchConditions:
         self._ignores_failures = spec["failurePolicy"] == "Ignore"
 
     def match(self, activation: Activation) -> bool:
-        """Return whether all conditions are true. A false condition takes precedence over errors in the others.
+        """Return whether a request satisfies all of the matchConditions.
 
-        Otherwise an error raises `ExpressionFailed`, or counts as no match under ``failurePolicy: Ignore``.
+        If a condition cannot be evaluated and none is false, this raises `ExpressionFailed`, or returns False under
+        ``failurePolicy: Ignore``.
         """
         if not self._expressions:
             return True

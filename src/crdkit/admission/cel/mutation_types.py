@@ -1,4 +1,4 @@
-"""The CEL values that mutations construct, ``Object{...}`` and ``JSONPatch{...}``, and their JSON form."""
+"""The ``Object{...}`` and ``JSONPatch{...}`` values that a MutatingAdmissionPolicy builds in CEL, and their JSON."""
 
 from __future__ import annotations
 
@@ -31,7 +31,10 @@ class NotJson(ValueError):
 
 @record
 class ObjectValue(Opaque):
-    """A partial object. Its type name, such as ``Object.spec``, states its path from the root."""
+    """The value of a CEL literal such as ``Object.spec{replicas: 3}`` in a MutatingAdmissionPolicy.
+
+    ``type_name`` is the part before the brace, which says where in the resource the fields belong.
+    """
 
     cel_type: ClassVar[Type] = OBJECT
     type_name: str
@@ -43,7 +46,11 @@ class ObjectValue(Opaque):
 
 
 def type_name_errors(value: Value, path: str) -> Iterator[str]:
-    """Yield a message for each nested object whose type name differs from its field path."""
+    """Yield an error message for each CEL ``Object`` literal whose type name does not match its position.
+
+    For example, the ``spec`` of an ``Object{...}`` must be an ``Object.spec{...}``. ``path`` is the name that
+    ``value`` itself should have.
+    """
     if isinstance(value, ObjectValue):
         if value.type_name != path:
             yield (
@@ -62,7 +69,7 @@ def type_name_errors(value: Value, path: str) -> Iterator[str]:
 
 @record
 class PatchOperation(Opaque):
-    """One JSON Patch operation. An absent ``value`` differs from a null one."""
+    """The value of a CEL literal such as ``JSONPatch{op: "remove", path: "/spec/a"}``, with only the fields it sets."""
 
     cel_type: ClassVar[Type] = JSON_PATCH
     fields: Mapping[str, Value] = field(hash=False)
@@ -85,7 +92,7 @@ def construct(type_name: str, fields: Mapping[str, Value]) -> Value:
 
 
 def _to_json(value: Value) -> Json:
-    """Convert a CEL value that holds only JSON types. Raises `NotJson`."""
+    """Convert a CEL value to JSON. Raises `NotJson` if it contains a type that JSON lacks, such as a timestamp."""
     if isinstance(value, ObjectValue):
         return {name: _to_json(member) for name, member in value.fields.items()}
     if isinstance(value, LISTS):
@@ -108,7 +115,10 @@ def _key(key: Value) -> str:
 
 
 def to_patch_value(value: Value) -> Json:
-    """Convert the ``value`` of a patch operation by the protobuf JSON mapping. Raises `NotJson`."""
+    """Convert the CEL ``value`` of a ``JSONPatch{...}`` operation to JSON. Raises `NotJson` if that is impossible.
+
+    As in protobuf's JSON mapping, bytes, timestamps, durations and very large integers become strings.
+    """
     if isinstance(value, LISTS):
         return [to_patch_value(element) for element in value]
     if isinstance(value, MAPS):

@@ -1,4 +1,4 @@
-"""The MutatingAdmissionPolicy plugin, which applies each matching policy per binding and parameter."""
+"""The admission plugin that applies each matching MutatingAdmissionPolicy, once per binding and parameter object."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ async def run_mutating_policies(
     attributes: Attributes,
     reinvocation: Reinvocation,
 ) -> None:
-    """Run one pass over the policies, replacing ``attributes.obj`` if they mutate it. Raises `StatusError`."""
+    """Apply the matching policies to ``attributes.obj``. Raises `StatusError` if one rejects the request.
+
+    This may be called twice for a request. ``reinvocation`` tracks which policies must run the second time.
+    """
     dispatcher = _Dispatcher(context, attributes, reinvocation)
     invocations = []
     async for policy, bindings in time_sliced(policies.items()):
@@ -51,15 +54,16 @@ class _Invocation(NamedTuple):
 
     @property
     def key(self) -> Hashable:
-        """The policy name, binding name and parameter namespace and name, used to track reinvocation."""
+        """Identifies this combination of policy, binding and parameter object, to track whether it must run again."""
         metadata = (self.param or {}).get("metadata") or {}
         return self.policy.name, self.binding.name, metadata.get("namespace", ""), metadata.get("name", "")
 
 
 class _Dispatcher:
-    """One pass over the policies for one request.
+    """Finds the mutating policies that match one request, applies them and collects their errors.
 
-    As in kube-apiserver, each version of the object is mutated separately, and only the version used last is kept.
+    Policies may match different API versions of the object. As in kube-apiserver, each version is then mutated
+    separately, and only the one that the last policy used is kept.
     """
 
     def __init__(self, context: PluginContext, attributes: Attributes, reinvocation: Reinvocation) -> None:
@@ -71,7 +75,7 @@ class _Dispatcher:
         self.first_reason = ""
 
     async def match(self, policy: MutatingPolicy, bindings: Sequence[Binding]) -> list[_Invocation]:
-        """Return an invocation for each parameter of each matching binding."""
+        """List the runs of a policy that this request needs: one for each matching binding and parameter object."""
         attributes, namespaces = self._attributes, self._context.namespaces
         try:
             matched = match_resources(policy.spec["matchConstraints"], attributes, namespaces)
@@ -96,7 +100,7 @@ class _Dispatcher:
         return invocations
 
     async def run(self, invocations: Sequence[_Invocation]) -> None:
-        """Apply the invocations in order and store the resulting object in the attributes."""
+        """Apply the matched policies in order, and replace the request's object with the result."""
         attributes = self._attributes
         self._reinvocation.begin(attributes.obj)
         namespace = self._context.namespaces.namespace_object(attributes)

@@ -37,7 +37,7 @@ class Mutation(NamedTuple):
 
 
 class MutatingPolicy(Policy):
-    """A MutatingAdmissionPolicy."""
+    """A MutatingAdmissionPolicy whose mutations can be compiled and applied to objects."""
 
     @override
     def _compile_body(self, compiler: Compiler) -> None:
@@ -48,7 +48,10 @@ class MutatingPolicy(Policy):
             self.mutations.append(Mutation(patch_type, compiler.mutation(source, patch_type)))
 
     def apply(self, mutation: Mutation, merge_type: Type, activation: Activation) -> JsonObject:
-        """Return the result of one mutation, leaving the activation's object unchanged. Raises `MutationFailed`."""
+        """Apply one of the policy's mutations to a copy of ``activation.obj`` and return it.
+
+        ``merge_type`` is the object's server-side apply schema. Raises `MutationFailed`.
+        """
         assert activation.obj is not None
         if mutation.expression.program is None:
             raise MutationFailed(mutation.expression.error)
@@ -128,7 +131,10 @@ def _check_type_names(value: ObjectValue) -> None:
 
 
 def _atomic_paths(type_: Type, value: Json, path: str) -> Iterator[str]:
-    """Yield the paths of the atomic lists, maps and structs that a value sets."""
+    """Yield the path of each list or map in a patch that its schema, ``type_``, marks as atomic.
+
+    Server-side apply replaces such values as a whole, so an ApplyConfiguration mutation may not set them.
+    """
     if isinstance(value, dict) and (map_ := type_.map) is not None:
         if map_.atomic:
             yield path

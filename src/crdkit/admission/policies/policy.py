@@ -58,7 +58,10 @@ class Binding:
     spec: JsonObject
 
     def matches(self, attributes: Attributes, namespaces: Namespaces) -> bool:
-        """Return whether the binding's matchResources, if any, match a request. Raises `StatusError` (404)."""
+        """Return whether a request matches the binding's matchResources. A binding without them matches everything.
+
+        Raises `StatusError` (404) if the namespace selector needs a namespace that does not exist.
+        """
         criteria = self.spec.get("matchResources")
         return criteria is None or match_resources(criteria, attributes, namespaces) is not None
 

@@ -1,4 +1,4 @@
-"""The ValidatingAdmissionPolicy plugin, which evaluates each matching policy per binding and parameter."""
+"""The admission plugin that evaluates each matching ValidatingAdmissionPolicy, per binding and parameter object."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ _MAX_AUDITED_FAILURES: Final = 50
 async def run_validating_policies(
     context: PluginContext, policies: Mapping[ValidatingPolicy, Sequence[Binding]], attributes: Attributes
 ) -> None:
-    """Evaluate all policies for their warnings and audit annotations, then raise the first denial as `StatusError`."""
+    """Evaluate the policies that match a request, and raise the first denial as `StatusError`.
+
+    All of them run even after a denial, so that their warnings and audit annotations are added to ``attributes``.
+    """
     dispatcher = _Dispatcher(context, attributes)
     async for policy, bindings in time_sliced(policies.items()):
         await dispatcher.run(policy, bindings)
@@ -38,7 +41,7 @@ async def run_validating_policies(
 
 
 class _Dispatcher:
-    """Collects the results of the policies for one request."""
+    """Evaluates validating policies for one request, keeping the first denial and the failures for the audit log."""
 
     def __init__(self, context: PluginContext, attributes: Attributes) -> None:
         self._context, self._attributes = context, attributes
@@ -76,7 +79,10 @@ class _Dispatcher:
     async def _activations(
         self, binding: Binding, matched: EquivalentResource, resource: ParamResource | None
     ) -> list[Activation]:
-        """Return one activation per parameter of a matching binding."""
+        """Return the CEL inputs for each evaluation that a binding calls for: one per parameter object it selects.
+
+        The list is empty if the binding does not match the request.
+        """
         attributes = self._attributes
         if not binding.matches(attributes, self._context.namespaces):
             return []
@@ -90,7 +96,7 @@ class _Dispatcher:
         return [Activation(attributes, matched, *objects, self._context.authorizer, params=param) for param in params]
 
     def _enforce(self, policy: ValidatingPolicy, binding: Binding, result: ValidationResult) -> None:
-        """Apply a binding's validationActions to each failure."""
+        """Deny, warn about or audit each failed validation, as the binding's ``validationActions`` say."""
         actions = binding.spec.get("validationActions") or ()
         for index, message, reason in result.failures:
             if "Deny" in actions:

@@ -28,7 +28,11 @@ class ValidationFailure(NamedTuple):
 
 @record(frozen=False)
 class ValidationResult:
-    """The result of evaluating a policy. ``annotation_errors`` deny the request regardless of validationActions."""
+    """The failed validations and the audit annotations from one evaluation of a ValidatingAdmissionPolicy.
+
+    ``annotation_errors`` come from audit annotations that could not be evaluated. They deny the request regardless
+    of the binding's validationActions.
+    """
 
     failures: list[ValidationFailure] = field(default_factory=list)
     annotations: dict[str, str] = field(default_factory=dict)
@@ -42,7 +46,7 @@ class _Validation(NamedTuple):
 
 
 class ValidatingPolicy(Policy):
-    """A ValidatingAdmissionPolicy."""
+    """A ValidatingAdmissionPolicy whose validations and audit annotations can be compiled and evaluated."""
 
     @override
     def _compile_body(self, compiler: Compiler) -> None:

@@ -31,7 +31,10 @@ from crdkit.patch.json_patch import InvalidPatch, PatchFailed
 async def run_mutating_webhooks(
     context: PluginContext, webhooks: Sequence[Webhook], attributes: Attributes, reinvocation: Reinvocation
 ) -> None:
-    """Run one pass over the webhooks, replacing ``attributes.obj`` if they patch it. Raises `StatusError`."""
+    """Call the matching webhooks in order, patching ``attributes.obj``. Raises `StatusError` on rejection.
+
+    This may be called twice for a request. ``reinvocation`` tracks which webhooks must run the second time.
+    """
     if not webhooks:
         return
     reinvocation.begin(attributes.obj)
@@ -58,7 +61,10 @@ async def run_mutating_webhooks(
 
 
 async def _match(context: PluginContext, webhook: Webhook, working: WorkingCopy) -> EquivalentResource | None:
-    """Match a webhook against the object as earlier webhooks have left it."""
+    """Return the API version in which to call a webhook, or None if it does not apply to the request.
+
+    Its selectors and matchConditions see the object with the patches of earlier webhooks applied.
+    """
     matched = match_webhook(webhook.spec, replace(working.attributes, obj=working.objects.new), context.namespaces)
     if matched is None or not webhook.spec.get("matchConditions"):
         return matched
@@ -75,12 +81,18 @@ async def _convert(working: WorkingCopy, matched: EquivalentResource) -> None:
 
 
 def _is_expensive(patch: bytes, obj: JsonObject | None) -> bool:
-    """Return whether to apply a patch in a worker thread. Each ``copy`` operation can double the object."""
+    """Return whether a JSON Patch may take long enough to need a worker thread.
+
+    That is so if the patch or the object is large, or if it uses ``copy``, which can double the object each time.
+    """
     return bool(patch) and (is_large(patch) or b'"copy"' in patch or is_large(json.encode(obj)))
 
 
 def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: WorkingCopy, kube: KubeVersion) -> bool:
-    """Apply a response's patch to the working copy and return whether that counts as a change."""
+    """Apply a webhook's JSON Patch to the object in ``working``.
+
+    Returns whether the object counts as changed, in which case earlier webhooks may have to be called again.
+    """
     try:
         operations = json_patch.decode_patch(json.decode(response.patch)) if response.patch else []
     except (JsonError, InvalidPatch) as error:

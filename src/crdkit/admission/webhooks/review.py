@@ -38,13 +38,17 @@ class AdmissionResponse:
 
 
 def encode_request(version: str, uid: str, request: JsonObject, objects: Objects) -> bytes:
-    """Encode an AdmissionReview around the result of `Attributes.admission_request`."""
+    """Encode the AdmissionReview to send to a webhook, adding the uid and the new and old object to ``request``."""
     request = {"uid": uid, **request, "object": objects.new, "oldObject": objects.old}
     return json.encode({"kind": _KIND, "apiVersion": f"{_GROUP}/{version}", "request": request})
 
 
 def decode_response(data: bytes, version: str, uid: str, kube: KubeVersion, *, mutating: bool) -> AdmissionResponse:
-    """Decode the response to the review with this uid. Raises `DocumentError`, `DecodeError` or `InvalidResponse`."""
+    """Decode a webhook's AdmissionReview response and check that it belongs to the request with this ``uid``.
+
+    Only a ``mutating`` webhook may return a patch. Raises `DocumentError` or `DecodeError` for a malformed body, and
+    `InvalidResponse` for a well-formed one that breaks the protocol.
+    """
     document = decode_document(data)
     check_kind(document, _GROUP, version, _KIND, known_kinds=_KNOWN_KINDS, kube=kube)
     response = decode(f"admission.{version}.{_KIND}", document.value, kube=kube).value.get("response")

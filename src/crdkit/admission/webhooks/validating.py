@@ -20,7 +20,10 @@ from crdkit.webhooks.caller import Caller
 
 
 async def run_validating_webhooks(context: PluginContext, webhooks: Sequence[Webhook], attributes: Attributes) -> None:
-    """Raise the `StatusError` of the first webhook, in configuration order, that rejects the request."""
+    """Call the matching webhooks concurrently, and raise `StatusError` if any rejects the request.
+
+    If several do, the error comes from the one that is first in ``webhooks``.
+    """
     versions = VersionedObjects(attributes)
     calls = []
     async for webhook in time_sliced(webhooks):

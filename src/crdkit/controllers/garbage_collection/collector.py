@@ -1,6 +1,6 @@
-"""The garbage collector: queues objects whose owners or dependents have changed, and acts on each decision.
+"""The garbage collector, which deletes objects whose ownerReferences all point to deleted owners.
 
-The dependency index is rebuilt from the watch cache at start-up, so interrupted cascades resume.
+It rebuilds its state from the stored objects at start-up, so an interrupted cascading deletion resumes.
 """
 
 from __future__ import annotations
@@ -46,14 +46,17 @@ USER: Final = User(
 
 
 class _NotServed(Exception):
-    """An object cannot be written until a CRD in its API group changes."""
+    """Raised when an object cannot be changed because its CRD, in the API group ``group``, is not being served."""
 
     def __init__(self, group: str) -> None:
         self.group = group
 
 
 class GarbageCollector(Controller):
-    """Deletes objects whose owners are gone, and completes foreground and orphan deletions. Keys are storage keys."""
+    """Deletes objects whose owners are gone, and completes foreground and orphan deletions.
+
+    The work queue holds storage keys, such as ``/registry/pods/default/web``.
+    """
 
     prefix = ""
     workers = 20  # as in kube-controller-manager; concurrent writes share a commit
@@ -115,7 +118,7 @@ class GarbageCollector(Controller):
             self._waitlist.add(group, key)
 
     async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
-        """Return the state of each of an object's owners, and report those that are in another namespace."""
+        """Look up whether each of an object's owners still exists. One in another namespace causes a Warning Event."""
         namespace, owners = obj["metadata"].get("namespace", ""), []
         async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):
             state = self._owners.state(reference, namespace)

@@ -1,4 +1,4 @@
-"""The garbage collector's policy: a pure function of an object, its owners and its dependents."""
+"""The rules by which the garbage collector decides what to do with an object, given its owners and dependents."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from crdkit.registry import delete_options
 
 
 class OwnerState(Enum):
-    """The state of an owner, as seen from one dependent."""
+    """The result of looking up the owner that an ownerReference names."""
 
     PRESENT = "present"
     """It exists, or is assumed to because its kind is not served."""
@@ -25,14 +25,14 @@ class OwnerState(Enum):
 
 
 class Owner(NamedTuple):
-    """A resolved owner reference."""
+    """The UID in an ownerReference, and whether that owner exists, is being deleted or is gone."""
 
     uid: str
     state: OwnerState
 
 
 class Dependents(NamedTuple):
-    """A summary of an object's dependents."""
+    """Whether an object owns any other objects, and whether those hold up its foreground deletion."""
 
     some: bool = False
     blocking: bool = False
@@ -43,14 +43,15 @@ class Dependents(NamedTuple):
 
 @record
 class Keep:
-    """Leave the object alone."""
+    """The garbage collector's decision to leave an object alone."""
 
 
 @record
 class Delete:
-    """Delete the object, with `default_policy` unless ``propagation`` is set.
+    """The garbage collector's decision to delete an object.
 
-    ``unblock`` first clears blockOwnerDeletion on its owner references, to break a cycle.
+    ``propagation`` is the propagationPolicy to use; with None, the object's finalizers determine it. ``unblock``
+    first clears blockOwnerDeletion on its owner references, so that objects that own each other do not wait forever.
     """
 
     propagation: str | None = None
@@ -59,14 +60,17 @@ class Delete:
 
 @record
 class RemoveOwners:
-    """Remove the owner references with these UIDs."""
+    """The garbage collector's decision to keep an object but drop its references to the owners with these UIDs."""
 
     uids: frozenset[str]
 
 
 @record
 class RemoveFinalizer:
-    """Remove a finalizer. With ``orphan``, first remove the object from its dependents' owner references."""
+    """The garbage collector's decision to let a deletion finish by removing the object's ``finalizer``.
+
+    With ``orphan``, the object is first removed from the ownerReferences of its dependents.
+    """
 
     finalizer: str
     orphan: bool = False
@@ -88,7 +92,7 @@ def orphans_dependents(metadata: JsonObject) -> bool:
 
 
 def default_policy(metadata: JsonObject) -> str:
-    """Return the propagation policy that an object's own finalizers request."""
+    """Return the propagationPolicy to delete an object with: Background, unless a finalizer asks for another."""
     finalizers = metadata.get("finalizers") or ()
     if ORPHAN in finalizers:
         return delete_options.ORPHAN
@@ -96,7 +100,7 @@ def default_policy(metadata: JsonObject) -> str:
 
 
 def decide(metadata: JsonObject, owners: Sequence[Owner], dependents: Dependents) -> Decision:
-    """Return the action to take on the object with this metadata."""
+    """Decide whether to keep or delete an object, drop its stale owner references, or remove its finalizer."""
     if metadata.get("deletionTimestamp") is not None:
         return _decide_terminating(metadata, dependents)
     states = [owner.state for owner in owners]

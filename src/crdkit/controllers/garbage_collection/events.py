@@ -1,4 +1,4 @@
-"""The Event that reports an owner reference across namespaces."""
+"""The Warning Event for an object whose ownerReference points into another namespace, which is not allowed."""
 
 from __future__ import annotations
 

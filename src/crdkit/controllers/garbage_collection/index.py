@@ -22,7 +22,11 @@ class _Owner:
 
 
 class DependencyIndex:
-    """Tracks only the objects that have owners or are in foreground deletion."""
+    """The garbage collector's graph of which objects own which.
+
+    Owners are identified by UID, and dependents by storage key, such as ``/registry/pods/default/web``. Objects that
+    have no owner or dependent and are not in foreground deletion take no space.
+    """
 
     def __init__(self) -> None:
         self._owners: dict[str, _Owner] = {}
@@ -48,7 +52,7 @@ class DependencyIndex:
         return list(owner.dependents) if owner is not None else []
 
     def summary(self, uid: str) -> Dependents:
-        """Summarize an owner's dependents."""
+        """Return whether the object with this UID has dependents, and whether any block its deletion or await theirs."""
         owner = self._owners.get(uid)
         if owner is None or not owner.dependents:
             return Dependents()
@@ -56,7 +60,11 @@ class DependencyIndex:
         return Dependents(some=True, blocking=owner.blocking > 0, waiting=waiting)
 
     def put(self, key: str, metadata: JsonObject) -> Iterable[str]:
-        """Index a created or updated object and return the keys to reconcile."""
+        """Record the owners and the deletion state of a created or updated object.
+
+        Returns the storage keys of the objects that the garbage collector must now check, which may include this
+        one.
+        """
         affected: dict[str, None] = {}
         references = {
             reference.get("uid", ""): bool(reference.get("blockOwnerDeletion"))
@@ -78,7 +86,10 @@ class DependencyIndex:
         return affected
 
     def remove(self, key: str, uid: str) -> Iterable[str]:
-        """Remove a deleted object and return the keys to reconcile."""
+        """Forget a deleted object, and return the storage keys of the objects that must now be checked.
+
+        Those are its dependents, and any owner whose foreground deletion it was the last to block.
+        """
         affected: dict[str, None] = {}
         for owner_uid in self._references.pop(key, ()):
             self._unlink(owner_uid, key, affected)
@@ -115,7 +126,10 @@ class DependencyIndex:
             del self._owners[uid]
 
     def _update_waiting(self, key: str, metadata: JsonObject, affected: dict[str, None]) -> None:
-        """Record that an object has entered or left foreground deletion, which affects its dependents."""
+        """Record that an object has entered or left foreground deletion, if it has.
+
+        The storage keys of the objects that must then be checked again are added to the ordered set ``affected``.
+        """
         uid = metadata.get("uid", "")
         if waits_for_dependents(metadata) == (key in self._waiting):
             return

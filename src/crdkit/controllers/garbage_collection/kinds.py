@@ -1,4 +1,4 @@
-"""Maps the kinds in owner references to storage prefixes, and storage keys to resources."""
+"""Lookups between kinds and storage keys, with which the garbage collector finds owners and deletes dependents."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from crdkit.resources.registry import Registry
 
 
 class Location(NamedTuple):
-    """The storage prefix and scope of a kind."""
+    """Where the objects of a kind are stored: a key prefix such as ``/registry/pods/``, and whether by namespace."""
 
     prefix: str
     namespaced: bool
@@ -20,7 +20,7 @@ class Location(NamedTuple):
 
 
 class KindMapper:
-    """Looks up built-in and custom kinds. Its table is rebuilt on first use after a CRD changes."""
+    """Finds where the objects of a built-in or custom kind are stored, and which resource a stored object belongs to."""
 
     def __init__(self, registry: Registry) -> None:
         self._crds = registry.crds
@@ -29,7 +29,7 @@ class KindMapper:
         self._locations: dict[tuple[str, str], Location] = {}
 
     def locate(self, api_version: str, kind: str) -> Location | None:
-        """Return the location of a kind, or None if it is not served in that version."""
+        """Return where the objects of a kind are stored, or None if the kind is not served in that API version."""
         if self._generation != self._crds.generation:
             self._generation = self._crds.generation
             self._locations = {}
@@ -42,7 +42,10 @@ class KindMapper:
         return self._locations.get((api_version, kind))
 
     def resource(self, key: str) -> Resource | None:
-        """Return a resource that serves a storage key, preferring a CRD's storage version. Raises `StatusError`."""
+        """Return the API resource through which to modify the object stored at ``key``, or None if none is served.
+
+        For a custom resource, the storage version is preferred. Raises `StatusError` if its CRD cannot be served.
+        """
         group, plural = key.split("/")[2:4]
         crd = self._crds.get(f"{plural}.{group}")
         if crd is None or not crd.served_versions:
@@ -52,5 +55,5 @@ class KindMapper:
 
 
 def group_of(key: str) -> str:
-    """Return the API group in a custom resource's storage key."""
+    """Return the API group in a custom resource's storage key, ``/registry/<group>/<plural>/...``."""
     return key.split("/", 3)[2]

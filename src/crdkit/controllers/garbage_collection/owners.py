@@ -1,4 +1,4 @@
-"""Resolves owner references against the watch cache."""
+"""Find out whether the owner that an ownerReference names still exists."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Objects that cannot be processed until a CRD changes, because their kind or an owner's is not served."""
+"""Tracks objects whose garbage collection must wait for a CRD, because their kind or an owner's is not served."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 
 class CRDWaitlist:
-    """Storage keys, indexed by the API groups that they are waiting for."""
+    """The objects, by storage key, that the garbage collector will check again when a CRD in some API group changes."""
 
     def __init__(self) -> None:
         self._keys: dict[str, dict[str, None]] = {}
@@ -16,19 +16,19 @@ class CRDWaitlist:
         return len(self._groups)
 
     def add(self, group: str, key: str) -> None:
-        """Make a key wait for a change to any CRD in a group."""
+        """Put the object stored at ``key`` on hold until any CRD in an API group changes."""
         self._keys.setdefault(group, {})[key] = None
         self._groups.setdefault(key, set()).add(group)
 
     def take(self, group: str) -> Iterable[str]:
-        """Remove and return the keys waiting for a group."""
+        """Remove and return the storage keys of the objects that were waiting for a CRD in this API group."""
         keys = self._keys.pop(group, {})
         for key in keys:
             self._forget(group, key)
         return keys
 
     def remove(self, key: str) -> None:
-        """Stop a key from waiting for any group."""
+        """Take the object stored at ``key`` off the waitlist, for all API groups."""
         for group in self._groups.pop(key, ()):
             keys = self._keys[group]
             del keys[key]

@@ -1,4 +1,4 @@
-"""Simulated Deployments and ReplicaSets."""
+"""Simplified Deployment and ReplicaSet controllers, which create pods and report status under ``--simulate``."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _NOT_COPIED: Final = (ANNOTATION, "kubectl.kubernetes.io/last-applied-configurat
 
 
 class ReplicaSetSimulator(WorkloadSimulator):
-    """Keeps the requested number of pods. Scaling down removes unready pods first, then the newest."""
+    """Creates and deletes pods to match each ReplicaSet's replicas. Unready pods are deleted first, then the newest."""
 
     kind, prefix = REPLICA_SET, REPLICA_SET.prefix
 
@@ -50,7 +50,7 @@ class ReplicaSetSimulator(WorkloadSimulator):
 
 
 class DeploymentSimulator(WorkloadSimulator):
-    """Keeps a ReplicaSet for each template. Old pods are removed as new ones become available."""
+    """Simulates rollouts: each new pod template gets a ReplicaSet, and old ones shrink as it becomes available."""
 
     kind, prefix = DEPLOYMENT, DEPLOYMENT.prefix
     depends_on = (REPLICA_SET,)
@@ -89,7 +89,7 @@ class DeploymentSimulator(WorkloadSimulator):
 def _annotated_template(deployment: JsonObject) -> JsonObject:
     """Return a copy of a Deployment with its pod template's annotations merged into its own.
 
-    Calling `outcome` on the copy gives the simulated outcome of the Deployment's new pods.
+    The copy thus has the ``crdkit/simulate`` annotation that decides whether the Deployment's new pods fail.
     """
     metadata = deployment["metadata"]
     annotations = metadata.get("annotations", {}) | deployment["spec"]["template"]["metadata"].get("annotations", {})
@@ -102,7 +102,11 @@ def _revision(replica_set: JsonObject) -> int:
 
 
 def _record_revision(deployment: JsonObject, replica_set: JsonObject, revision: int) -> None:
-    """Set the revision, and copy the Deployment's annotations to where ``kubectl rollout undo`` restores them from."""
+    """Annotate a Deployment and its current ReplicaSet with a rollout revision number, in place.
+
+    The Deployment's other annotations are copied too, since ``kubectl rollout undo`` restores them from the
+    ReplicaSet.
+    """
     annotations = deployment["metadata"].setdefault("annotations", {})
     annotations[_REVISION] = str(revision)
     copied = {name: value for name, value in annotations.items() if name not in _NOT_COPIED}
@@ -153,7 +157,11 @@ def _set_conditions(deployment: JsonObject, *, failing: bool) -> None:
 
 
 def _set_replica_failure(obj: JsonObject, message: str | None) -> None:
-    """Add or remove the ReplicaFailure condition. It keeps its first message, since each retry names another pod."""
+    """Add a ReplicaFailure condition with ``message`` to a workload, or remove it if ``message`` is None.
+
+    An existing message is kept. Each retry fails with a different pod name, which would cause endless status
+    updates.
+    """
     condition = find_condition(obj, "ReplicaFailure")
     if message and not condition:
         set_condition(obj, "ReplicaFailure", "True", reason="FailedCreate", message=message)

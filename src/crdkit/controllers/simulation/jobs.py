@@ -1,4 +1,4 @@
-"""Simulated Jobs."""
+"""A simplified Job controller, which creates pods and reports completion or failure under ``--simulate``."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _INDEX: Final = "batch.kubernetes.io/job-completion-index"
 
 
 class JobSimulator(WorkloadSimulator):
-    """Runs pods until enough have succeeded. The first failed pod fails the Job, since a retry would fail too."""
+    """Creates simulated pods for each Job until enough have succeeded.
+
+    The first failed pod fails the Job, since a retry would be simulated to fail too.
+    """
 
     kind, prefix = JOB, JOB.prefix
 

@@ -50,7 +50,7 @@ def reference(obj: JsonObject) -> JsonObject:
 
 
 def owned_metadata(owner: JsonObject, **metadata: Json) -> JsonObject:
-    """Return the metadata of an object that ``owner`` controls."""
+    """Return ``metadata`` for a new object, adding the namespace of ``owner`` and a controller reference to it."""
     link = reference(owner) | {"controller": True, "blockOwnerDeletion": True}
     return metadata | {"namespace": link.pop("namespace"), "ownerReferences": [link]}
 

@@ -27,7 +27,7 @@ _REVISION: Final = "controller-revision-hash"
 
 
 class DaemonSetSimulator(WorkloadSimulator):
-    """Keeps one pod, for the one simulated node."""
+    """Gives each DaemonSet exactly one pod, since the simulated cluster has one node."""
 
     kind, prefix = DAEMON_SET, DAEMON_SET.prefix
 
@@ -51,7 +51,10 @@ class DaemonSetSimulator(WorkloadSimulator):
 
 
 class StatefulSetSimulator(WorkloadSimulator):
-    """Keeps a pod and its claims for each ordinal. Pods are created together, and replaced from the highest down."""
+    """Creates the numbered pods of each StatefulSet, and their PersistentVolumeClaims.
+
+    All pods are created at once. A rolling update replaces them one by one, from the highest ordinal down.
+    """
 
     kind, prefix = STATEFUL_SET, STATEFUL_SET.prefix
 
@@ -74,7 +77,10 @@ class StatefulSetSimulator(WorkloadSimulator):
         _set_stateful_status(obj, list(pods.values()), revision)
 
     async def _replace_next(self, pods: Sequence[JsonObject | None], revision: str) -> None:
-        """Delete the last outdated pod, if all pods after it are ready."""
+        """Advance a rolling update: delete the last pod that is not at ``revision``, if all pods after it are ready.
+
+        ``pods`` is sorted by ordinal, with None for a missing pod.
+        """
         for pod in reversed(pods):
             if pod and not _is_updated(pod, revision):
                 await self.delete(POD, [pod])

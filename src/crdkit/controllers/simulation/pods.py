@@ -1,4 +1,4 @@
-"""The simulated scheduler and kubelet: pods are bound to one node and get the status of their outcome."""
+"""A simulated scheduler and kubelet, which bind pods to a fake node and write their status without running them."""
 
 from __future__ import annotations
 
@@ -23,7 +23,11 @@ _POD_NETWORK: Final = IPv4Network("10.128.0.0/9")
 
 
 class PodSimulator(Simulator):
-    """Runs every pod that has no scheduling gates. A pod that is not meant to restart finishes at once."""
+    """Schedules pods and reports them as started, although no container runs.
+
+    By default, a pod with ``restartPolicy: Always`` becomes Ready and any other succeeds at once. The
+    ``crdkit/simulate`` annotation selects other outcomes. Pods with scheduling gates are left alone.
+    """
 
     kind, prefix = POD, POD.prefix
 
@@ -85,7 +89,10 @@ def _set_status(pod: JsonObject, outcome: str) -> None:
 
 
 def _phase_and_state(outcome: str, restart_policy: str, started_at: str) -> tuple[str, JsonObject]:
-    """Return the phase of a pod and the ContainerState of its containers."""
+    """Return the phase and the ContainerState to report for a simulated pod.
+
+    ``outcome`` is a value of the ``crdkit/simulate`` annotation: ``succeed``, ``running``, ``pending`` or ``fail``.
+    """
     if outcome == "pending":
         return "Pending", {"waiting": {"reason": "ContainerCreating"}}
     if outcome == "fail" and restart_policy == "Always":

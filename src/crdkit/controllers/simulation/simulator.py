@@ -36,7 +36,10 @@ _RETRY_SECONDS: Final = 1.0
 
 
 class Simulator(Controller):
-    """Reconciles the objects of ``kind``. Keys are storage keys, and all writes pass through admission."""
+    """The base class of controllers that imitate what a real cluster does with one ``kind``, such as Deployment.
+
+    Their writes pass through admission. The work queue holds storage keys, such as ``/registry/pods/default/web``.
+    """
 
     kind: ClassVar[BuiltinKind]
     depends_on: ClassVar[tuple[BuiltinKind, ...]] = ()
@@ -44,7 +47,10 @@ class Simulator(Controller):
 
     @abstractmethod
     async def simulate(self, obj: JsonObject) -> None:
-        """Bring an object's dependents up to date, and change its status in place. Raises `StatusError`."""
+        """Do what a real cluster would for an object, such as creating its pods, and edit its status in place.
+
+        The caller saves the status. Raises `StatusError` if a write is rejected.
+        """
 
     @override
     async def start(self) -> None:
@@ -59,7 +65,11 @@ class Simulator(Controller):
         self.queue.add(event.key)
 
     def affected_keys(self, dependency: JsonObject) -> list[str]:
-        """Return the keys to queue when an object of a kind in ``depends_on`` changes. A prefix means all its keys."""
+        """Return the storage keys of the objects to reconcile when a related object, such as one of their pods,
+        changes.
+
+        A key that ends in ``/`` stands for all objects under that prefix.
+        """
         return [controller_key(dependency, [self.kind]) or key_of(self.kind, dependency)]
 
     def _on_dependency_event(self, event: Event) -> None:
@@ -83,16 +93,19 @@ class Simulator(Controller):
                 await self.retry(obj, error, "FailedSync")
 
     async def retry(self, obj: JsonObject, error: StatusError, reason: str) -> None:
-        """Queue an object again after a failed write. A rejection is reported in one Event per generation."""
+        """Schedule another attempt to reconcile an object after a write failed with ``error``.
+
+        Unless the error is a 404 or 409, it is also reported in a Warning Event with the given ``reason``.
+        """
         self.queue.add_after(key_of(self.kind, obj, obj["metadata"]["name"]), _RETRY_SECONDS)
         if error.code not in (404, 409):
             await self.warn(obj, reason, str(error))
 
     async def outcome(self, obj: JsonObject) -> str:
-        """Return the outcome to simulate for an object, by default ``succeed``.
+        """Return how an object should behave in the simulation: ``succeed``, ``running``, ``pending`` or ``fail``.
 
-        The outcome is the value of `ANNOTATION` on the object, or else on its nearest owning workload, or else on
-        its namespace. An invalid value causes a Warning Event and counts as ``pending``.
+        This is the ``crdkit/simulate`` annotation of the object, or else of its nearest owning workload, or else of
+        its namespace. The default is ``succeed``. An invalid value causes a Warning Event and counts as ``pending``.
         """
         sources = [obj]
         while len(sources) < 3 and (key := controller_key(sources[-1], WORKLOADS)) and (owner := self.get(key)):
@@ -113,7 +126,10 @@ class Simulator(Controller):
         return obj
 
     async def scan(self, prefix: str, is_candidate: Callable[[bytes], bool]) -> list[JsonObject]:
-        """Return the live objects under a storage prefix. Only values that pass ``is_candidate`` are decoded."""
+        """List the objects under a key prefix, such as ``/registry/pods/default/``, that are not being deleted.
+
+        ``is_candidate`` is a cheap filter on the stored JSON, which avoids decoding irrelevant objects.
+        """
         return [
             obj
             async for entry in time_sliced(self.cache.list(prefix).entries)
@@ -129,7 +145,7 @@ class Simulator(Controller):
         return self.get(key_of(kind, obj, obj["metadata"]["name"])) or await self.create(kind, obj)
 
     async def update(self, kind: BuiltinKind, obj: JsonObject, subresource: str = "") -> None:
-        """Write an object if it differs from the stored one, and refresh it in place."""
+        """Save ``obj`` if it differs from the stored object, and update it in place with the server's response."""
         stored = self.get(key_of(kind, obj, obj["metadata"]["name"]))
         if stored and not semantic_equal(kind.type_name, obj, stored, self.registry.kube):
             obj.update(await self.client.write("update", kind, obj, USER, subresource))

@@ -20,7 +20,10 @@ _STORAGE_CLASS: Final = find_kind("storage.k8s.io/v1", "StorageClass")
 
 
 class ClaimSimulator(Simulator):
-    """Binds each claim to the volume that it names, or else to a new volume that grows with its request."""
+    """Binds each PersistentVolumeClaim to the volume that it names, or else to a newly provisioned fake volume.
+
+    A provisioned volume is resized when the claim requests more storage.
+    """
 
     kind, prefix = CLAIM, CLAIM.prefix
     depends_on = (VOLUME,)

@@ -27,7 +27,7 @@ MAX_PODS: Final = 250
 
 
 class WorkloadSimulator(Simulator):
-    """Finds, adopts and creates the dependents of a workload."""
+    """The base class for simulating kinds such as ReplicaSet and Job, with methods to find, adopt and create pods."""
 
     depends_on: ClassVar[tuple[BuiltinKind, ...]] = (POD,)
 
@@ -38,9 +38,10 @@ class WorkloadSimulator(Simulator):
         return super().affected_keys(dependency)
 
     async def dependents(self, kind: BuiltinKind, owner: JsonObject) -> list[JsonObject]:
-        """Return the live objects that a workload controls, oldest first, after adopting the orphans it selects.
+        """Return the objects of ``kind`` that the workload ``owner`` controls, oldest first, except terminating ones.
 
-        Objects that stop matching are kept. Otherwise a webhook that changes labels would cause endless creation.
+        Objects that match its selector and have no controller are adopted first. Objects that stop matching are not
+        released, because a webhook that changes labels would then cause endless replacements.
         """
         uid, selector = owner["metadata"]["uid"], owner["spec"]["selector"]
         candidates = await self.scan(
