@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.gocompat import json, numeric, yaml, yaml_scalars, yaml_writer
+from crdkit.gocompat import json, numeric, yaml
+from crdkit.gocompat.yaml import scalars
 from crdkit.meta.selectors import label_selectors
 from crdkit.meta.version import V1_36
 from crdkit.patch import json_patch
@@ -43,11 +44,11 @@ def test_huge_numbers_stay_out_of_range(digits: str) -> None:
     ],
 )
 def test_huge_yaml_numbers_become_floats_or_strings(text: str, value: object) -> None:
-    assert yaml_scalars.resolve(text) == value
+    assert scalars.resolve(text) == value
 
 
 def test_long_numbers_in_keys_are_written() -> None:
-    assert yaml.decode(yaml_writer.encode({f"a{LONG[:900]}": 1, f"a{ZEROS[:900]}": 2}))[0] == {
+    assert yaml.decode(yaml.encode({f"a{LONG[:900]}": 1, f"a{ZEROS[:900]}": 2}))[0] == {
         f"a{LONG[:900]}": 1,
         f"a{ZEROS[:900]}": 2,
     }

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final, TypeAlias
 
-from crdkit.gocompat import yaml_writer
+from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 
 Condition: TypeAlias = Callable[[JsonObject], object] | str
@@ -50,7 +50,7 @@ def describe(obj: JsonObject | None, events: Iterable[JsonObject]) -> str:
         metadata = {name: value for name, value in obj["metadata"].items() if name != "managedFields"}
         lines += [
             "Last state:",
-            *(f"  {line}" for line in yaml_writer.encode({**obj, "metadata": metadata}).decode().splitlines()),
+            *(f"  {line}" for line in yaml.encode({**obj, "metadata": metadata}).decode().splitlines()),
         ]
     ordered = sorted(events, key=lambda event: int(event["metadata"]["resourceVersion"]))
     lines.append("Events:" if ordered else "Events: none")

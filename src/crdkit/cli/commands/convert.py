@@ -11,7 +11,7 @@ import click
 
 from crdkit.cli import options, reporting
 from crdkit.conversion.function import ConversionFunction, describe_exception
-from crdkit.gocompat import yaml_writer
+from crdkit.gocompat import yaml
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.convert import InvalidInput, convert_all
 from crdkit.offline.round_trip import RoundTrip, run_round_trips
@@ -76,7 +76,7 @@ def convert(
     separator = ""
     for result in results:
         if result.object is not None:
-            click.echo(separator + yaml_writer.encode(result.object).decode(), nl=False)
+            click.echo(separator + yaml.encode(result.object).decode(), nl=False)
             separator = "---\n"
         for problem in result.problems:
             click.echo(problem, err=True)

@@ -8,7 +8,7 @@ import sys
 import click
 
 from crdkit.cli import options, reporting
-from crdkit.gocompat import yaml_writer
+from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
@@ -80,4 +80,4 @@ def _defines(manifest: JsonObject, kind: str) -> bool:
 def _render(objects: list[JsonObject], output: str) -> str:
     if output == "json":
         return "".join(json.dumps(obj, indent=2) + "\n" for obj in objects)
-    return "---\n".join(yaml_writer.encode(obj).decode() for obj in objects)
+    return "---\n".join(yaml.encode(obj).decode() for obj in objects)

@@ -12,7 +12,7 @@ from dataclasses import asdict, dataclass
 from itertools import groupby
 from typing import Final
 
-from crdkit.gocompat import yaml_writer
+from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.changes import Change, Proof, Verdict
 from crdkit.offline.diff.objects import AffectedObject, ObjectReport
@@ -108,7 +108,7 @@ def _example(proof: Proof) -> str:
 
 
 def _yaml(obj: JsonObject) -> str:
-    document = yaml_writer.encode(obj).decode().rstrip("\n")
+    document = yaml.encode(obj).decode().rstrip("\n")
     if len(document) > _MAX_EXAMPLE_LENGTH:
         return f"{document[: _MAX_EXAMPLE_LENGTH // 3]}...\n# Shortened; -o json has the whole object."
     return document

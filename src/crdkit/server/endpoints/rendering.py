@@ -50,9 +50,9 @@ async def _convert(convert: Callable[[bytes], bytes], data: bytes, max_inline: i
 
 
 def _to_yaml(document: bytes) -> bytes:
-    from crdkit.gocompat import yaml_writer  # noqa: PLC0415 (start-up time)
+    from crdkit.gocompat import yaml  # noqa: PLC0415 (start-up time)
 
-    return yaml_writer.encode(json.decode(document))
+    return yaml.encode(json.decode(document))
 
 
 def _to_protobuf(kube: KubeVersion, document: bytes) -> bytes:

@@ -10,7 +10,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import json, yaml_writer
+from crdkit.gocompat import json, yaml
 from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.types import Json, JsonObject
 from crdkit.scheme.decode_errors import json_type_name
@@ -68,7 +68,7 @@ def _or_bool(schema: Codec) -> Codec:
 
 @cache_short_strings
 def _json_to_yaml(serialized: str) -> bytes:
-    return yaml_writer.encode(json.decode(serialized.encode()))
+    return yaml.encode(json.decode(serialized.encode()))
 
 
 # gnostic holds an arbitrary value as a YAML document.

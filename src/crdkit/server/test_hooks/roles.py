@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from crdkit.gocompat import yaml_writer
+from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.server.test_hooks.recorder import RecordedRequest
 
@@ -37,7 +37,7 @@ def minimal_roles(requests: Iterable[RecordedRequest], name: str) -> str:
         }
         for namespace, permissions in by_namespace.items()
     )
-    return "---\n".join(yaml_writer.encode(role).decode() for role in roles)
+    return "---\n".join(yaml.encode(role).decode() for role in roles)
 
 
 def _permissions(request: RecordedRequest) -> Iterator[_Permission]:

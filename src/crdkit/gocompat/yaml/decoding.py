@@ -16,9 +16,7 @@ import yaml as pyyaml
 from crdkit.gocompat import fmt, json, numeric
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.nesting import MAX_DEPTH
-from crdkit.gocompat.yaml_scalars import YamlError, format_non_finite, resolve, resolve_tagged
-
-__all__ = ["Document", "YamlError", "decode", "read"]
+from crdkit.gocompat.yaml.scalars import YamlError, format_non_finite, resolve, resolve_tagged
 
 _Parser: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
 _TOO_DEEP: Final = "yaml: exceeded max depth"

@@ -10,7 +10,7 @@ from typing import Any, Final
 import yaml as pyyaml
 
 from crdkit.gocompat import fmt, numeric
-from crdkit.gocompat.yaml_scalars import format_non_finite, is_timestamp, resolve
+from crdkit.gocompat.yaml.scalars import format_non_finite, is_timestamp, resolve
 
 _Emitter: Any = getattr(pyyaml, "CSafeDumper", pyyaml.SafeDumper)
 _BASE_60: Final = re.compile(r"[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?")

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from crdkit.gocompat import yaml, yaml_writer
+from crdkit.gocompat import yaml
 
 VALUES = st.recursive(
     st.none()
@@ -21,7 +21,7 @@ VALUES = st.recursive(
 
 @given(VALUES)
 def test_round_trip(value: object) -> None:
-    assert yaml.decode(yaml_writer.encode(value))[0] == value
+    assert yaml.decode(yaml.encode(value))[0] == value
 
 
 @pytest.mark.parametrize(
@@ -38,15 +38,15 @@ def test_round_trip(value: object) -> None:
     ],
 )
 def test_strings_are_quoted_only_if_ambiguous(value: object, text: str) -> None:
-    assert yaml_writer.encode(value).decode() == text
+    assert yaml.encode(value).decode() == text
 
 
 def test_long_string_is_folded() -> None:
     message = 'Invalid value: "string": spec.lines in body must be of type integer: "string"'
-    assert yaml_writer.encode({"details": {"causes": [{"message": message}]}}).decode() == (
+    assert yaml.encode({"details": {"causes": [{"message": message}]}}).decode() == (
         'details:\n  causes:\n  - message: \'Invalid value: "string": spec.lines in body must be of type integer:\n      "string"\'\n'
     )
 
 
 def test_trailing_ellipsis_is_not_mistaken_for_the_end_marker() -> None:
-    assert yaml_writer.encode({"message": "waiting..."}) == b"message: waiting...\n"
+    assert yaml.encode({"message": "waiting..."}) == b"message: waiting...\n"
