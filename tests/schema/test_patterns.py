@@ -14,6 +14,7 @@ from crdkit.schema.patterns import CachedMatcher, compile_pattern
     [
         ("b", "abc", True),
         ("(", "(", False),
+        (r"\C", "a", False),  # valid in RE2, but not in Go
         ("^a$", "a\n", False),
         ("^.$", "é", True),
         (r"^\d$", "٣", False),

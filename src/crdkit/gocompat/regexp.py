@@ -6,23 +6,21 @@ RE2 holds the GIL while it compiles, so patterns have lower size limits than in 
 from __future__ import annotations
 
 import re
-from typing import Any, Final
+from typing import Final
 
 import re2
+from re2 import _re2
 
 from crdkit.gocompat.lru import LRUCache
 
-PROGRAM_BYTES: Final = 24 << 20
+_DEFAULT_PROGRAM_BYTES: Final = 8 << 20
+_MAX_PROGRAM_BYTES: Final = 24 << 20
 r"""RE2's memory limit per pattern. It allows ``\pL{1,1000}``, the largest repetition of a Unicode class."""
 _MAX_LENGTH: Final = 128 << 10
 _MAX_UNICODE_CLASSES: Final = 500
 _MAX_DEPTH: Final = 1000
 _INSTRUCTION_BYTES: Final = 16
-
-_OPTIONS: Final = re2.Options()
-_OPTIONS.log_errors = False
-_OPTIONS.never_capture = True  # no caller reads groups, and tracking them is slow
-_OPTIONS.max_mem = PROGRAM_BYTES
+_UNANCHORED: Final = _re2.RE2.Anchor.UNANCHORED
 
 _GO_MESSAGES: Final = {
     "missing )": "missing closing )",
@@ -40,7 +38,7 @@ _GO_MESSAGES: Final = {
 _TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()]", re.DOTALL)
 """A quoted literal, an escape, a character class or a parenthesis."""
 
-_cache: Final[LRUCache[str, Any]] = LRUCache(32 << 20)
+_cache: Final[LRUCache[str, Regexp]] = LRUCache(32 << 20)
 
 
 class PatternError(ValueError):
@@ -50,19 +48,38 @@ class PatternError(ValueError):
         super().__init__(f"error parsing regexp: {problem}: `{fragment}`")
 
 
-def compile_pattern(pattern: str) -> Any:
-    """Return the compiled RE2 pattern, from a cache if possible. Raises `PatternError`."""
-    if (compiled := _cache.get(pattern)) is None:
+class Regexp:
+    """A compiled regular expression in Go's syntax. The constructor raises `PatternError` for an invalid pattern."""
+
+    __slots__ = ("_match", "instructions")
+
+    def __init__(self, pattern: str) -> None:
         _check_before_compiling(pattern)
-        try:
-            compiled = re2.compile(pattern, _OPTIONS)
-        except re2.error as error:
-            message = error.args[0]
-            raise _go_error(
-                message.decode(errors="replace") if isinstance(message, bytes) else message, pattern
-            ) from error
-        re2.purge()  # its own cache is not bounded in bytes
-        _cache.put(pattern, compiled, (16 << 10) + (len(pattern) + compiled.programsize) * _INSTRUCTION_BYTES)
+        # The limit also bounds the memory used while matching, so raise it only for patterns that need it.
+        program = _compile(pattern, _DEFAULT_PROGRAM_BYTES)
+        if program.error().startswith(b"pattern too large"):
+            program = _compile(pattern, _MAX_PROGRAM_BYTES)
+        if not program.ok():
+            raise _go_error(program.error().decode(errors="replace"), pattern)
+        self._match = program.Match
+        self.instructions: int = program.ProgramSize()
+        """The size of the compiled pattern, which bounds the work of matching one character."""
+
+    def matches(self, string: str) -> bool:
+        """Return whether the pattern matches anywhere in a string."""
+        return self.search(string.encode("utf-8", "surrogatepass")) is not None
+
+    def search(self, encoded: bytes, start: int = 0) -> tuple[int, int] | None:
+        """Return the start and end offsets of the first match in UTF-8 bytes from ``start`` on, or None."""
+        span: tuple[int, int] = self._match(_UNANCHORED, encoded, start, len(encoded))[0]
+        return span if span[0] >= 0 else None
+
+
+def compile_pattern(pattern: str) -> Regexp:
+    """Return a compiled regular expression, from a cache if possible. Raises `PatternError` if it is invalid."""
+    if (compiled := _cache.get(pattern)) is None:
+        compiled = Regexp(pattern)
+        _cache.put(pattern, compiled, (16 << 10) + (len(pattern) + compiled.instructions) * _INSTRUCTION_BYTES)
     return compiled
 
 
@@ -73,6 +90,15 @@ def compile_error(pattern: str) -> str:
     except PatternError as error:
         return str(error)
     return ""
+
+
+def _compile(pattern: str, max_bytes: int) -> _re2.RE2:
+    options = re2.Options()
+    options.log_errors = False
+    options.never_capture = True  # no caller reads groups, and tracking them is slow
+    options.max_mem = max_bytes
+    # A search through the public wrapper costs six times as much, and its cache is not bounded in bytes.
+    return _re2.RE2(pattern.encode("utf-8", "surrogatepass"), options)
 
 
 def _check_before_compiling(pattern: str) -> None:

@@ -6,19 +6,14 @@ from collections.abc import Callable
 from typing import Final
 from weakref import WeakValueDictionary
 
-import re2
-from re2 import _re2
+from crdkit.gocompat.regexp import PatternError, Regexp
 
-from crdkit.gocompat.regexp import PROGRAM_BYTES
-
-_DEFAULT_PROGRAM_BYTES: Final = 8 << 20
 _MAX_CACHED_STRINGS: Final = 128
 _MAX_CACHED_LENGTH: Final = 128
-_NO_MATCH: Final = (-1, -1)
 
 
 class CachedMatcher:
-    """A string predicate that remembers a bounded number of short matches, since the same values tend to recur."""
+    """Wraps a pattern or format check and remembers short strings that passed, since the same values tend to recur."""
 
     def __init__(self, predicate: Callable[[str], bool], steps_per_character: int = 1) -> None:
         self.steps_per_character = steps_per_character
@@ -27,7 +22,7 @@ class CachedMatcher:
         self._matched: set[str] = set()
 
     def matches(self, string: str) -> bool:
-        """Return whether a string satisfies the predicate."""
+        """Return whether a string passes the pattern or format check, using a cached result if there is one."""
         if string in self._matched:
             return True
         if not self._predicate(string):
@@ -47,26 +42,11 @@ def compile_pattern(pattern: str) -> CachedMatcher:
     """Return a matcher that searches for a pattern anywhere in a string. An invalid pattern matches nothing."""
     if (matcher := _IN_USE.get(pattern)) is not None:
         return matcher
-    # The limit also bounds the memory used while matching, so raise it only for patterns that need it.
-    program = _compile(pattern, _DEFAULT_PROGRAM_BYTES)
-    if not program.ok():
-        program = _compile(pattern, PROGRAM_BYTES)
-    anchor = _re2.RE2.Anchor.UNANCHORED
-
-    def search(string: str) -> bool:
-        # The public re2.search costs six times as much as this low-level call.
-        encoded = string.encode("utf-8", "surrogatepass")
-        return bool(program.Match(anchor, encoded, 0, len(encoded))[0] != _NO_MATCH)
-
-    matcher = _IN_USE[pattern] = (
-        CachedMatcher(search, program.ProgramSize()) if program.ok() else CachedMatcher(lambda _: False)
-    )
+    try:
+        regexp = Regexp(pattern)
+    except PatternError:
+        matcher = CachedMatcher(lambda _: False)
+    else:
+        matcher = CachedMatcher(regexp.matches, regexp.instructions)
+    _IN_USE[pattern] = matcher
     return matcher
-
-
-def _compile(pattern: str, max_bytes: int) -> _re2.RE2:
-    options = re2.Options()
-    options.log_errors = False
-    options.never_capture = True
-    options.max_mem = max_bytes
-    return _re2.RE2(pattern.encode(), options)

@@ -10,18 +10,18 @@ from crdkit.gocompat import regexp
 class Pattern:
     """A compiled regular expression. The constructor raises `EvaluationError` with Go's message."""
 
-    __slots__ = ("_search",)
+    __slots__ = ("_regexp",)
 
     def __init__(self, pattern: str) -> None:
         check_time()
         try:
-            self._search = regexp.compile_pattern(pattern).search
+            self._regexp = regexp.compile_pattern(pattern)
         except regexp.PatternError as error:
             raise EvaluationError(str(error)) from error
 
     def matches(self, string: str) -> bool:
         """Return whether the pattern matches anywhere in a string."""
-        return self._search(string.encode("utf-8", "surrogatepass")) is not None
+        return self._regexp.matches(string)
 
     def find(self, string: str) -> str:
         """Return the first match, or an empty string."""
@@ -32,9 +32,9 @@ class Pattern:
         encoded = string.encode("utf-8", "surrogatepass")
         matches: list[str] = []
         position, previous_end = 0, -1
-        while len(matches) != limit and position <= len(encoded) and (match := self._search(encoded, position)):
+        while len(matches) != limit and position <= len(encoded) and (span := self._regexp.search(encoded, position)):
             check_time()  # each search may scan the rest of the string
-            start, end = match.span()
+            start, end = span
             if end > start or start != previous_end:
                 reserve(end - start + 8)
                 matches.append(encoded[start:end].decode("utf-8", "replace"))
