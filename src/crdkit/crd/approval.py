@@ -16,7 +16,10 @@ _SEE: Final = "see https://github.com/kubernetes/enhancements/pull/1111"
 
 
 class ApprovalState(enum.Enum):
-    """The meaning of the annotation. Each value is the status and reason of the resulting condition."""
+    """The state of a CRD's ``api-approved.kubernetes.io`` annotation.
+
+    Each value is the status and reason of the resulting KubernetesAPIApprovalPolicyConformant condition.
+    """
 
     INVALID = ("False", "InvalidAnnotation")
     APPROVED = ("True", "ApprovedAnnotation")
@@ -25,7 +28,7 @@ class ApprovalState(enum.Enum):
 
 
 class Approval(NamedTuple):
-    """An approval state and the message that explains it."""
+    """The state of a CRD's ``api-approved.kubernetes.io`` annotation, and a message for errors and conditions."""
 
     state: ApprovalState
     message: str
@@ -37,7 +40,10 @@ def is_protected(group: str) -> bool:
 
 
 def approval_of(metadata: JsonObject) -> Approval:
-    """Interpret the annotation in a CRD's metadata: a URL approves it, and "unapproved..." bypasses approval."""
+    """Classify a CRD's ``api-approved.kubernetes.io`` annotation.
+
+    A URL counts as approval, and a value that starts with "unapproved" bypasses the requirement.
+    """
     annotation = (metadata.get("annotations") or {}).get(ANNOTATION, "")
     if not annotation:
         return Approval(ApprovalState.MISSING, f"{_REQUIREMENT}, {_SEE}")
@@ -58,7 +64,10 @@ def _is_url(string: str) -> bool:
 
 
 def approval_condition(crd: JsonObject) -> Condition | None:
-    """Return the approval condition for a CRD, or None if its group is not protected."""
+    """Return a CRD's KubernetesAPIApprovalPolicyConformant condition.
+
+    Returns None unless its group is under k8s.io or kubernetes.io.
+    """
     if not is_protected(crd["spec"]["group"]):
         return None
     state, message = approval_of(crd["metadata"])

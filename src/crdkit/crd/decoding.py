@@ -16,11 +16,11 @@ _TYPE = "apiextensions.v1.CustomResourceDefinition"
 
 
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
-    """Decode a CRD into a new, correctly typed object. Raises `DecodeError`.
+    """Check the field types of a CRD's JSON, and return a cleaned copy with any unknown or duplicate field errors.
 
-    Unknown fields are dropped and reported, except silently under ``items`` and ``additionalProperties``. Empty
-    lists and maps are kept for validation; `normalize` removes them. ``duplicates`` are the duplicate-key messages
-    from parsing.
+    Unknown fields are dropped; those under ``items`` and ``additionalProperties`` are not reported. Empty lists and
+    maps are kept for validation. ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises
+    `DecodeError` if a field has the wrong type.
     """
     return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
 
@@ -33,7 +33,7 @@ def normalize(crd: JsonObject, *, kube: KubeVersion) -> JsonObject:
 
 
 def _drop_empty_webhook(conversion: JsonObject) -> None:
-    """Remove an empty ``webhook``, which kube-apiserver's internal type cannot represent."""
+    """Remove ``spec.conversion.webhook`` if it is empty, because kube-apiserver does not store it then."""
     webhook = conversion.get("webhook")
     if webhook is not None and webhook.get("clientConfig") is None and not webhook["conversionReviewVersions"]:
         del conversion["webhook"]

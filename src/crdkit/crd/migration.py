@@ -28,10 +28,10 @@ def start_generation(crd: JsonObject) -> int | None:
 
 
 def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
-    """Return a copy of the CRD that records the end of a migration.
+    """Return a copy of the CRD whose status records the end of a storage version migration.
 
-    If the generation has not changed since the start, storedVersions is reduced to the storage version. As in
-    Kubernetes, this happens even if the migration failed.
+    If the CRD's generation still equals ``started_at_generation``, storedVersions is reduced to the storage version.
+    As in Kubernetes, this happens even if the migration failed.
     """
     unchanged = started_at_generation == crd["metadata"].get("generation")
     reason, message = "MigrationFailed", "The migration has failed"
@@ -44,7 +44,7 @@ def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation:
 
 
 def _set_observed_generation(crd: JsonObject) -> JsonObject:
-    """Set the condition's observedGeneration in place and return the CRD."""
+    """Record the CRD's current generation in its StorageMigrating condition, in place, and return the CRD."""
     condition = find(crd, _TYPE)
     assert condition is not None
     condition["observedGeneration"] = crd["metadata"].get("generation", 0)

@@ -77,7 +77,7 @@ AGE_COLUMN: Final = PrinterColumn(
 
 
 def empty_schema(kube: KubeVersion) -> CompiledSchema:
-    """Return the schema used to decode custom resources of a version that the CRD does not have."""
+    """Return a schema without fields, for decoding a custom resource whose version is not listed in its CRD."""
     from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (keeps start-up fast)
 
     return CompiledSchema({}, kube=kube)
@@ -153,7 +153,7 @@ class CRDVersion:
         return bool(self.crd.spec.get("preserveUnknownFields"))
 
     def reuse_compiled(self, previous: CRDVersion) -> None:
-        """Adopt the compiled schema of an earlier revision of this version if the schema is unchanged."""
+        """Reuse the compiled schema of ``previous``, this version before a CRD update, if the schema is unchanged."""
         compiled = previous.__dict__.get("compiled")
         if compiled is None or self._preserve_unknown_fields != previous._preserve_unknown_fields:
             return
@@ -179,7 +179,7 @@ class CRDVersion:
 
     @cached_property
     def columns(self) -> tuple[PrinterColumn, ...]:
-        """The table columns that follow the name."""
+        """The columns that ``kubectl get`` shows after NAME: the additionalPrinterColumns, or else Age."""
         return tuple(_column(raw) for raw in self.raw.get("additionalPrinterColumns") or ()) or (AGE_COLUMN,)
 
     @cached_property
@@ -250,18 +250,18 @@ class CRD:
 
     @cached_property
     def names(self) -> Names:
-        """The accepted names, which routing and discovery use."""
+        """The names in ``status.acceptedNames``, which URL routing and discovery use."""
         return Names.of(self.status.get("acceptedNames") or {})
 
     @cached_property
     def fully_named(self) -> bool:
-        """Whether all names needed for serving are accepted. A manually edited status may lack some."""
+        """Whether ``status.acceptedNames`` has the plural, singular, kind and listKind that serving requires."""
         names = self.names
         return bool(names.plural and names.singular and names.kind and names.list_kind)
 
     @cached_property
     def spec_names(self) -> Names:
-        """The requested names."""
+        """The names requested in ``spec.names``, which may not have been accepted yet."""
         return Names.of(self.spec.get("names") or {})
 
     @cached_property
@@ -278,7 +278,7 @@ class CRD:
         return self._by_name.get(name)
 
     def reuse_compiled(self, previous: CRD) -> None:
-        """Adopt the compiled schemas of an earlier revision of this CRD where they are unchanged."""
+        """Reuse the unchanged compiled schemas of ``previous``, this CRD before an update, to avoid recompiling."""
         for version in self.versions:
             if (old_version := previous.version(version.name)) is not None:
                 version.reuse_compiled(old_version)
@@ -301,12 +301,12 @@ class CRD:
 
     @cached_property
     def names_accepted(self) -> bool:
-        """Whether the requested names have no conflicts."""
+        """Whether the NamesAccepted condition is true: no other CRD in the group uses this CRD's names."""
         return conditions.is_true(self.raw, "NamesAccepted")
 
     @cached_property
     def served(self) -> bool:
-        """Whether the server handles requests to the CRD's served versions."""
+        """Whether the CRD's API endpoints are active, which requires the Established or NamesAccepted condition."""
         return self.established or self.names_accepted
 
     @cached_property

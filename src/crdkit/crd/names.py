@@ -1,4 +1,4 @@
-"""Name conflicts between the CRDs of an API group: the decisions of the naming controller."""
+"""Decides which of a CRD's names are accepted, given those that other CRDs in its API group already use."""
 
 from __future__ import annotations
 
@@ -21,10 +21,11 @@ _NAMESPACES: Final = (
 
 
 def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> JsonObject | None:
-    """Return the CRD with updated ``status.acceptedNames`` and conditions, or None if nothing changes.
+    """Accept those of a CRD's ``spec.names`` that no other CRD in its API group uses.
 
-    ``stored`` holds at least all CRDs of the group, including this one. If the requested names already equal the
-    accepted ones, the conditions are left alone even if they disagree.
+    Returns a copy with updated ``status.acceptedNames`` and conditions, or None if nothing changes. ``stored`` holds
+    at least all CRDs of the group, including this one. If the requested names already equal the accepted ones, the
+    conditions are left alone.
     """
     requested, current = _normalize(crd["spec"]["names"]), _normalize(crd["status"]["acceptedNames"])
     if requested == current:
@@ -63,7 +64,7 @@ def _names(names: JsonObject, field: str) -> list[str]:
 
 
 def _normalize(names: JsonObject) -> JsonObject:
-    """Put names into Go's field order and omit the empty optional ones."""
+    """Return a CRD's ``names`` object with its fields in kube-apiserver's order and without empty optional ones."""
     fields = ("plural", "singular", "shortNames", "kind", "listKind", "categories")
     return {field: names.get(field, "") for field in fields if field in ("plural", "kind") or names.get(field)}
 

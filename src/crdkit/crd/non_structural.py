@@ -17,7 +17,10 @@ NON_STRUCTURAL: Final = "NonStructuralSchema"
 
 
 def non_structural_condition(crd: JsonObject, kube: KubeVersion) -> Condition | None:
-    """Return the condition that a stored CRD should have, or None if it should have none."""
+    """Return the NonStructuralSchema condition for a stored CRD, or None if it should not have one.
+
+    Only legacy CRDs with ``spec.preserveUnknownFields: true`` get this condition.
+    """
     if not crd["spec"].get("preserveUnknownFields"):
         return None  # Every API version has required structural schemas in order to enable pruning.
     violations = [errors.invalid("spec.preserveUnknownFields", True, "must be false")]

@@ -17,7 +17,11 @@ def prepare_create(crd: JsonObject) -> None:
 
 
 def prepare_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> None:
-    """Restore the old status, add a new storage version to it, and increment the generation if the spec changed."""
+    """Set the server-managed fields of an updated CRD, in place.
+
+    The status is copied from ``old``, and the storage version is added to its storedVersions. The generation is
+    incremented if the spec changed.
+    """
     new["status"] = deep_copy(old["status"])
     metadata = new["metadata"]
     generation = old["metadata"].get("generation", 0)

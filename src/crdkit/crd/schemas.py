@@ -23,7 +23,7 @@ def all_nodes(crd: JsonObject) -> Iterator[JsonObject]:
 
 
 def nodes(schema: Json) -> Iterator[JsonObject]:
-    """Yield a schema, or each in a list of schemas, followed by all its subschemas."""
+    """Yield a schema and every schema nested in it, parents first. A list of schemas is accepted too."""
     pending = [schema]
     while pending:
         node = pending.pop()

@@ -23,9 +23,10 @@ _NEVER_ESTABLISHED: Final = Condition("Terminating", "False", "NeverEstablished"
 
 
 def next_status(crd: JsonObject, group: Iterable[JsonObject], now: str, kube: KubeVersion) -> JsonObject | None:
-    """Return the CRD after its next status update. Call this after every write until it returns None.
+    """Return a copy of the CRD with its next status change, such as names accepted or established.
 
-    ``group`` holds the stored CRDs of the same API group, including this one.
+    Store the result and call this again, until it returns None because the status is up to date. ``group`` holds the
+    stored CRDs of the same API group, including this one.
     """
     return (
         accept_names(crd, group, now)
@@ -76,24 +77,33 @@ def needs_cleanup(crd: JsonObject) -> bool:
 
 
 def begin_cleanup(crd: JsonObject, now: str) -> JsonObject | None:
-    """Record that the custom resources are being deleted."""
+    """Return a copy of a deleted CRD whose status says that its custom resources are being deleted.
+
+    Returns None if the status already says so.
+    """
     condition = _terminating("InstanceDeletionInProgress", "CustomResource deletion is in progress")
     return _set_condition(crd, condition, now)
 
 
 def fail_cleanup(crd: JsonObject, now: str, message: str) -> JsonObject | None:
-    """Record that the custom resources could not be listed or deleted."""
+    """Return a copy of a deleted CRD whose status says that deleting its custom resources failed.
+
+    Returns None if the status already says so.
+    """
     return _set_condition(crd, _terminating("InstanceDeletionFailed", message), now)
 
 
 def await_cleanup(crd: JsonObject, now: str, cause: str) -> JsonObject | None:
-    """Record that custom resources remain after the timeout, typically because of their finalizers."""
+    """Return a copy of a deleted CRD whose status says that custom resources remain, typically due to finalizers.
+
+    Returns None if the status already says so.
+    """
     message = f"could not confirm zero CustomResources remaining: {cause}"
     return _set_condition(crd, _terminating("InstanceDeletionCheck", message), now)
 
 
 def finish_cleanup(crd: JsonObject, now: str) -> JsonObject:
-    """Record that no custom resources remain, and remove the cleanup finalizer."""
+    """Return a copy of a deleted CRD without its cleanup finalizer, marked as having no custom resources left."""
     condition = _COMPLETED if is_true(crd, "Established") else _NEVER_ESTABLISHED
     metadata = dict(crd["metadata"])
     if finalizers := [name for name in metadata.pop("finalizers", None) or () if name != CLEANUP_FINALIZER]:

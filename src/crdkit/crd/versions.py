@@ -22,7 +22,7 @@ def _sort_key(name: str) -> tuple[int, int, int, str]:
 
 
 def outranks(name: str, other: str) -> bool:
-    """Return whether a version has a higher priority than another."""
+    """Return whether the API version ``name`` has a higher priority than ``other``, as ``v1`` has over ``v2beta1``."""
     return _sort_key(name) < _sort_key(other)
 
 

@@ -12,7 +12,7 @@ from crdkit.meta.version import KubeVersion
 
 
 def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
-    """Return the distinct warnings about a CRD's schemas."""
+    """Return the API warnings for a new CRD: unrecognized formats, and sets whose items are not scalars."""
     format_warnings = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
     set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
     return list(dict.fromkeys((*format_warnings, *sorted(set_warnings))))

@@ -1,4 +1,7 @@
-"""Duplicate fields in the values of a JSON Patch, which strict decoding finds again in the patched object."""
+"""Reports keys that are repeated inside a JSON Patch's ``value``, under their paths in the patched object.
+
+kube-apiserver copies such values verbatim, so its field validation sees the duplicates in the result.
+"""
 
 from __future__ import annotations
 
@@ -16,9 +19,10 @@ _in_value = re.compile(r'duplicate field "\[(\d+)\]\.value(.+)"').fullmatch
 
 
 def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
-    """Return the ``duplicate field`` messages of a JSON Patch, with their paths rewritten for the patched document.
+    """Translate "duplicate field" messages about a JSON Patch into messages about the patched ``document``.
 
-    A value that a later operation changed is skipped, because changing it removes its duplicates.
+    If the first operation sets ``/spec``, the path ``[0].value.a`` becomes ``spec.a``. A value that a later
+    operation changed is skipped, because changing it removes its duplicates.
     """
     messages = []
     for message in duplicates:
@@ -32,7 +36,10 @@ def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], dupl
 
 
 def _value_path(document: Json, operation: JsonObject) -> str | None:
-    """Return the field path of an operation's value in the document, or None if it is no longer there."""
+    """Return where a JSON Patch operation put its value in the patched document, such as ``.spec.ports[0]``.
+
+    Returns None if a later operation changed or removed that value.
+    """
     path, value = "", document
     for name in json_patch.split_pointer(operation["path"]):
         if type(value) is dict and name in value:

@@ -1,4 +1,7 @@
-"""JSON Patch (RFC 6902) as evanphx/json-patch applies it: negative indexes work, and a missing field is null."""
+"""JSON Patch (RFC 6902), with the deviations of evanphx/json-patch, the library that kube-apiserver uses.
+
+Negative list indexes count from the end, and reading a missing field gives null.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ MAX_COPIED_BYTES: Final = 3 * 1024 * 1024
 
 
 class PatchFailed(ValueError):
-    """An operation does not apply to the document. The message is the Go library's."""
+    """Raised when a JSON Patch operation cannot be applied. The message matches kube-apiserver's."""
 
 
 class TestFailed(PatchFailed):
@@ -29,7 +32,7 @@ class TestFailed(PatchFailed):
 
 
 class InvalidPatch(ValueError):
-    """A JSON value is not a list of operations. The message is Go's."""
+    """Raised when a JSON Patch is not a list of objects. The message matches kube-apiserver's."""
 
 
 def decode_patch(value: Json) -> list[JsonObject]:
@@ -133,7 +136,10 @@ class _Patcher:
             raise TestFailed(f"testing value {path} failed: test failed")
 
     def _locate(self, pointer: str, context: str) -> tuple[Json, str]:
-        """Return the object or list that contains a pointer's target, and the last token."""
+        """Return the object or list that contains a JSON Pointer's target, and the target's key or index in it.
+
+        If there is no such container, raises `PatchFailed` with ``context`` as the start of the message.
+        """
         parent, tokens = self.root, split_pointer(pointer)
         try:
             for token in tokens[:-1]:
@@ -199,7 +205,11 @@ def _pop(parent: Json, key: str) -> Json:
 
 
 def _same_literals(left: Json, right: Json) -> bool:
-    """Return whether two JSON values are equal. A `Rendered` literal equals a value with the same JSON encoding."""
+    """Compare two JSON values for a ``test`` operation.
+
+    A number or string kept as its source text (`Rendered`) is compared by that text, so ``1.50`` differs from
+    ``1.5``.
+    """
     if type(left) is not type(right):
         return Rendered in (type(left), type(right)) and to_json(left) == to_json(right)
     if type(left) is dict:

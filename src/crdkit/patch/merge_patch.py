@@ -1,4 +1,4 @@
-"""JSON Merge Patch (RFC 7386), with the list handling of evanphx/json-patch."""
+"""JSON Merge Patch (RFC 7386). As in kube-apiserver, null fields are also removed from objects inside lists."""
 
 from __future__ import annotations
 

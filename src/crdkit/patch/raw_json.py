@@ -1,7 +1,7 @@
-"""The effects of kube-apiserver patching raw JSON rather than decoded values.
+"""Reproduces the cases where it matters that kube-apiserver patches JSON text instead of parsed values.
 
-Its library keeps literals as the client wrote them and sorts only the objects that a patch descends into. This shows
-in ``test`` operations, and in the error messages that quote a patched object.
+It keeps numbers and strings exactly as the client wrote them, and sorts the keys of only those objects that a patch
+enters. This affects ``test`` operations, and error messages that quote the patched object.
 """
 
 from __future__ import annotations
@@ -31,9 +31,10 @@ _ESCAPED_IN_HTML: Final = re.compile("[<>&\u2028\u2029]")
 
 
 def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *, typed: bool) -> str:
-    """Return the JSON that kube-apiserver gets from a merge patch, with literals as written in the request ``body``.
+    """Return the result of a merge patch as the exact JSON text that kube-apiserver quotes in error messages.
 
-    ``typed`` means that ``original`` is a Go struct, whose untouched parts keep their field order.
+    Numbers and strings keep their spelling from ``body``, the unparsed patch. Set ``typed`` for a built-in kind,
+    where objects that the patch does not touch keep their key order instead of being sorted.
     """
     raw = _decode_raw(body, escape_html=True)
     patched = merge_patch.apply_patch(original, patch if raw is None else raw)
@@ -43,10 +44,10 @@ def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *
 def render_json_patched(
     body: bytes, operations: list[JsonObject], original: JsonObject, patched: JsonObject, *, typed: bool
 ) -> str:
-    """Return the JSON that kube-apiserver gets from a JSON Patch, with literals as written in the request ``body``.
+    """Return the result of a JSON Patch as the exact JSON text that kube-apiserver quotes in error messages.
 
-    ``patched`` is the decoded result of the patch. ``typed`` means that ``original`` is a Go struct, whose untouched
-    parts keep their field order. May modify ``original``.
+    ``patched`` is the parsed result. Numbers and strings keep their spelling from ``body``, the unparsed patch. Set
+    ``typed`` for a built-in kind, where untouched objects keep their key order. May modify ``original``.
     """
     raw = _decode_raw(body, keep_order=True, escape_html=True)
     if raw is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):
@@ -60,9 +61,10 @@ def render_json_patched(
 
 
 def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject) -> None:
-    """Run a patch's ``test`` operations comparing literals, so that ``1.50`` differs from ``1.5``.
+    """Run a JSON Patch's ``test`` operations on the text of the values, so that ``1.50`` differs from ``1.5``.
 
-    May modify ``original``. Raises `PatchFailed`.
+    This is how kube-apiserver compares them. ``body`` is the unparsed patch. May modify ``original``. Raises
+    `PatchFailed`.
     """
     kinds = {str(operation.get("op")) for operation in operations}
     if "test" not in kinds or not kinds <= _COPIES_NOTHING or not _NON_CANONICAL_LITERAL.search(body):
@@ -76,7 +78,7 @@ def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject)
 
 
 def _visited_paths(operations: list[JsonObject]) -> _PathTree:
-    """Return the tree of the objects and lists that the operations descend into."""
+    """Return the objects and lists that a JSON Patch enters, as nested dicts: ``/a/b/c`` gives ``{"a": {"b": {}}}``."""
     visited: _PathTree = {}
     for operation in operations:
         for path in (operation.get("path"), operation.get("from")):
@@ -87,7 +89,10 @@ def _visited_paths(operations: list[JsonObject]) -> _PathTree:
 
 
 def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
-    """Return ``patched`` with each object that no operation entered wrapped in `Ordered`, to keep its field order."""
+    """Mark the objects that a JSON Patch did not enter, so that printing keeps their key order instead of sorting.
+
+    ``visited`` holds the entered paths below ``patched`` as nested dicts, or is None if ``patched`` was not entered.
+    """
     if type(patched) is list:
         return [_order_unvisited(item, (visited or {}).get(str(index))) for index, item in enumerate(patched)]
     if type(patched) is not dict:
@@ -97,7 +102,7 @@ def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
 
 
 def _order_untouched(patched: Any, original: Any) -> Any:
-    """Return ``patched`` with each object that the merge patch left alone wrapped in `Ordered`, to keep its order."""
+    """Mark the objects that a merge patch left alone, so that printing keeps their key order instead of sorting."""
     if type(patched) is list:
         return [_order_untouched(item, item) for item in patched] if patched is original else patched
     if type(patched) is not dict:
@@ -108,7 +113,10 @@ def _order_untouched(patched: Any, original: Any) -> Any:
 
 
 def _decode_raw(body: bytes, *, keep_order: bool = False, escape_html: bool = False) -> Any:
-    """Decode a patch with its numbers and strings as `Rendered` literals, or return None if it is too large."""
+    """Parse a patch but keep each number and string as its source text. Return None if the patch is too large.
+
+    ``keep_order`` preserves the key order for printing. ``escape_html`` escapes ``<``, ``>`` and ``&`` as Go does.
+    """
     if len(body) > _MAX_BYTES:
         return None
     decoder = json.JSONDecoder(

@@ -85,7 +85,7 @@ def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, pa
 
 
 def _strip_directives(value: Json) -> Json:
-    """Remove directives and null fields from a value that has no counterpart in the target."""
+    """Clean a patch value that is added instead of merged: drop null fields and objects with a ``$patch`` directive."""
     if type(value) is dict:
         return {
             name: _strip_directives(item)
@@ -122,7 +122,10 @@ def _merge_list(old: list[Json], patch: list[Json], keys: MergeKeys, path: str) 
 
 
 def _apply_list_directives(old: list[Json], patch: list[Json], key: str) -> tuple[list[Json], list[Json]]:
-    """Apply the ``$patch`` items of a list, and return the resulting list and the items that remain to be merged."""
+    """Apply the ``$patch: delete`` and ``$patch: replace`` items of a patch to the list ``old``.
+
+    ``key`` is the list's merge key. Returns the resulting list and the patch items that remain to be merged into it.
+    """
     remaining, deleted, replace = [], set(), False
     for item in patch:
         if not _is_directive(item):
@@ -166,9 +169,10 @@ def _require_list(value: Json) -> list[Json]:
 
 
 def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
-    """Return the items of a merged list in the sequence given by ``order``.
+    """Sort the items of a merged list into the sequence given by ``order``, matching them by the merge key ``key``.
 
-    An item that ``order`` omits goes before the first listed item that followed it in the unpatched list ``old``.
+    Items that ``order`` does not mention keep their relative position from ``old``, the list before the patch, as
+    far as possible.
     """
     new_positions, old_positions = _positions(order, key), _positions(old, key)
 
@@ -186,12 +190,12 @@ def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) ->
 
 
 def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
-    """Map each item's `_identity` (its merge key value, or the item itself) to the index where it first occurs."""
+    """Map each list item's merge key value, or the item itself if it is a scalar, to the index where it first occurs."""
     return {_identity(items[index], key): index for index in reversed(range(len(items)))}
 
 
 def _identity(item: Json, key: str = "") -> Hashable:
-    """Return a hashable ID for a list item: from the merge key field ``key`` of an object, else from the whole item."""
+    """Return a hashable ID for a list item: the value of its merge key ``key``, or the item itself if not an object."""
     value: Json = item.get(key) if type(item) is dict else item
     return type(value).__name__, fmt.to_json(value) if type(value) in (dict, list) else value
 

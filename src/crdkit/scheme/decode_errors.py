@@ -1,4 +1,8 @@
-"""Errors for JSON that does not fit a Go type, worded like encoding/json or apimachinery's unstructured converter."""
+"""Errors for JSON whose field types do not match a built-in kind, with kube-apiserver's messages.
+
+There are two wordings: that of Go's encoding/json for request bodies, and that of apimachinery's unstructured
+converter for the result of a strategic merge patch.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +17,14 @@ TYPE_META: Final = (
 
 
 class DecodeError(ValueError):
-    """A value cannot be decoded into its Go type. The message is Go's."""
+    """Raised when JSON does not fit a built-in Kubernetes type. The message matches kube-apiserver's."""
 
 
 class TypeMismatch(DecodeError):
-    """A JSON value has the wrong type (Go's UnmarshalTypeError).
+    """Raised when a JSON value has the wrong type, such as a string for ``spec.replicas``.
 
-    ``struct`` is the innermost struct, and ``fields`` the path from the root without indexes and map keys.
+    ``struct`` names the Go struct that has the field, and ``fields`` is its path without list indexes and map keys.
+    ``from_converter`` is the alternative message for a value that came from a strategic merge patch.
     """
 
     def __init__(self, actual: str, expected: str, struct: str, fields: tuple[str, ...], from_converter: str) -> None:
@@ -30,7 +35,7 @@ class TypeMismatch(DecodeError):
 
 
 def converter_message(error: DecodeError) -> str:
-    """Word an error like the unstructured converter, which decodes the result of a strategic merge patch."""
+    """Return a decoding error's message as kube-apiserver words it for the result of a strategic merge patch."""
     if isinstance(error, TypeMismatch):
         return error.from_converter
     message = str(error)
@@ -38,7 +43,11 @@ def converter_message(error: DecodeError) -> str:
 
 
 def converter_mismatch(value: Json, go_name: str, reflect_kind: str) -> str:
-    """Return the unstructured converter's message for a value that does not fit a Go type."""
+    """Return kube-apiserver's message for a value of the wrong type in the result of a strategic merge patch.
+
+    ``go_name`` is the expected Go type, and ``reflect_kind`` its category, such as ``struct``, ``slice`` or
+    ``int32``.
+    """
     actual = json_type_name(value)
     actual = {"array": "slice", "object": "map", "number": "int64" if type(value) is int else "float64"}.get(
         actual, actual

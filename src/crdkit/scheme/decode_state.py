@@ -1,4 +1,4 @@
-"""The decoder interface, and the position and errors collected while one JSON value is decoded."""
+"""The base class of the JSON decoders for built-in types, and the state that tracks their field path and errors."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ _DUPLICATE_PATH_OFFSET: Final = len('duplicate field "')
 
 
 class Decoder(ABC):
-    """Converts JSON to the form that it has after Go has unmarshaled it into one type and marshaled it again."""
+    """Checks a JSON value against one of Kubernetes' Go types, and normalizes it.
+
+    The result is what Go would produce by unmarshaling the value into that type and marshaling it again.
+    """
 
     go_name = ""
     reflect_kind = "struct"
@@ -26,15 +29,21 @@ class Decoder(ABC):
 
     @abstractmethod
     def decode(self, value: Json, state: DecodeState) -> Json:
-        """Decode a value other than null."""
+        """Check a non-null JSON value against this decoder's type and return it normalized.
+
+        Wrong types and unknown fields are recorded in ``state``.
+        """
 
     def zero(self) -> Json:
-        """Return the JSON form of the type's zero value."""
+        """Return the JSON that Go writes for an unset value of this type, such as ``""`` for a string."""
         return None
 
 
 class FieldStep(NamedTuple):
-    """A path element that selects a struct field."""
+    """One field in the path to the value being decoded, with the Go names that error messages need.
+
+    ``struct`` is the Go struct that has the field. ``embedded_in`` lists the embedded structs it is inherited from.
+    """
 
     struct: str
     name: str
@@ -46,10 +55,11 @@ PathStep: TypeAlias = FieldStep | str | int
 
 
 class DecodeState:
-    """The state of one decoding run.
+    """The options, current field path and errors while one JSON document is decoded into a built-in type.
 
-    As in Go, decoding continues after a type mismatch and reports the first one at the end, whereas an error in a type
-    with a custom decoder is raised at once.
+    As in Go, decoding continues after a type mismatch and reports the first one at the end, whereas a malformed
+    timestamp or quantity is raised at once. ``duplicates`` holds the parser's "duplicate field" messages.
+    ``keep_empty`` keeps empty lists and maps, and ``as_stored`` treats them as null, as protobuf storage does.
     """
 
     def __init__(
@@ -67,14 +77,17 @@ class DecodeState:
         self._matched_steps: dict[tuple[int, frozenset[str], PathStep], tuple[int, frozenset[str]]] = {}
 
     def run(self, decoder: Decoder, value: Json) -> Json:
-        """Decode a whole value. Raises `DecodeError`."""
+        """Decode a complete JSON value with ``decoder``. Raises the first `DecodeError` found."""
         decoded = decoder.zero() if value is None else decoder.decode(value, self)
         if self.error is not None:
             raise self.error
         return decoded
 
     def run_nested(self, decoder: Decoder, value: Json) -> Json:
-        """Decode a value like an UnmarshalJSON method: separately, and ignoring unknown fields."""
+        """Decode part of a document on its own, as Go does for types with a custom UnmarshalJSON method.
+
+        Unknown fields in that part are not reported, and a wrong type in it aborts decoding of the whole document.
+        """
         try:
             return DecodeState(self.kube, keep_empty=self.keep_empty).run(decoder, value)
         except TypeMismatch as error:
@@ -84,7 +97,10 @@ class DecodeState:
             raise TypeMismatch(error.actual, error.expected, struct or error.struct, fields, str(error)) from error
 
     def mismatch(self, value: Json, expected: Decoder, actual: str = "") -> Json:
-        """Record a value of the wrong type and return a placeholder. ``actual`` overrides the name of its JSON type."""
+        """Record that a JSON value does not have the ``expected`` type, unless an earlier error exists. Return None.
+
+        ``actual`` optionally describes the value in the message, such as ``number 1.5``.
+        """
         if self.error is None:
             from_converter = converter_mismatch(value, expected.go_name, expected.reflect_kind)
             struct, fields = self._error_context()
@@ -92,7 +108,7 @@ class DecodeState:
         return None
 
     def add_unknown_field(self, name: str) -> None:
-        """Record an unknown field of the current struct."""
+        """Record an "unknown field" error for the key ``name`` of the JSON object being decoded."""
         if len(self.strict_errors) < _MAX_STRICT_ERRORS:
             path = _format_path(self.path, name)
             self.strict_errors[f"unknown field {fmt.quote(path)}"] = path
@@ -100,7 +116,7 @@ class DecodeState:
             self.converter_errors.append(f'unknown field "{without_map_keys}"')
 
     def add_duplicate_fields(self, names: Iterable[str]) -> None:
-        """Record those keys of the current object that appeared more than once in the document."""
+        """Record a "duplicate field" error for each of the current object's keys that the JSON parser saw twice."""
         # Formatting the path of every key would take quadratic time below a long map key, so match step by step.
         offset, candidates = _DUPLICATE_PATH_OFFSET, self.duplicates
         for step in self.path:
@@ -115,7 +131,7 @@ class DecodeState:
                     self.strict_errors[message] = _format_path(self.path, name)
 
     def _error_context(self) -> tuple[str, tuple[str, ...]]:
-        """Return the innermost struct and the field names that lead to the current position."""
+        """Return the Go struct name and field path of the value being decoded, for a "cannot unmarshal" message."""
         steps = [step for step in self.path if isinstance(step, FieldStep)]
         if self.kube.has(Feature.NESTED_DECODE_ERROR_PATHS):
             fields = tuple(name for step in steps for name in (*step.embedded_in, step.name))

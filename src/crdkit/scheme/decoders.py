@@ -19,7 +19,10 @@ from crdkit.scheme.types import Field
 
 
 def number_literal(value: float) -> str:
-    """Reconstruct the likely spelling of a parsed number. Go writes no exponent between 1e-6 and 1e21."""
+    """Guess how the client wrote a JSON number, since parsing has lost the original text.
+
+    This assumes a Go client, which uses no exponent between 1e-6 and 1e21.
+    """
     literal = repr(value)
     if "e" not in literal or not 1e-6 <= abs(value) < 1e21:
         return literal
@@ -79,7 +82,7 @@ class FloatDecoder(Decoder):
 
 
 class BytesDecoder(Decoder):
-    """Decodes a byte slice to canonical base64."""
+    """Decodes a Go ``[]byte`` field, which is a base64 string in JSON, and normalizes its encoding."""
 
     go_name = "[]uint8"
     reflect_kind = "slice"
@@ -96,7 +99,7 @@ class BytesDecoder(Decoder):
 
 
 class SliceDecoder(Decoder):
-    """Decodes a slice. A null item becomes the zero value."""
+    """Decodes a JSON array as a Go slice. A null item becomes the item type's zero value, such as ``""``."""
 
     reflect_kind = "slice"
 
@@ -119,7 +122,7 @@ class SliceDecoder(Decoder):
 
 
 class MapDecoder(Decoder):
-    """Decodes a map and sorts its keys. A null value becomes the zero value."""
+    """Decodes a JSON object as a Go map, with sorted keys. A null value becomes a zero value, such as ``""``."""
 
     reflect_kind = "map"
 
@@ -144,7 +147,7 @@ class MapDecoder(Decoder):
 
 
 class _FieldPlan(NamedTuple):
-    """The facts about a field that the decoding loop needs."""
+    """Precomputed details for decoding one struct field, such as its output position and whether to drop it if empty."""
 
     position: int
     passthrough: type | None
@@ -154,9 +157,11 @@ class _FieldPlan(NamedTuple):
 
 
 class StructDecoder(Decoder):
-    """Decodes a struct: drops unknown and omitted fields, adds those that are always written, and orders them.
+    """Decodes a JSON object as a Go struct, and returns it as Go would write it back.
 
-    The decoders of the fields are resolved on first use, because types can be recursive.
+    Unknown fields and empty ``omitempty`` fields are dropped, other missing fields get zero values, and all are put
+    in declaration order. ``resolve`` returns the decoder for a field's type. It is called lazily, as types can be
+    recursive.
     """
 
     def __init__(self, go_name: str, fields: Mapping[str, Field], resolve: Callable[[str], Decoder]) -> None:

@@ -26,7 +26,7 @@ _ZERO_TIMES: Final = ("0001-01-01T00:00:00Z", "0001-01-01T00:00:00.000000Z")
 
 
 class Decoded(NamedTuple):
-    """A decoded value in the form that Go would write it, and the errors that strict decoding reports."""
+    """The result of decoding JSON as a built-in type: the normalized value and its unknown or duplicate fields."""
 
     value: Json
     strict_errors: list[str]
@@ -34,17 +34,17 @@ class Decoded(NamedTuple):
     strict_paths: list[str]
     """The field path of each strict error."""
     converter_errors: list[str]
-    """The unknown fields as the unstructured converter reports them: sorted, and without map keys in their paths."""
+    """The "unknown field" messages as worded for a strategic merge patch: sorted, without map keys in their paths."""
 
 
 def decode(
     type_name: str, value: Json, *, kube: KubeVersion, duplicates: Iterable[str] = (), keep_empty: bool = False
 ) -> Decoded:
-    """Decode a JSON value into a built-in type such as ``core.v1.Pod``. Raises `DecodeError`.
+    """Check and normalize a JSON value as a built-in type such as ``core.v1.Pod``. Raises `DecodeError`.
 
-    The input is not modified, and the result shares only FieldsV1 and RawExtension values with it. ``duplicates`` are
-    the JSON parser's duplicate field messages; those that Go would notice become strict errors. With ``keep_empty``,
-    empty lists and maps stay, as they do in Go's memory until the object is written.
+    Unknown fields are dropped and listed in the result. ``duplicates`` holds the JSON parser's "duplicate field"
+    messages; those about known fields are listed too. ``keep_empty`` keeps empty optional lists and maps. The input
+    is not modified, and the result shares only FieldsV1 and RawExtension values with it.
     """
     state = DecodeState(kube, duplicates, keep_empty=keep_empty)
     decoded = _run(type_name, value, state)
@@ -53,9 +53,9 @@ def decode(
 
 
 def normalize(type_name: str, obj: JsonObject, *, kube: KubeVersion) -> JsonObject:
-    """Return an object as kube-apiserver reads it back from protobuf storage.
+    """Return a built-in object as kube-apiserver would read it back after storing it as protobuf.
 
-    The result is that of `decode`, except that an empty list or map without omitempty becomes null.
+    Unknown and empty optional fields are dropped, and other empty lists and maps become null.
     """
     normalized: JsonObject = _run(type_name, obj, DecodeState(kube, as_stored=True))
     return normalized
@@ -87,7 +87,7 @@ def _decoder_for(expression: str, kube: KubeVersion) -> Decoder:
 
 
 class _CustomDecoder(Decoder):
-    """Decodes a Go type that has its own UnmarshalJSON method."""
+    """Decodes a type with a special JSON form, such as a timestamp or a quantity, by calling ``function``."""
 
     def __init__(self, function: Callable[[Json, DecodeState], Json], zero: str | int | None = None) -> None:
         self._function = function
@@ -145,10 +145,10 @@ def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:
 
 
 def _decode_schema_or_array(value: Json, state: DecodeState) -> Json:
-    """Decode the ``items`` keyword, which holds a schema or a list of schemas.
+    """Decode the ``items`` keyword of a CRD schema, which holds a schema or a list of schemas.
 
-    Go decodes a scalar here to a non-nil but empty struct. That becomes True with ``keep_empty``, and None
-    otherwise.
+    kube-apiserver treats any other value as set but empty. That is returned as True if ``state.keep_empty`` is set,
+    so that validation sees it, and as None otherwise.
     """
     if isinstance(value, dict):
         return _nested(_SCHEMA, value, state)

@@ -9,9 +9,10 @@ from crdkit.scheme.types import CUSTOM, PRIMITIVES, STRUCT, Field, get_type, jso
 
 
 def semantic_equal(expression: str, first: Json, second: Json, kube: KubeVersion) -> bool:
-    """Return whether two decoded values of a type such as ``[]core.v1.Container`` mean the same.
+    """Return whether two values of the type ``expression``, such as ``[]core.v1.Container``, mean the same.
 
-    Quantities are compared by amount. None equals the type's zero value, except in a pointer field.
+    Quantities are compared by amount, so ``1000m`` equals ``1``. A missing field equals an empty or zero one, unless
+    the field is a pointer in Go.
     """
     if first == second:
         return True

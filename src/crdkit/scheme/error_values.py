@@ -31,10 +31,10 @@ _ADDRESS: Final = "0xc000000000"
 
 
 def error_value(expression: str, value: Json, kube: KubeVersion) -> Json:
-    """Wrap a decoded value so that `crdkit.meta.errors` prints it as kube-apiserver prints its Go type.
+    """Wrap a value for a field error, so that the "Invalid value" message shows it as kube-apiserver does.
 
-    ``expression`` is a type such as ``map[string]string``, ``[]networking.v1.IngressRule`` or
-    ``*meta.v1.LabelSelector``. The star matters only for None, which otherwise stands for the type's zero value.
+    ``expression`` is the value's Go type, such as ``map[string]string`` or ``*meta.v1.LabelSelector``. None is shown
+    as null for a pointer type, and as the zero value for any other type.
     """
     if value is None and expression.startswith("*"):
         return None
@@ -47,7 +47,10 @@ def error_value(expression: str, value: Json, kube: KubeVersion) -> Json:
 
 
 def _underlying(expression: str, kube: KubeVersion) -> str:
-    """Resolve a named type to a primitive, a container, `STRUCT`, or the name of a type with its own JSON form."""
+    """Return what a named Go type is defined as: ``string`` for ``core.v1.Protocol``, ``struct`` for a struct.
+
+    Primitives, slices, maps and types with a special JSON form, such as ``meta.v1.Time``, are returned unchanged.
+    """
     if expression in PRIMITIVES or split_container(expression)[0]:
         return expression
     underlying = get_type(expression, kube).underlying

@@ -31,7 +31,10 @@ _UNPUBLISHED_CORE_KINDS: Final = ("PodStatusResult", "RangeAllocation", "Seriali
 
 
 class Subresource(NamedTuple):
-    """A subresource. Its ``kind`` and ``api_version`` are empty where they equal those of the resource."""
+    """A subresource of a built-in kind, such as ``status`` or ``scale``.
+
+    ``kind`` and ``api_version`` are set only if they differ from those of the parent resource.
+    """
 
     name: str
     verbs: tuple[str, ...] = STATUS_VERBS
@@ -74,7 +77,7 @@ class BuiltinKind:
 
     @property
     def type_name(self) -> str:
-        """The name of the kind's Go type in `crdkit.scheme.types`."""
+        """The name of the kind's Go type, such as ``core.v1.Pod``, under which its fields can be looked up."""
         return type_name_for_kind(self.api_version, self.kind)
 
     @property
@@ -111,7 +114,10 @@ def find_kind(api_version: str, kind: str, kube: KubeVersion = DEFAULT) -> Built
 
 
 def is_registered(api_version: str, kind: str, kube: KubeVersion) -> bool:
-    """Report whether kube-apiserver's main scheme knows a kind. This selects the error for a body of the wrong kind."""
+    """Return whether kube-apiserver's decoder for built-in resources knows a kind, even one it no longer serves.
+
+    A request body of the wrong kind gets a different error depending on this.
+    """
     name = find_type_name(api_version, kind, kube)
     if name is None:
         return kind in (_UNPUBLISHED_CORE_KINDS if api_version == "v1" else _REMOVED_KINDS.get(api_version, ()))

@@ -11,9 +11,10 @@ from crdkit.scheme.types import json_fields
 
 @cache
 def merge_keys(type_name: str, kube: KubeVersion) -> Mapping[str, str]:
-    """Map the path of each merged list (``webhooks.matchConditions``) to its merge key, which is empty for scalars.
+    """Return the strategic merge patch keys of a built-in type, such as ``{"spec.containers": "name"}``.
 
-    The maps that a patch replaces as a whole are included, without a key.
+    There is an entry for each list that a patch merges; the key is empty for a list of scalars. An object that a
+    patch replaces as a whole also has an entry with an empty key.
     """
     return dict(_merged_lists(type_name, kube, "", ()))
 

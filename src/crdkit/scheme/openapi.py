@@ -115,7 +115,10 @@ def _expression_schema(expression: str, kube: KubeVersion) -> JsonObject:
 
 
 def _zero_default(expression: str, kube: KubeVersion) -> JsonObject:
-    """Return the ``default`` keyword for a type's zero value. Only scalars and ordinary structs have one."""
+    """Return the OpenAPI ``default`` that a Go type's zero value implies, such as ``{"default": ""}`` for a string.
+
+    The result is empty for types without such a default, such as slices, maps and timestamps.
+    """
     if expression not in types.PRIMITIVES and not types.split_container(expression)[0]:
         expression = get_type(expression, kube).underlying
     return {"default": _ZERO_VALUES[expression]} if expression in _ZERO_VALUES else {}

@@ -1,4 +1,4 @@
-"""The line format shared by the files in ``scheme/data``, which docs/built-in-types.md describes."""
+"""Parses the text files in ``scheme/data`` that describe built-in kinds and types. See docs/built-in-types.md."""
 
 from __future__ import annotations
 
@@ -12,18 +12,21 @@ DATA_DIRECTORY: Final = Path(__file__).parent / "data"
 
 
 class Row(NamedTuple):
-    """One line of a table: its positional columns followed by flags, and its ``key=value`` options."""
+    """One line of a data file about built-in types, split into bare ``words`` and ``key=value`` ``options``."""
 
     words: list[str]
     options: dict[str, str]
 
     def split_option(self, key: str) -> tuple[str, ...]:
-        """Return the items of a comma-separated option, or nothing if it is absent."""
+        """Return the items of this line's option ``key=a,b,c``, or an empty tuple if it is absent."""
         return tuple(self.options[key].split(",")) if key in self.options else ()
 
 
 def parse_entries(content: str, kube: KubeVersion) -> list[tuple[Row, list[Row]]]:
-    """Return the entries that exist in a Kubernetes version: each unindented row with the indented rows below it."""
+    """Parse a data file into pairs of a heading line and its indented lines, such as a type and its fields.
+
+    Lines whose ``since=`` or ``before=`` option excludes the Kubernetes version ``kube`` are skipped.
+    """
     entries: list[tuple[Row, list[Row]]] = []
     for indented, row in _parse_rows(content):
         if not _applies_to(row, kube):

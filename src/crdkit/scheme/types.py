@@ -1,7 +1,7 @@
-"""The table of built-in Go types. Each package is read, and each type parsed, on first use.
+"""Describes the Go types of the built-in Kubernetes APIs, loaded from the files in ``scheme/data`` on first use.
 
 A type is named by its package and Go name: ``core.v1.Pod``, ``resource.Quantity``. A type expression is such a name,
-a primitive, ``[]T`` or ``map[K]T``. The caches here are bounded by the size of the table.
+a primitive, ``[]T`` or ``map[K]T``. The caches here are bounded by the size of those files.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ _OPENAPI_PREFIXES: Final = {
 
 @record(kw_only=True)
 class Field:
-    """A field of a Go struct."""
+    """A field of a built-in Kubernetes type, with the details of its JSON and protobuf encodings."""
 
     name: str
     """The JSON name, or the type's name for an embedded struct."""
     type: str
-    """The type expression, without the pointer."""
+    """The field's Go type without any leading ``*``, such as ``[]core.v1.Container``."""
     number: int
     """The protobuf field number, or 0 if the message lacks this field."""
     pointer: bool
@@ -74,7 +74,7 @@ class Field:
 
 @record
 class GoType:
-    """A named Go type."""
+    """The definition of one of Kubernetes' Go types, such as the struct ``core.v1.Pod`` with its fields."""
 
     underlying: str
     """`STRUCT`, `CUSTOM` for a struct with its own JSON representation, or a type expression."""
@@ -86,7 +86,7 @@ class GoType:
 
 @cache
 def get_type(name: str, kube: KubeVersion) -> GoType:
-    """Return a named type as a Kubernetes version defines it. Raises `KeyError` if that version lacks it."""
+    """Return the definition of a type such as ``core.v1.Pod``. Raises `KeyError` if the version ``kube`` lacks it."""
     package, _, local_name = name.rpartition(".")
     block = _read_blocks("supplement").get(name)
     if block is None and package in _packages():
@@ -131,13 +131,13 @@ def go_type_name(expression: str) -> str:
 
 
 def type_name_for_kind(api_version: str, kind: str) -> str:
-    """Return the name that the type of a built-in kind has, without checking that it exists."""
+    """Return the Go type name for a kind, such as ``apps.v1.Deployment``, without checking that the type exists."""
     group, _, version = api_version.rpartition("/")
     return f"{group.partition('.')[0] or 'core'}.{version}.{kind}"
 
 
 def find_type_name(api_version: str, kind: str, kube: KubeVersion) -> str | None:
-    """Return the type name for an apiVersion and kind sent by a client, or None if it is not a built-in kind.
+    """Return the Go type name, such as ``core.v1.Pod``, for an apiVersion and kind, or None if it is not built in.
 
     Status, DeleteOptions and the discovery documents are recognized under every apiVersion.
     """
@@ -168,7 +168,7 @@ def _packages() -> frozenset[str]:
 
 @cache
 def _read_blocks(stem: str) -> Mapping[str, str]:
-    """Return the unparsed lines of each type in a table file."""
+    """Read ``data/<stem>.txt`` and return the unparsed definition of each Go type in it, by type name."""
     blocks = (DATA_DIRECTORY / f"{stem}.txt").read_text(encoding="utf-8").split("\n\n")
     return {block.partition(" ")[0]: block for block in blocks}
 
@@ -189,7 +189,7 @@ def _parse_field(row: Row, package: str) -> Field:
 
 
 def _qualify(expression: str, package: str) -> str:
-    """Add the package to the names in a type expression that have none."""
+    """Add a package to the unqualified names in a Go type: ``[]Container`` becomes ``[]core.v1.Container``."""
     container, element = split_container(expression)
     if container == "[]":
         return f"[]{_qualify(element, package)}"

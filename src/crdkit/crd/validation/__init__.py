@@ -26,7 +26,7 @@ __all__ = ["validate_create", "validate_status_update", "validate_update"]
 
 
 def validate_create(crd: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
-    """Validate a new CRD that has been decoded, defaulted and passed through `preparing.prepare_create`."""
+    """Validate a new CRD. Its defaults, initial status and generation must already be set."""
     name_check = crd_name_check(crd["spec"])
     metadata = objectmeta.check_create(
         crd["metadata"], ROOT / "metadata", namespaced=False, name_check=name_check, kube=kube
@@ -36,7 +36,7 @@ def validate_create(crd: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
 
 
 def validate_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[FieldError]:
-    """Validate an updated CRD that has been decoded, defaulted and passed through `preparing.prepare_update`."""
+    """Validate an update of a CRD. The defaults, status and generation of ``new`` must already be set."""
     metadata = objectmeta.check_update(new["metadata"], old["metadata"], ROOT / "metadata", kube=kube)
     spec = _check_spec(new, update_options(new, old, kube=kube))
     return limit_errors(chain(metadata, spec, _check_immutable(new, old), _check_status_and_policies(new, old)), kube)
@@ -91,7 +91,10 @@ def _check_status_and_policies(new: JsonObject, old: JsonObject | None) -> Itera
 
 
 def _check_approval(new: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-    """Require the approval annotation in protected groups, unless an update leaves the approval state unchanged."""
+    """Require a valid ``api-approved.kubernetes.io`` annotation on CRDs in the k8s.io and kubernetes.io groups.
+
+    An update is exempt if the stored CRD had the same problem.
+    """
     if not approval.is_protected(new["spec"]["group"]):
         return
     state, message = approval.approval_of(new["metadata"])

@@ -19,7 +19,7 @@ _REVIEW_VERSIONS: Final = ("v1", "v1beta1")
 
 
 def check_conversion(conversion: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
-    """Validate the conversion strategy, and require a webhook for exactly the Webhook strategy."""
+    """Validate a CRD's ``spec.conversion``. A webhook is required for the Webhook strategy and forbidden otherwise."""
     strategy = conversion["strategy"]
     if not strategy:
         yield errors.required(at / "strategy")

@@ -38,5 +38,5 @@ _VERSION: Final = struct(
 
 
 def versions_struct(versions: list[JsonObject] | None) -> Rendered:
-    """Render versions as ``[]apiextensions.CustomResourceDefinitionVersion``."""
+    """Format a CRD's ``spec.versions`` for an error message, as kube-apiserver prints its internal Go structs."""
     return slice_of(_VERSION).render(versions)

@@ -18,7 +18,11 @@ _SHAREABLE_FIELDS: Final = ("schema", "subresources", "additionalPrinterColumns"
 
 @record
 class InternalSpec:
-    """The fields that all versions share, the versions without those fields, and the name of the first version."""
+    """A CRD's versions, rearranged as kube-apiserver does before validation so that error paths match.
+
+    A schema, subresources, printer columns or selectable fields that are identical in all versions move to
+    ``shared``. ``versions`` holds the entries of ``spec.versions`` without them.
+    """
 
     shared: JsonObject
     versions: list[JsonObject] | None
@@ -26,7 +30,10 @@ class InternalSpec:
 
     @classmethod
     def of(cls, crd: JsonObject, *, kube: KubeVersion) -> InternalSpec:
-        """Convert a decoded CRD. Empty and missing lists and maps compare as equal."""
+        """Split a CRD's versions into the fields that are identical in all of them and the rest.
+
+        An empty list or map counts as identical to a missing one.
+        """
         versions = crd["spec"]["versions"]
         if not versions:
             return cls({}, versions)
@@ -40,5 +47,5 @@ class InternalSpec:
         return cls(shared, stripped, first["name"])
 
     def has_status(self, version: JsonObject) -> bool:
-        """Return whether a version has the status subresource, either of its own or shared."""
+        """Return whether the status subresource is enabled for a CRD version, individually or for all versions."""
         return (version.get("subresources") or self.shared.get("subresources") or {}).get("status") is not None

@@ -46,12 +46,12 @@ def check_scope(scope: str, at: FieldPath) -> Iterator[FieldError]:
 
 
 def check_required(crd_names: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Require the names that are mandatory in the spec but optional in the status."""
+    """Require plural, singular, kind and listKind to be set in a CRD's ``spec.names``."""
     yield from (errors.required(at / field) for field in _REQUIRED if not crd_names.get(field))
 
 
 def check_names(crd_names: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Validate the syntax of the names that are set. Only kinds may contain upper case."""
+    """Validate the syntax of each name in a CRD's ``spec.names`` or ``status.acceptedNames``."""
     for field in ("plural", "singular"):
         if name := crd_names.get(field):
             yield from check_label(name, at / field)

@@ -16,7 +16,7 @@ from crdkit.schema.checks import NO_EXISTING_RULES, ExistingRules
 
 @record
 class ValidationOptions:
-    """The requirements that apply to one CRD write. The defaults are those for a create."""
+    """Selects the checks for one write of a CRD. The defaults suit a create; an update depends on the stored CRD."""
 
     kube: KubeVersion
     require_schemas: bool = True
@@ -28,7 +28,7 @@ class ValidationOptions:
 
 
 def update_options(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> ValidationOptions:
-    """Return the options for validating an update from ``old`` to ``new``."""
+    """Choose the checks for a CRD update, waiving some requirements that the stored CRD ``old`` did not meet."""
     rules = [rule for node in all_nodes(old) for rule in node.get("x-kubernetes-validations") or ()]
     old_schemas, new_schemas = _schemas_by_version(old, kube), _schemas_by_version(new, kube)
     return ValidationOptions(
@@ -50,7 +50,7 @@ def _schemas_by_version(crd: JsonObject, kube: KubeVersion) -> dict[str, JsonObj
 
 
 def _needs_structural_schema(crd: JsonObject) -> bool:
-    """Return whether a CRD uses pruning, defaults or a Kubernetes extension."""
+    """Return whether a CRD uses a feature that needs a structural schema: pruning, defaults or ``x-kubernetes-*``."""
     return not crd["spec"].get("preserveUnknownFields") or any(
         keyword == "default" or (keyword.startswith("x-kubernetes-") and value)
         for node in all_nodes(crd)

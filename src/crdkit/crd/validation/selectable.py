@@ -18,7 +18,10 @@ _MAX_FIELDS: Final = 8
 def check_selectable_fields(
     fields: list[JsonObject], schema: JsonObject, at: FieldPath, kube: KubeVersion
 ) -> Iterator[FieldError]:
-    """Require distinct paths to string, boolean or integer fields. ``at`` is the path of the version or the spec."""
+    """Validate a CRD's selectableFields: at most eight distinct paths to string, boolean or integer fields.
+
+    ``at`` is the path of the object that contains ``selectableFields``, for error messages.
+    """
     root = None
     try:
         root = structural.build(schema)

@@ -22,7 +22,10 @@ from crdkit.schema.checks import check_schema
 
 
 def check_schemas_present(spec: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
-    """Require a schema for every version. A legacy CRD without schemas needs them only in order to enable pruning."""
+    """Require an openAPIV3Schema in every version of a CRD.
+
+    A legacy CRD that was stored without one is exempt as long as it keeps ``preserveUnknownFields: true``.
+    """
     for index, version in enumerate(spec["versions"] or ()):
         if version_schema(version) is not None:
             continue
@@ -64,7 +67,10 @@ def _check_version(
 
 
 def check_shared_fields(spec: InternalSpec, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
-    """Validate the fields that are equal in all versions."""
+    """Validate the schema, subresources, printer columns and selectable fields that all CRD versions share.
+
+    As in kube-apiserver, their errors are reported once, directly under ``spec``.
+    """
     schema, status = version_schema(spec.shared), any(map(spec.has_status, spec.versions or ()))
     yield from _check_schema(schema, at / "validation", options, version=spec.first_version, status=status)
     yield from _check_features(spec.shared, at, options)
@@ -75,7 +81,10 @@ def check_shared_fields(spec: InternalSpec, at: FieldPath, options: ValidationOp
 
 
 def _check_features(fields: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
-    """Validate subresources, printer columns and selectable fields, either of one version or shared."""
+    """Validate the subresources, printer columns and selectable fields of a CRD.
+
+    ``fields`` is an entry of ``spec.versions``, or the part that all entries have in common.
+    """
     yield from check_subresources(fields.get("subresources"), at / "subresources")
     yield from check_columns(fields.get("additionalPrinterColumns"), at / "additionalPrinterColumns")
     if fields.get("selectableFields") and (schema := version_schema(fields)) is not None:

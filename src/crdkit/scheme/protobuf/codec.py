@@ -34,21 +34,25 @@ MAX_DEPTH: Final = 200
 
 
 class Codec(ABC):
-    """Converts between a JSON value and the payload of a field, which excludes the tag and the length."""
+    """Converts between a JSON value and the content of a protobuf field, without the field's tag and length prefix."""
 
     wire_type = LENGTH
 
     @abstractmethod
     def encode(self, value: Json) -> bytes:
-        """Encode a value, or the zero value for None."""
+        """Encode a JSON value as the content of a protobuf field. None is encoded as the type's zero value."""
 
     @abstractmethod
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
-        """Decode a payload. A message is merged into the ``previous`` value of its field. Raises `ProtobufError`."""
+        """Decode the content of a protobuf field to a JSON value. Raises `ProtobufError`.
+
+        If a message field occurs twice, protobuf merges the two: ``previous`` is the value decoded so far. ``depth``
+        is the current nesting level, which is limited.
+        """
 
 
 class Scalar(Codec):
-    """A value without fields, defined by a pair of functions."""
+    """A codec for a protobuf scalar, such as an integer or a bool, built from an encode and a decode function."""
 
     def __init__(self, wire_type: int, encode: Callable[[Json], bytes], decode: Callable[[Payload], Json]) -> None:
         self.wire_type, self._encode, self._decode = wire_type, encode, decode
@@ -99,9 +103,10 @@ RAW_JSON: Final = Scalar(LENGTH, json.encode, _decode_json)
 
 
 class Field:
-    """A singular field, stored under ``name`` in the JSON object.
+    """A non-repeated protobuf field, which corresponds to the key ``name`` of a JSON object.
 
     With ``always``, a missing value is encoded as the zero value, as Go does for a field that is not a pointer.
+    ``go_name`` is the field's name in error messages.
     """
 
     def __init__(self, name: str, number: int, codec: Codec, *, always: bool = False, go_name: str = "") -> None:
@@ -111,17 +116,17 @@ class Field:
         self._tag = encode_varint(number << 3 | codec.wire_type)
 
     def encode(self, value: Json) -> bytes:
-        """Encode a value with its tag."""
+        """Encode a JSON value as a complete protobuf field: the tag, the length if needed, and the content."""
         payload = self.codec.encode(value)
         return self._tag + encode_varint(len(payload)) + payload if self.wire_type == LENGTH else self._tag + payload
 
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
-        """Decode one occurrence of the field into the enclosing object."""
+        """Decode one occurrence of this protobuf field and store it in ``obj``, the JSON form of its message."""
         obj[self.name] = self.codec.decode(payload, obj.get(self.name), depth)
 
 
 class InlineField(Field):
-    """A message whose fields appear directly in the enclosing JSON object, so `encode` receives that object."""
+    """An embedded Go struct: a nested message in protobuf, whose fields belong directly to the parent object in JSON."""
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
@@ -141,7 +146,7 @@ class RepeatedField(Field):
 
 
 class MapField(Field):
-    """A map from strings to length-delimited values, which is an object in JSON."""
+    """A protobuf map field with string keys and string, bytes or message values. It is an object in JSON."""
 
     def __init__(self, name: str, number: int, codec: Codec, *, go_name: str = "") -> None:
         super().__init__(name, number, BYTES, go_name=go_name)
@@ -160,9 +165,9 @@ class MapField(Field):
 
 
 class Message(Codec):
-    """A message, which is an object in JSON. Unknown fields are skipped in both directions.
+    """Converts between a protobuf message and a JSON object, skipping unknown fields in both directions.
 
-    ``fields`` is called on first use, so messages can be recursive.
+    ``fields`` returns the field definitions. It is called on first use, so that a message can contain itself.
     """
 
     def __init__(self, name: str, fields: Callable[[], Iterable[Field]]) -> None:
@@ -182,7 +187,7 @@ class Message(Codec):
 
     @cached_property
     def _unset(self) -> dict[int, bytes]:
-        """The encoding of each field when it has no value, in output order."""
+        """The bytes to write for each field that has no value, by field number in ascending order."""
         return {number: field.encode(None) if field.always else b"" for number, field in self._by_number.items()}
 
     @override
@@ -209,7 +214,10 @@ class Message(Codec):
 
 
 class Adapter(Codec):
-    """A message whose JSON form is not simply an object of its fields, such as a timestamp or a union."""
+    """A codec for a protobuf message with a special JSON form, such as a timestamp, which is a string in JSON.
+
+    ``to_fields`` converts the JSON value to a dict of the message's fields, and ``from_fields`` converts it back.
+    """
 
     def __init__(
         self, message: Codec, to_fields: Callable[[Json], JsonObject], from_fields: Callable[[JsonObject], Json]
@@ -226,7 +234,10 @@ class Adapter(Codec):
 
 
 def one_of(choose: Callable[[Json], str], *fields: Field) -> Codec:
-    """Return the codec of a union. Its JSON form is the value of the one field that ``choose`` names."""
+    """Return a codec for a protobuf message in which only one field is set. Its JSON form is that field's value.
+
+    For encoding, ``choose`` takes the JSON value and returns the name of the field to set.
+    """
     message = Message(fields[0].name, lambda: fields)
     return Adapter(message, lambda value: {choose(value): value}, lambda obj: next(iter(obj.values()), None))
 

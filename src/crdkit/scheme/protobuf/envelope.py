@@ -34,7 +34,10 @@ _WATCH_EVENT: Final = Message(
 
 
 class Envelope(NamedTuple):
-    """A message that has not been decoded yet. The apiVersion and kind are empty if the sender omitted them."""
+    """A protobuf request body, split into its apiVersion, its kind and the still encoded object (``raw``).
+
+    The apiVersion and kind are empty if the sender omitted them.
+    """
 
     api_version: str
     kind: str
@@ -58,7 +61,7 @@ def encode_watch_event(event_type: str, obj: bytes) -> bytes:
 
 
 def unwrap(data: bytes) -> Envelope:
-    """Parse the envelope without decoding the object inside. Raises `ProtobufError`."""
+    """Split a Kubernetes protobuf body into apiVersion, kind and the still encoded object. Raises `ProtobufError`."""
     if not data:
         raise ProtobufError("empty data")
     if not data.startswith(MAGIC):
@@ -71,9 +74,10 @@ def unwrap(data: bytes) -> Envelope:
 
 
 def decode(envelope: Envelope, kube: KubeVersion) -> JsonObject | None:
-    """Decode the object in an envelope, or return None if its kind is not built in. Raises `ProtobufError`.
+    """Decode the object in a protobuf body to JSON, or return None if its kind is not built in.
 
-    The result still contains zero values, so pass it to `crdkit.scheme.decoding.decode` like a JSON body.
+    Unset fields appear with zero values such as ``""``, which `crdkit.scheme.decoding.decode` removes. Raises
+    `ProtobufError`.
     """
     type_name = find_type_name(envelope.api_version, envelope.kind, kube)
     if type_name is None:

@@ -1,4 +1,4 @@
-"""Protobuf codecs for the built-in types, derived from the type table on first use."""
+"""Builds the protobuf encoder and decoder of each built-in type on first use, from its field definitions."""
 
 from __future__ import annotations
 
@@ -56,7 +56,10 @@ def _message_field(field: types.Field, kube: KubeVersion) -> Field:
 
 
 def _resolve(expression: str, kube: KubeVersion) -> str:
-    """Replace a named type that has no message of its own with its underlying type."""
+    """Return the type that protobuf uses for a Go type: ``string`` for ``core.v1.Protocol``, for example.
+
+    A type that has its own protobuf message is returned unchanged.
+    """
     if expression in types.PRIMITIVES or types.split_container(expression)[0]:
         return expression
     go_type = types.get_type(expression, kube)
