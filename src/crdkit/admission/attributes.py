@@ -57,7 +57,7 @@ class Target(Protocol):
         """Every API version that serves this resource, any of which can match under ``matchPolicy: Equivalent``."""
 
     becomes_unstructured: bool
-    """Whether the first webhook patch counts as a change, and so triggers reinvocation, even if it changes nothing.
+    """Whether the first webhook patch triggers reinvocation even if it changes nothing.
     
     This happens where kube-apiserver decodes the patched object into a different Go type.
     """

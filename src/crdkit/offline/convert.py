@@ -1,4 +1,4 @@
-"""Conversion of the custom resources in a set of manifests, using the CRDs among them."""
+"""``crdkit convert``: converts custom resources in files to another API version, using CRDs from the same input."""
 
 from __future__ import annotations
 
@@ -38,7 +38,11 @@ async def convert_all(
     function: ConversionFunction | None,
     services: ServiceResolver,
 ) -> list[ConversionResult]:
-    """Convert each custom resource to ``version`` and validate it there. Raises `InvalidInput`."""
+    """Convert each custom resource in the input to ``version``, and validate it against that version's schema.
+
+    ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, and ``services``
+    resolves its Service to an address. Raises `InvalidInput` for a malformed document or an invalid CRD.
+    """
     crds, objects = split_inputs(inputs, kube)
     caller = HttpCaller(services)
     try:
@@ -49,7 +53,10 @@ async def convert_all(
 
 
 def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
-    """Return the CRDs by group and kind, and the other objects. Raises `InvalidInput`."""
+    """Separate parsed manifests into CRDs, keyed by ``(group, kind)``, and all other documents.
+
+    Raises `InvalidInput` for a malformed document or an invalid CRD.
+    """
     crds: dict[tuple[str, str], CRD] = {}
     objects: list[Document] = []
     for file, document in inputs:
@@ -72,7 +79,7 @@ def group_kind(obj: JsonObject) -> tuple[str, str]:
 
 
 def converter_for(crd: CRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:
-    """Return a converter that calls ``function`` if given, and otherwise follows the CRD's strategy."""
+    """Return a version converter that calls the user's ``function``, or else follows the CRD's ``spec.conversion``."""
     if function is not None:
         return FunctionConverter(function, kube=crd.kube_version)
     return factory.converter(crd.name, crd.stored.conversion, crd.kube_version)
@@ -100,7 +107,7 @@ async def _convert_document(
 
 
 def _validate(crd: CRD, obj: JsonObject) -> list[str]:
-    """Return the validation errors of a converted object, which is modified."""
+    """Validate a converted object against its new version and return the error messages. This modifies ``obj``."""
     version = conversion.version_of(crd.stored, obj["apiVersion"])
     version.compiled.apply_defaults(obj)
     # A create alone would ignore the status, and is impossible in a version that is not served.

@@ -52,7 +52,7 @@ class DependencyIndex:
         return list(owner.dependents) if owner is not None else []
 
     def summary(self, uid: str) -> Dependents:
-        """Return whether the object with this UID has dependents, and whether any block its deletion or await theirs."""
+        """Return whether the object with this UID has dependents, and whether they hold up its foreground deletion."""
         owner = self._owners.get(uid)
         if owner is None or not owner.dependents:
             return Dependents()

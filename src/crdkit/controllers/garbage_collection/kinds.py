@@ -20,7 +20,7 @@ class Location(NamedTuple):
 
 
 class KindMapper:
-    """Finds where the objects of a built-in or custom kind are stored, and which resource a stored object belongs to."""
+    """Finds where the objects of any kind are stored, and which API resource a stored object belongs to."""
 
     def __init__(self, registry: Registry) -> None:
         self._crds = registry.crds

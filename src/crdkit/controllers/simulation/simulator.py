@@ -65,8 +65,7 @@ class Simulator(Controller):
         self.queue.add(event.key)
 
     def affected_keys(self, dependency: JsonObject) -> list[str]:
-        """Return the storage keys of the objects to reconcile when a related object, such as one of their pods,
-        changes.
+        """Return the storage keys of the objects to reconcile when a related object, such as a pod, changes.
 
         A key that ends in ``/`` stands for all objects under that prefix.
         """

@@ -16,7 +16,11 @@ from crdkit.schema.structural import Structural
 
 @record
 class RuleCoverage:
-    """The results of one rule in one version. ``location`` is its path in the CRD, and ``path`` that of ``self``."""
+    """Records whether test cases have made one CEL rule of a CRD version pass, fail, or both.
+
+    ``location`` is where the rule is written in the CRD. ``path`` is the field of the custom resource that it
+    checks.
+    """
 
     crd: ValidCRD
     version: str
@@ -31,7 +35,7 @@ class RuleCoverage:
         return self.results == {True, False}
 
     def finding(self, severity: Severity) -> Finding:
-        """Describe what is missing for a rule that is not covered."""
+        """Return the report entry for an untested CEL rule, such as ``rule never failed in v1: self > 0``."""
         missing = " or ".join(
             verb for result, verb in ((True, "passed"), (False, "failed")) if result not in self.results
         )
@@ -40,7 +44,10 @@ class RuleCoverage:
 
 
 def track_rules(crd: ValidCRD) -> list[RuleCoverage]:
-    """Return a record for each rule in the served versions of a CRD. Validating an object updates the records."""
+    """Start measuring the test coverage of a CRD's CEL rules, and return a record for each rule of a served version.
+
+    From now on, validating an object against the CRD updates the records.
+    """
     return [
         rule
         for index, version in enumerate(crd.stored.versions)

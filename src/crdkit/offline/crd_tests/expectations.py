@@ -12,7 +12,7 @@ from crdkit.offline.validate.results import RULES_NOT_CHECKED
 
 
 def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
-    """Yield a message for each way in which a result differs from what is expected."""
+    """Yield a message for each way in which the result of a test case differs from its ``expect`` section."""
     if result.accepted and expect.get("errors"):
         yield f"expected an error containing {_show(expect['errors'][0])}, but the object was accepted"
     else:
@@ -33,7 +33,10 @@ def _compare_messages(noun: str, fragments: Sequence[str], messages: Sequence[st
 
 
 def _compare_values(expected: Json, actual: Json, path: FieldPath) -> Iterator[str]:
-    """Compare the fields that ``expected`` has, at any depth. Null matches a missing field."""
+    """Yield a message for each field of ``expected``, at any depth, that has another value in ``actual``.
+
+    Extra fields in ``actual`` are ignored, and an expected null matches a missing field.
+    """
     if isinstance(expected, dict) and isinstance(actual, dict):
         for name, value in expected.items():
             yield from _compare_values(value, actual.get(name), path / name)

@@ -1,4 +1,4 @@
-"""The format of test files. It is checked strictly, since a misspelled expectation would otherwise pass."""
+"""Validation of the YAML files that ``crdkit test`` runs. It is strict, so a misspelled expectation cannot pass."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Loads the CRDs that test files name, and runs their cases through the write pipeline."""
+"""Runs the cases in ``crdkit test`` files by simulating their creates and updates against the CRDs they name."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ class Runner:
         self._rules: list[RuleCoverage] = []
 
     def run(self, inputs: Iterable[Input], min_coverage: int) -> None:
-        """Run all cases. Uncovered rules are errors if fewer than ``min_coverage`` percent are covered."""
+        """Run all test cases, then report each CEL rule that they did not make both pass and fail.
+
+        Those reports are warnings, or errors if the coverage is below ``min_coverage`` percent.
+        """
         for file, document in inputs:
             if isinstance(document, DocumentError):
                 self.report.findings.append(parse_finding(Subject(file, -1), document))
@@ -44,7 +47,7 @@ class Runner:
 
     @property
     def coverage(self) -> int:
-        """The percentage of rules that have both passed and failed, rounded down."""
+        """The percentage of CEL rules that the test cases made both pass and fail, rounded down."""
         return 100 * sum(rule.covered for rule in self._rules) // len(self._rules) if self._rules else 100
 
     def summary(self) -> str:
@@ -75,7 +78,10 @@ class Runner:
             self._advance()
 
     def _load_crds(self, document: Document) -> list[CRD]:
-        """Return the CRDs of a test document. Documents that name the same file share its coverage."""
+        """Load the CRDs named by a test file's ``crd`` field. Raises `NoInput` if there is no valid one.
+
+        Each CRD file is loaded once, so its rule coverage adds up across test files.
+        """
         source = document.value["crd"]
         if not sources.is_remote(source):
             source = str(Path(document.file).parent / source)
@@ -114,7 +120,11 @@ class Runner:
 
 
 def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:
-    """Perform the create or update of a case. Raises `ValueError` or `NeedsWebhook`."""
+    """Simulate the create or update that a test case describes, and return the server's response.
+
+    The case's objects are merge patches on ``base``, if the test file has one. Raises `ValueError` or `NeedsWebhook`
+    if the case cannot be run.
+    """
     objects = {
         name: merge_patch.apply_patch(base, case[name]) if base else case[name]
         for name in ("object", "old")
@@ -140,7 +150,7 @@ def _select_crd(crds: Sequence[CRD], obj: JsonObject) -> CRD:
 
 
 def _with_identity(obj: JsonObject, crd: CRD, api_version: str) -> JsonObject:
-    """Return an object with an apiVersion, kind and name, which a test case may leave out."""
+    """Return a test case's object with defaults filled in for its apiVersion, kind and name."""
     metadata = obj.get("metadata", {})
     if isinstance(metadata, dict) and "generateName" not in metadata:
         metadata = {"name": "test", **metadata}

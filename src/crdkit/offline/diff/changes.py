@@ -1,4 +1,4 @@
-"""The results of comparing CRDs."""
+"""The data types of ``crdkit diff``: changes, how serious they are, and examples that prove them breaking."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.offline.samples.nodes import SchemaPath
 
 
 class Verdict(enum.StrEnum):
-    """The effect of a change on clients, from worst to best."""
+    """How a CRD change affects existing clients: it breaks them, needs a person's review, or is compatible."""
 
     BREAKING = "breaking"
     REVIEW = "review"
@@ -26,9 +26,10 @@ class Verdict(enum.StrEnum):
 
 @dataclass(frozen=True)
 class Proof:
-    """A write of ``example`` that the old CRD accepts, and the ``outcome`` under the new one.
+    """Evidence that a CRD change is breaking: an ``example`` that the old CRD accepts and the new one does not.
 
-    The write is a create, or an update of ``old_object`` through ``subresource``.
+    ``outcome`` says how the new CRD rejects or prunes it. If ``old_object`` is set, the example is an update of that
+    object, sent to ``subresource`` if there is one.
     """
 
     example: JsonObject
@@ -39,7 +40,11 @@ class Proof:
 
 @dataclass(frozen=True)
 class Change:
-    """One change to a CRD. ``path`` is a field of the custom resources in ``version``, or else of the CRD itself."""
+    """One difference between two revisions of a CRD, with its verdict, as ``crdkit diff`` reports it.
+
+    For a schema change, ``path`` is a field of the custom resources in ``version``. Otherwise ``version`` is None,
+    and ``path`` is a field of the CRD itself, such as ``spec.scope``.
+    """
 
     crd: str
     version: str | None
@@ -66,11 +71,12 @@ class Change:
 
 @dataclass(frozen=True)
 class Probe:
-    """Directions for finding a value at ``path`` that proves a change breaking.
+    """Instructions for searching for a value of the field at ``path`` that proves a schema change breaking.
 
-    ``violates(value, old_value)`` selects values that this change rejects, so that a proof is not credited to the
-    wrong change. Without it, the value is expected to be pruned. ``values`` and collections of ``size`` elements are
-    tried first. A ``transition`` needs an update.
+    ``violates(value, old_value)`` says whether this particular change rejects a value. If it is None, the search is
+    for a value that is now pruned. The given ``values`` and a value of length ``size`` are tried first, then values
+    generated with the help of ``hints``, up to ``attempts`` in all. ``transition`` also tries updates, for rules
+    that use ``oldSelf``.
     """
 
     path: SchemaPath
@@ -96,5 +102,5 @@ class Difference:
 
 
 def compatible_if(safe: object) -> Verdict:
-    """Return `COMPATIBLE` if ``safe`` is true, and otherwise `REVIEW`."""
+    """Return the verdict for a change that is not proven breaking: compatible if ``safe``, and otherwise review."""
     return Verdict.COMPATIBLE if safe else Verdict.REVIEW

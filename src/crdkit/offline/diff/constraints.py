@@ -1,4 +1,4 @@
-"""Compares the keywords that restrict a value: bounds, patterns, formats, enums and junctors."""
+"""Compares the schema keywords that restrict a value: bounds, pattern, format, enum, allOf, anyOf, oneOf and not."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _MAX_SHOWN_LENGTH: Final = 120
 
 
 def describe(keyword: str, old: Json, new: Json) -> str:
-    """Describe a keyword's change; None and `ABSENT` mean that it is not set."""
+    """Describe a change in words, such as ``maxLength changed from 5 to 3``. None and `ABSENT` mean not set."""
     if old is None or old is ABSENT:
         return f"{keyword} {_show(new)} added"
     if new is None or new is ABSENT:
@@ -46,7 +46,7 @@ def _show(value: Json) -> str:
 
 
 class Constraints:
-    """The value constraints of a node in the old and in the new schema."""
+    """Compares one field's bounds, pattern, format, enum and similar keywords between an old and a new schema."""
 
     def __init__(self, old: Node, new: Node, path: SchemaPath) -> None:
         self._old = old
@@ -61,9 +61,10 @@ class Constraints:
     def _difference(
         self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
     ) -> Difference:
-        """Return the `Difference` for a change to the schema keywords named in ``attributes``.
+        """Record that the schema keywords in ``attributes`` changed, with instructions for finding a value they break.
 
-        Its probe searches for a value that the old schema would reject if only those keywords were changed.
+        ``safe`` means that the new keywords are known to allow every old value. ``values``, and a value of length
+        ``size``, are the first candidates to try.
         """
         old, new = self._old, self._new
         keywords = {name: getattr(new.schema, name) for name in attributes}
@@ -97,7 +98,10 @@ class Constraints:
             yield self._difference(describe(keyword, before, after), attribute, safe=safe, size=size)
 
     def _size_is_implied(self, attribute: str, limit: int) -> bool:
-        """Return whether the old schema's other keywords already enforce a size limit."""
+        """Return whether a new size limit is harmless because other keywords of the old schema already enforced it.
+
+        For example, the pattern ``^[a-z]{1,5}$`` implies a ``max_length`` (the ``attribute``) of 5.
+        """
         old = self._old
         match attribute:
             case "min_length" if limit == 1:
@@ -193,7 +197,11 @@ class Constraints:
         return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
 
     def _possible(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
-        """Drop the branches that require a field which the old schema prunes, also inside ``not: {anyOf: ...}``."""
+        """Filter the alternatives of a ``oneOf`` or ``not`` down to those that an existing object could match.
+
+        One that requires a field which the old schema prunes cannot match. Alternatives nested in ``not: {anyOf:
+        ...}`` are filtered in the same way.
+        """
         if self._old.schema.type != "object":
             return branches
         possible = []
@@ -208,7 +216,10 @@ class Constraints:
 
 
 def _reach(schema: Structural, sign: int, bound: float | None, exclusive: bool) -> tuple[float, bool]:
-    """Return a key that is greater for a looser bound. ``sign`` is 1 for a maximum and -1 for a minimum."""
+    """Return a sort key for a numeric bound, such that a bound which allows more values compares as greater.
+
+    ``sign`` is 1 for a maximum and -1 for a minimum. A ``bound`` of None means no limit.
+    """
     if bound is None:
         return math.inf, True
     return (sign * int(bound) - exclusive, True) if schema.type == "integer" else (sign * bound, not exclusive)

@@ -1,4 +1,4 @@
-"""Compares two revisions of a CRD, or two versions of one CRD."""
+"""Compares a CRD before and after an edit, or two API versions (such as v1beta1 and v1) within one CRD."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def diff_crds(old: CRD, new: CRD, *, stored_versions: Collection[str] = ()) -> l
 
 
 def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
-    """Return the changes for a client that only replaces the version ``old`` with ``new`` in its requests.
+    """Compare two API versions of one CRD, as seen by a client that changes nothing but its ``apiVersion``.
 
     Raises `ValueError` if the CRD lacks one of the versions.
     """
@@ -85,7 +85,10 @@ def _conversion(crd: CRD) -> JsonObject:
 
 
 def _withdrawn(old: CRD, new: CRD, version: CRDVersion, stored_versions: Collection[str]) -> Change:
-    """Classify a version that is removed or no longer served."""
+    """Report that an API version was removed from a CRD or is no longer served.
+
+    This is breaking if clients could use the version, or if objects are still stored in it.
+    """
     path = f"spec.versions[{version.name}]"
     if version.served:
         message = "version is no longer served" if new.stored.version(version.name) else "served version removed"

@@ -1,8 +1,8 @@
-"""Shows that a new CEL rule accepts every value that the old schema and rules accept.
+"""Proves that a newly added CEL rule is harmless, because the old schema and rules already guarantee it.
 
-The rules are evaluated on assumptions instead of values: whether a field is set, and how it compares with the
-constants in the rules. Any other condition may be true, false or an error. The new rule is implied if it holds under
-every combination of assumptions that the old rules allow. A negative result proves nothing.
+The proof is a case analysis. Each case is a set of assumptions, such as "``self.a`` is set and equals 3". A
+condition that cannot be analyzed is assumed in turn to be true, false and an error. The new rule is implied if it
+holds in every case in which the old rules hold. Failing to prove that does not mean that it is breaking.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ _UNKNOWN: Final = _Result.UNKNOWN
 
 
 class _Undecided(Exception):
-    """Raised when evaluation cannot continue until ``term`` is assumed to have one of the values in ``options``."""
+    """Raised when the analysis of a CEL rule depends on a subexpression, ``term``, whose value is not assumed yet.
+
+    The caller then splits the current case into one for each value in ``options``.
+    """
 
     def __init__(self, term: Term, options: Sequence[Any]) -> None:
         self.term = term
@@ -40,14 +43,17 @@ class _Undecided(Exception):
 
 
 def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
-    """Return whether a rule is true for every value of ``node`` for which all premises are true."""
+    """Return whether a new CEL rule provably holds for every value that the schema and the old rules accept.
+
+    ``node`` is the schema and ``premises`` are the old rules. False means only that no proof was found.
+    """
     return _is_implied(rule, premises, node, iter(range(_MAX_CASES)))
 
 
 def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
-    """Return whether the premises imply a rule under every combination of assumptions.
+    """Try to prove, case by case, that a CEL rule holds whenever the rules in ``premises`` do.
 
-    Each combination consumes one item of ``budget``, which recursive calls share.
+    Each case consumes one item of ``budget``, which recursive calls share. Returns False if it runs out.
     """
     if rule[:2] == ("all", SELF) and len(rule) == 4:
         loops = [premise for premise in premises if premise[:3] == rule[:3]]
@@ -72,13 +78,16 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
 
 
 def _for_any_item(loop: Term) -> Term:
-    """Return the predicate of a loop, applied to an arbitrary item."""
+    """Turn a CEL loop such as ``self.all(x, x > 0)`` into its condition, with a placeholder for any list item."""
     _, collection, variable, predicate = loop
     return substitute(predicate, variable, ("item", collection, variable[1]))
 
 
 class _Case:
-    """Evaluates terms under one combination of assumptions."""
+    """Evaluates CEL expressions without a real object, from assumptions such as "``self.a`` is set and equals 3".
+
+    ``root`` is the schema of ``self``, and ``literals`` are the constants in the rules being compared.
+    """
 
     def __init__(self, root: Node, literals: list[Any], assumptions: dict[Term, Any], budget: Iterator[int]) -> None:
         self._budget = budget
@@ -87,12 +96,18 @@ class _Case:
         self._assumptions = assumptions
 
     def truth(self, term: Term) -> Any:
-        """Return True, False or `_ERROR` for a condition. Raises `_Undecided`."""
+        """Evaluate a CEL condition to True, False or `_ERROR` from what is assumed about the object.
+
+        Raises `_Undecided` if that needs a further assumption.
+        """
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
 
     def is_possible(self) -> bool:
-        """Return False if a string is assumed to match one pattern, but not another that includes it."""
+        """Return False if this case's assumptions about ``matches()`` calls contradict each other.
+
+        For example, no string can match ``^a+$`` but fail to match ``^[a-z]+$``.
+        """
         calls = [
             (term[1], term[2][2], value)
             for term, value in self._assumptions.items()
@@ -109,7 +124,10 @@ class _Case:
         return self._assumptions[term]
 
     def _evaluate(self, term: Term) -> Any:
-        """Return the exact value of a term, `_ERROR` or `_UNKNOWN`."""
+        """Evaluate a CEL expression from what is assumed about the object.
+
+        Returns its value, `_ERROR` if it would fail, or `_UNKNOWN` if the analysis cannot work it out.
+        """
         match term:
             case ("const", kind, value):
                 return value if kind in (bool, int, str) else _UNKNOWN
@@ -132,7 +150,10 @@ class _Case:
         return self._enumerate(term)
 
     def _logical(self, operands: Iterable[Term], *, decisive: bool) -> Any:
-        """Evaluate ``||`` or ``&&``, in which a decisive operand hides the errors of the others."""
+        """Evaluate CEL's ``||`` (``decisive=True``) or ``&&`` (``decisive=False``).
+
+        An operand with the value ``decisive`` settles the result, even if another operand is an error.
+        """
         result: Any = not decisive
         for value in map(self.truth, operands):
             if value is decisive:
@@ -148,7 +169,11 @@ class _Case:
         return self._evaluate(if_true if value else if_false)
 
     def _resolve(self, term: Term) -> Node | _Result:
-        """Return the schema node of a field reference, or `_ERROR` if the field is not set."""
+        """Return the schema of the field that a CEL expression such as ``self.a.b`` refers to.
+
+        Returns `_ERROR` if the field is assumed to be unset, and `_UNKNOWN` for a nullable field or any other
+        expression.
+        """
         if term[0] == "field" and (is_set := self._has(*term[1:])) is not True:
             return _UNKNOWN if is_set is _UNKNOWN else _ERROR
         node = self._declared(term)
@@ -173,7 +198,10 @@ class _Case:
         return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
 
     def _enumerate(self, term: Term) -> Any:
-        """Assume a value for a boolean or enum field."""
+        """Return the value that this case assumes for a boolean or enum field; each possible value gets its own case.
+
+        Returns `_ERROR` for an unset field, and `_UNKNOWN` for any other CEL expression.
+        """
         node = self._resolve(term)
         if not isinstance(node, Node):
             return node
@@ -192,9 +220,10 @@ class _Case:
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
-        """Return the value assumed for a field or its size, chosen from a few representative values.
+        """Return the value that this case assumes for a field, or its size, which a rule compares with a constant.
 
-        One value represents all those that compare in the same way with every literal in the rules.
+        A few values cover all possibilities: for ``self.a > 5``, one below 5, 5 itself and one above. ``function``
+        is the comparison operator.
         """
         is_size = term[0] == "size"
         node = self._resolve(term[1] if is_size else term)
@@ -247,7 +276,10 @@ def _apply(function: str, values: list[Any]) -> Any:
 
 
 def _integers(literals: list[Any], minimum: float | None, maximum: float | None) -> list[int]:
-    """Return an integer from each interval into which the literals divide a range."""
+    """Return integers within the bounds that cover every outcome of a comparison with the given constants.
+
+    They are the minimum, each integer constant, and its two neighbours.
+    """
     low, high = -(2**63) if minimum is None else int(minimum), 2**63 if maximum is None else int(maximum)
     near = {literal + offset for literal in literals if type(literal) is int for offset in (-1, 0, 1)}
     return sorted({low, *(number for number in near if low <= number <= high)})

@@ -32,7 +32,11 @@ class AffectedObject:
 
 @dataclass
 class ObjectReport:
-    """The affected objects. ``skipped`` counts those that the old CRDs do not serve."""
+    """The result of checking existing custom resources against changed CRDs.
+
+    ``affected`` lists those that become invalid or lose fields. ``skipped`` counts objects of other kinds or
+    versions.
+    """
 
     checked: int = 0
     skipped: int = 0
@@ -40,7 +44,10 @@ class ObjectReport:
 
 
 def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
-    """Validate the custom resources in files or clusters against both revisions. Raises `NoInput`."""
+    """Find the custom resources, in files or clusters, that the new CRDs would invalidate or prune.
+
+    Raises `NoInput` if a source is unreadable or the files contain no such resources to check.
+    """
     crds = [old.load(name) for name in compared_names(old, new) if name in old.documents]
     served = {(f"{crd.group}/{version}", crd.kind): crd for crd in crds for version in crd.versions}
     report = ObjectReport()
@@ -94,7 +101,10 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
 
 
 def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
-    """Create or update an object, and then write its status if that takes a separate request."""
+    """Simulate creating ``obj``, or updating ``existing`` to it, and return the response to each request.
+
+    There is a second request if the object's status has to be written through the status subresource.
+    """
     results = [crd.admit(obj, existing, field_validation=FieldValidation.WARN)]
     version = crd.stored.version(obj["apiVersion"].rpartition("/")[2])
     if version and version.has_status and "status" in obj and results[0].code != 400:

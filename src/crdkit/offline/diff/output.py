@@ -31,7 +31,7 @@ class DiffReport:
 
     @property
     def verdict(self) -> Verdict:
-        """The worst verdict. An affected object is itself proof of a breaking change."""
+        """The overall verdict: that of the worst change, or breaking if any existing object is affected."""
         return Verdict.BREAKING if self._affected else Verdict.worst(change.verdict for change in self.changes)
 
     @property
@@ -97,7 +97,7 @@ def _heading(change: Change) -> str:
 
 
 def _example(proof: Proof) -> str:
-    """Return a proof as commented YAML."""
+    """Format the example object for a breaking change as YAML, with a comment that says how it now fails."""
     lines = [f"# Accepted before, now {textwrap.shorten(proof.outcome, 400)}"]
     if proof.subresource:
         lines.append(f"# Written through the {proof.subresource} subresource.")

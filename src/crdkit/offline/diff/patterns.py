@@ -1,4 +1,7 @@
-"""Decides whether one pattern matches every string that another does, by running both as automata."""
+"""Decides whether a changed ``pattern`` still matches every string that the old one did.
+
+Both regular expressions are turned into state machines, which are searched for a string that only the old accepts.
+"""
 
 from __future__ import annotations
 
@@ -65,7 +68,10 @@ def check_inclusion(old: str, new: str) -> Inclusion:
 
 
 class _Automaton:
-    """A nondeterministic automaton (Thompson's construction) that searches for a pattern."""
+    """A state machine (an NFA) that recognizes the strings containing a match of a regular expression.
+
+    States are numbers, and the machine is in a set of them at a time. Reaching the state `_MATCH` means a match.
+    """
 
     def __init__(self, pattern: str) -> None:
         if _DIFFERS_IN_RE2.search(pattern):
@@ -77,13 +83,16 @@ class _Automaton:
         self.initial = self.close(frozenset({self._start}), "^")
 
     def advance(self, states: frozenset[int], character: str) -> frozenset[int]:
-        """Return the states after one more character."""
+        """Return the states that the regex state machine is in after reading ``character`` in the given states."""
         moves = (self.moves[state] for state in states if state in self.moves)
         targets = {target for characters, target in moves if character in characters}
         return self.close(frozenset({_MATCH} if _MATCH in targets else {self._start, *targets}), "")
 
     def close(self, states: frozenset[int], anchors: str) -> frozenset[int]:
-        """Add the states that can be reached without input at a position where ``anchors`` hold."""
+        """Return ``states`` plus every state of the regex machine that they lead to without reading a character.
+
+        ``anchors`` lists those that match at this position: ``^`` at the start of the string and ``$`` at its end.
+        """
         reached, pending = set(states), list(states)
         while pending:
             anchor, targets = self._jumps[pending.pop()]
@@ -99,7 +108,10 @@ class _Automaton:
         return len(self._jumps) - 1
 
     def _sequence(self, elements: Any, following: int) -> int:
-        """Add automaton states that match ``elements`` and lead to state ``following``. Return the start state."""
+        """Add states that match consecutive parts of a parsed regex and then lead to the state ``following``.
+
+        Returns the state in which matching them starts.
+        """
         for operator, argument in reversed(elements):
             following = self._element(operator.name, argument, following)
         return following
@@ -132,7 +144,10 @@ class _Automaton:
 
 
 def _characters(operator: str, argument: Any) -> frozenset[str]:
-    """Return the characters that a parsed element matches."""
+    """Return the characters matched by a one-character regex element, such as ``.`` or ``[a-z]``.
+
+    ``operator`` and ``argument`` are the element as Python's regex parser represents it.
+    """
     match operator:
         case "ANY":
             return _ALL - {"\n"}

@@ -19,7 +19,10 @@ _MAX_WRITES: Final = 6
 
 
 def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
-    """Return a verified proof that the change behind a probe is breaking, or None if the search finds none."""
+    """Search for an object that the old CRD accepts and the new one rejects or prunes. Return None if none is found.
+
+    ``probe`` names the changed field and the values to try. ``old`` and ``new`` generate and validate objects.
+    """
     node = old.root.find(probe.path)
     if node is None or not (old.version.served and new.version.served):
         return None
@@ -62,7 +65,10 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
 
 
 def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
-    """Edit invalid values until the old schema node accepts them while ``violates`` stays true, and yield them."""
+    """Yield values that the old schema accepts and the new one rejects, made by editing ``values`` that both reject.
+
+    ``node`` is the field's old schema. ``violates`` tests that the change in question still rejects a value.
+    """
 
     def condition(value: Json) -> bool:
         return violates(value, None)
@@ -74,7 +80,11 @@ def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: 
 
 
 def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:
-    """Yield the existing object and the subresource for each way to write an example."""
+    """Yield the request, if any, with which to submit an example object, as ``(existing object, subresource)``.
+
+    That is a create (None) or an update of ``previous``. An example with a status goes to the status subresource, if
+    the CRD has one. Nothing is yielded if the old CRD would reject the existing object.
+    """
     if previous is not None and not (old.root.accepts(previous) and old.write(previous).accepted):
         return
     if old.version.has_status and "status" in example:

@@ -16,9 +16,10 @@ from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, I
 
 
 class Revision:
-    """The CRDs in one source, by name. Each is validated on first use. All methods may raise `NoInput`.
+    """One side of ``crdkit diff``: the CRDs read from files, a git revision or a cluster.
 
-    A git revision without a path stands for the local path ``other`` in that revision.
+    ``other`` is the source of the other side. It supplies the path if ``source`` is a bare git revision, as in
+    ``crdkit diff main crds/``. Raises `NoInput` if the source is unreadable or malformed.
     """
 
     def __init__(self, source: str, other: str, kube: KubeVersion) -> None:
@@ -42,7 +43,7 @@ class Revision:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
 
     def load(self, name: str) -> CRD:
-        """Return the CRD with a name that is in ``documents``."""
+        """Validate and return the CRD with this name, which must be in this revision. Raises `NoInput` if invalid."""
         if name not in self._loaded:
             document = self.documents[name]
             # An exported CRD has server-set metadata, which a create may not have.
@@ -73,7 +74,7 @@ def _read(source: str, other: str) -> list[Input]:
 
 
 def compared_names(old: Revision, new: Revision) -> list[str]:
-    """Return the CRDs to compare. When files are compared with a cluster, its other CRDs are left out."""
+    """Return the names of the CRDs to compare: all in either revision, but only those in files if one is a cluster."""
     files = [revision for revision in (old, new) if not revision.is_cluster]
     return sorted({name for revision in files or (old, new) for name in revision.documents})
 

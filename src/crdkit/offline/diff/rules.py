@@ -1,4 +1,4 @@
-"""Compares the CEL rules of a schema node."""
+"""Compares the CEL validation rules of one field between an old and a new schema."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from crdkit.offline.samples.nodes import Node, SchemaPath
 
 
 class _Rule(NamedTuple):
-    """The parts of a rule that decide which values pass."""
+    """A parsed CEL rule without its message, so that rules which accept the same values can compare equal."""
 
     term: Term
     optional_old_self: bool
@@ -26,9 +26,10 @@ class _Rule(NamedTuple):
 
 
 def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> Iterator[Difference]:
-    """Yield the differences between two nodes' own rules.
+    """Yield a difference for each CEL rule that was added to, removed from or reworded on the field at ``path``.
 
-    ``altered`` names the fields below that may reach a rule with another value than before, such as a new default.
+    ``altered`` names nested fields whose values may now differ, for example through a new default. An added rule
+    that reads one of them is never classified as compatible.
     """
     if old.schema.validations == new.schema.validations:
         return

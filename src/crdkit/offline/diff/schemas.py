@@ -22,13 +22,16 @@ _CEL_FORMATS: Final = frozenset({"byte", "date", "date-time", "duration"})
 
 
 def compare_schemas(old: Node, new: Node) -> list[Difference]:
-    """Return the differences between two root nodes, ignoring documentation."""
+    """Return the differences between the old and the new schema of a CRD version, ignoring descriptions."""
     return list(_Comparison(old, new, (), ()).differences())
 
 
 @dataclass
 class _Comparison:
-    """One node of both schemas. ``ancestors`` belong to the new schema."""
+    """Compares the old and the new schema of the field at ``path``, and of everything nested in it.
+
+    ``ancestors`` are the new schemas that enclose the field, outermost first. Their rules may depend on it.
+    """
 
     old: Node
     new: Node
@@ -60,11 +63,14 @@ class _Comparison:
         self.altered.update(self._field_name())
 
     def _field_name(self) -> set[str]:
-        """Return the name of the innermost field that contains this node, or nothing for the root."""
+        """Return the last field name in the current path as a set: ``{"ports"}`` for ``spec.ports[*]``, or empty."""
         return set([step for step in self.path if isinstance(step, str)][-1:])
 
     def _observer(self, names: set[str]) -> int | None:
-        """Return the depth of the outermost node whose rules or junctors may depend on one of the named fields."""
+        """Find the outermost schema, from the root down to this one, whose validation may read a field in ``names``.
+
+        That can be through a CEL rule or a keyword such as ``oneOf``. Returns its depth (0 for the root), or None.
+        """
         for depth, node in enumerate((*self.ancestors, self.new)):
             only_elements = all(isinstance(step, Element) for step in self.path[depth:])
             sees_elements = node.schema.validations or node.schema.max_properties is not None
@@ -76,15 +82,20 @@ class _Comparison:
         return self._observer(self._field_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
-        """Return a `Probe` that searches for values rejected by the new schema node, and by ``changed`` if given.
+        """Return instructions for finding an example value that this field's new schema rejects.
 
-        ``changed`` is the old node with only the change under test applied.
+        ``changed`` is the old schema with just one change applied. If given, it must reject the value too, which
+        shows that this change is the cause.
         """
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
     def _observer_probe(self, names: set[str]) -> Probe | None:
-        """Return a probe for values that unchanged rules or junctors reject now that the named fields are altered."""
+        """Return instructions for finding an example that a change to the named fields breaks indirectly.
+
+        A new default, for instance, can violate a CEL rule or ``oneOf`` of an enclosing object. Returns None if
+        nothing of that sort reads the fields.
+        """
         depth = self._observer(names)
         if depth is None:
             return None
@@ -95,7 +106,10 @@ class _Comparison:
         return Probe(self.path[:depth], lambda value, _: relaxed.accepts(value) and not node.accepts(value), node.hints)
 
     def _representation(self, old: Structural, new: Structural) -> Iterator[Difference]:
-        """Compare the keywords that decide which value is stored, and how CEL sees it."""
+        """Yield changes to the keywords that affect how a value is stored or how CEL rules see it.
+
+        These are ``default``, ``nullable``, ``format`` and ``x-kubernetes-embedded-resource``.
+        """
         is_field = self.path and isinstance(self.path[-1], str)  # the parent compares the defaults of its fields
         if not is_field and not deep_equal(old.default, new.default):
             self._mark_altered()
@@ -118,7 +132,7 @@ class _Comparison:
             yield Difference(self.path, Verdict.REVIEW, message)
 
     def _topology(self, old: Structural, new: Structural) -> Iterator[Difference]:
-        """Compare the keywords that control server-side apply."""
+        """Yield a change to a field's list type, list map keys or map type, which control server-side apply."""
         if (before := _merge_type(old)) != (after := _merge_type(new)) and old.type == new.type:
             keyword = "list type" if old.type == "array" else "map type"
             changed = self.old.replace(list_type=new.list_type, list_map_keys=new.list_map_keys, validations=())

@@ -1,7 +1,8 @@
-"""CEL expressions as nested tuples, which are equal regardless of spacing, quoting and loop variable names.
+"""Represents CEL expressions as nested tuples, called terms, which are easy to compare and pattern-match.
 
 A term is ``("const", type, value)``, ``("var", name)``, ``("field", operand, name)``, ``("list", *elements)``, or a
-call ``(function, *operands)``. Macros are not expanded.
+call ``(function, *operands)``. Expressions that differ only in spacing, quoting or the names of loop variables give
+equal terms. Macros such as ``all`` remain calls.
 """
 
 from __future__ import annotations
@@ -21,17 +22,17 @@ LOOPS: Final = ("all", "exists", "exists_one", "filter")
 
 
 def parse_term(rule: str) -> Term:
-    """Parse a syntactically valid CEL expression."""
+    """Parse a valid CEL expression into nested tuples: ``self.a`` gives ``("field", ("var", "self"), "a")``."""
     return _convert(parse(rule, {}).root, 0)
 
 
 def constant(value: object) -> Term:
-    """Return the term for a literal."""
+    """Return the tuple that represents a literal in a parsed CEL expression, such as ``("const", int, 3)``."""
     return "const", type(value), value
 
 
 def subterms(term: Term) -> Iterator[Term]:
-    """Yield a term and all terms within it."""
+    """Yield a parsed CEL expression and all of its subexpressions."""
     yield term
     for part in term:
         if isinstance(part, tuple):
@@ -39,7 +40,7 @@ def subterms(term: Term) -> Iterator[Term]:
 
 
 def substitute(term: Term, variable: Term, replacement: Term) -> Term:
-    """Replace every occurrence of a variable."""
+    """Return a copy of a parsed CEL expression with every occurrence of ``variable`` replaced."""
     if term == variable:
         return replacement
     return tuple(substitute(part, variable, replacement) if isinstance(part, tuple) else part for part in term)

@@ -1,4 +1,4 @@
-"""Compares the schema, subresources and other settings of a version in two CRDs."""
+"""Compares an old and a new definition of a CRD version: its schema, subresources and other settings."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ class VersionComparison:
         self._new = new
 
     def changes(self) -> Iterator[Change]:
-        """Yield the changes to the version itself."""
+        """Yield the changes to the version's schema, subresources, columns, selectable fields and deprecation."""
         yield from self._settings()
         yield from self._status()
         yield from self._scale()
         yield from map(self._classify, compare_schemas(self._old.root, self._new.root))
 
     def storage_losses(self) -> Iterator[Change]:
-        """Yield the fields that are still in the version's schema, but that the storage version now prunes."""
+        """Yield a breaking change for each field of this version that is now lost because the storage version lacks it."""
         old, new = self._old, self._new
         if new.crd.uses_webhook or new.version.storage:
             return
@@ -94,7 +94,11 @@ class VersionComparison:
                 yield from self._scale_field(json_path, is_selector=json_path == new.label_selector_path)
 
     def _scale_field(self, json_path: str, *, is_selector: bool) -> Iterator[Change]:
-        """Yield a change if an existing field allowed values that the scale subresource rejects on every write."""
+        """Report a change if the scale subresource now points at a field whose old values it would reject.
+
+        The server validates the replica and selector fields on every write, so such objects could no longer be
+        updated. ``json_path`` is the field's path, such as ``.spec.replicas``.
+        """
         path = tuple(json_path.removeprefix(".").split("."))
         node = self._old.root.find(path)
         if node is None:

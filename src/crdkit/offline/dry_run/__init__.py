@@ -1,1 +1,1 @@
-"""The server's write pipeline and conversion without storage. Implements the public `crdkit.CRD` API."""
+"""Works out how the API server would respond to a write, without running one. Implements `crdkit.CRD`."""

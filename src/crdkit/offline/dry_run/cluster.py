@@ -50,7 +50,10 @@ class _WithoutWebhooks(ConverterFactory):
 
 @asynccontextmanager
 async def start_cluster(kube: KubeVersion, *, server_side: bool = False) -> AsyncIterator[Cluster]:
-    """Provide a new cluster. With ``server_side``, it receives all manifests through server-side apply."""
+    """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block.
+
+    With ``server_side``, manifests are submitted with server-side apply instead of as creates and updates.
+    """
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
@@ -63,7 +66,10 @@ async def start_cluster(kube: KubeVersion, *, server_side: bool = False) -> Asyn
 
 
 class Cluster:
-    """Writes manifests to a registry. Namespaces appear when they are first used. Manifests are not modified."""
+    """An in-memory API server to which manifests are applied as with ``kubectl apply``.
+
+    Namespaces are created when they are first used. The manifests passed in are not modified.
+    """
 
     def __init__(self, registry: Registry, *, server_side: bool) -> None:
         self._registry = registry
@@ -108,7 +114,11 @@ class Cluster:
         return ValidationResult(response.code, obj, [], request.warnings, _unknown_fields(request))
 
     async def restore(self, resource: Resource, manifest: JsonObject) -> None:
-        """Store an object as it is, since it may predate the current validation. Raises `ObjectDecodeError`."""
+        """Put an object straight into storage, so that later manifests are validated as updates of it.
+
+        It is not validated, since it may predate the current rules. Raises `ObjectDecodeError` if it cannot be
+        decoded.
+        """
         obj = without_metadata(_decoded(resource, manifest), "resourceVersion")
         meta, key = metadata.metadata_of(obj), _storage_key(resource, manifest)
         metadata.ensure_namespace(meta, resource.info, object_key(obj).namespace)
@@ -143,7 +153,10 @@ class Cluster:
         return request
 
     async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject) -> JsonObject:
-        """Return the body of an update. Like kubectl apply, keep what the server added to a built-in object."""
+        """Return the request body that updates the stored object ``entry`` to match a manifest.
+
+        As with ``kubectl apply``, a built-in object keeps the fields that the server set, such as a cluster IP.
+        """
         if resource.info.typed:
             applied = self._last_applied.get(entry.key, {})
             with suppress(ObjectDecodeError):  # Where possible, let old defaults count as applied, to recompute them.
@@ -187,7 +200,11 @@ def _unknown_fields(request: Request) -> list[str]:
 
 
 def _three_way_merge(live: JsonObject, applied: JsonObject, new: JsonObject) -> JsonObject:
-    """Return ``new`` with the fields of ``live`` that the previous manifest did not set. Lists are replaced."""
+    """Merge a manifest into the live object as ``kubectl apply`` does, except that lists are replaced whole.
+
+    ``applied`` is the previous manifest. Fields that it set and ``new`` omits are removed; other live fields are
+    kept.
+    """
     merged = {name: value for name, value in live.items() if name not in applied} | new
     for name, value in live.items():
         before = applied.get(name) or {}

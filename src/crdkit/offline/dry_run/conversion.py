@@ -14,7 +14,7 @@ T = TypeVar("T")
 
 
 def version_of(crd: CRD, api_version: str) -> CRDVersion:
-    """Return the version named ``v1`` or ``group/v1``, even if it is not served. Raises `ValueError`."""
+    """Look up a CRD version, served or not, by a name like ``v1`` or ``group/v1``. Raises `ValueError` if missing."""
     group, _, name = api_version.rpartition("/")
     found = crd.version(name) if group in ("", crd.group) else None
     if found is None:

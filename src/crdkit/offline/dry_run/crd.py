@@ -44,9 +44,9 @@ class NeedsWebhook(Exception):
 def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> CRD:
     """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
 
-    ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is the newest. Raises
-    `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or the file does not
-    contain exactly one CRD, and `OSError` if it cannot be read.
+    ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is that of ``crdkit
+    serve``. Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or
+    the file does not contain exactly one CRD, and `OSError` if it cannot be read.
     """
     kube = DEFAULT if kube_version is None else KubeVersion.parse(str(kube_version))
     raw = dict(source) if isinstance(source, Mapping) else _read_single_crd(Path(source))
@@ -68,10 +68,12 @@ def is_crd(value: JsonObject) -> bool:
 
 
 class CRD:
-    """A valid CRD, as returned by `load`.
+    """Validates, prunes, defaults and converts the custom resources of one CRD without a server.
 
-    Methods do not modify their arguments unless their name says so. An optional ``version`` stands for the version
-    in the request URL, and defaults to that of the object's apiVersion.
+    Get one from `load`.
+
+    Methods do not modify their arguments unless their name says so. An optional ``version``, such as ``v1``, stands
+    for the version in the request URL, and defaults to that of the object's apiVersion.
     """
 
     def __init__(self, stored: model.CRD, warnings: list[str]) -> None:
@@ -83,7 +85,7 @@ class CRD:
 
     @classmethod
     def from_manifest(cls, raw: JsonObject, kube: KubeVersion) -> CRD:
-        """Validate a CRD manifest and return the established CRD. Raises `InvalidCRD`."""
+        """Build a `CRD` from its manifest. Raises `InvalidCRD` if the Kubernetes release ``kube`` would reject it."""
         result = validate_crd(raw, kube)
         if result.object is None:
             raise InvalidCRD(result)
@@ -91,7 +93,7 @@ class CRD:
 
     @classmethod
     def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
-        """Return the established CRD for a successful result of `validate_crd`."""
+        """Build a `CRD` from a manifest that is validated already: ``result`` is the response that accepted it."""
         assert result.object is not None
         return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
 
@@ -173,7 +175,7 @@ class CRD:
         subresource: str = "",
         field_validation: FieldValidation = FieldValidation.WARN,
     ) -> ValidationResult:
-        """Run `admit` without copying ``obj`` and ``old``, which are modified."""
+        """Return the server's response to a create or update like `admit`, but modify the objects instead of copies."""
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)
         if resource is None:

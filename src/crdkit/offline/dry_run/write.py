@@ -1,4 +1,4 @@
-"""Runs an object through the server's write pipeline without storing it."""
+"""Runs the server's decoding, defaulting and validation for a create or update, without storing the object."""
 
 from __future__ import annotations
 
@@ -39,7 +39,10 @@ class FieldValidation(enum.StrEnum):
 
 @record(frozen=False)
 class DryRunWrite:
-    """One create or update at an endpoint. ``obj`` is modified in place."""
+    """A simulated create or update of ``obj``, which is modified in place but not stored.
+
+    ``endpoint`` is the resource or subresource that the request is sent to.
+    """
 
     endpoint: Endpoint
     obj: JsonObject

@@ -10,7 +10,10 @@ from crdkit.offline.report.findings import Finding
 
 
 class Baseline:
-    """Known findings, identified by CRD, rule and message so that they survive changes of file and line."""
+    """The lint findings of an earlier run, which are not reported again.
+
+    They are matched by CRD, rule and message, so moving a CRD to another file or line does not bring them back.
+    """
 
     def __init__(self, path: Path) -> None:
         """Read a JSON report. Raises `NoInput` if it is unreadable or malformed."""
@@ -23,5 +26,5 @@ class Baseline:
             raise NoInput(f"{path}: expected the output of crdkit lint -o json") from error
 
     def suppresses(self, finding: Finding) -> bool:
-        """Return whether a finding is known. The API server's own errors and warnings are never suppressed."""
+        """Return whether to hide a lint finding because it is in the baseline. Server errors and warnings never are."""
         return bool(finding.rule) and (finding.subject.name, finding.rule, finding.message) in self._known

@@ -50,7 +50,10 @@ def _terms(node: Node) -> list[Term]:
 
 
 def _resolve(term: Term, node: Node) -> Node | None:
-    """Return the schema node that a chain of field selections refers to, in a rule declared on ``node``."""
+    """Return the schema of the field that a CEL expression such as ``self.a.b`` refers to, or None if there is none.
+
+    ``node`` is the schema of ``self``.
+    """
     match term:
         case ("var", "self" | "oldSelf"):
             return node
@@ -69,7 +72,10 @@ def _tested_fields(term: Term, node: Node) -> Iterator[str]:
 
 
 def _required_values(term: Term) -> Iterator[Term]:
-    """Yield the values that a rule's conclusion requires to be non-empty. Rejecting their absence is intended."""
+    """Yield the expressions that a CEL rule requires to be non-empty: ``self.b`` in ``!self.a || self.b != ''``.
+
+    The rule is meant to fail if such a field is missing, so reading it without ``has()`` is no mistake.
+    """
     match term:
         case ("_?_:_", _, *operands) | ("_&&_", *operands):
             for operand in operands:
@@ -87,7 +93,10 @@ def _required_values(term: Term) -> Iterator[Term]:
 
 
 def _protects(term: Term, ancestor: Node, node: Node) -> bool:
-    """Return whether an ancestor's rule may prevent the removal of a field."""
+    """Return whether the CEL rule ``term`` on an enclosing object may prevent the removal of the field ``node``.
+
+    That is assumed if the rule is ``self == oldSelf`` or mentions the field.
+    """
     if term in _IMMUTABLE:
         return True
     selected = (_resolve(part, ancestor) for part in subterms(term))

@@ -52,7 +52,7 @@ _BUILTIN_SHORT_NAMES: Final = frozenset(
     fix="Declare the same fields in all versions, or use a conversion webhook.",
 )
 def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
-    """Report fields that exist in only one of a served version and the storage version."""
+    """Report fields that conversion without a webhook drops, because a served or the storage version lacks them."""
     if crd.conversion.get("strategy") != "None":
         return
     storage = crd.storage_version
@@ -109,7 +109,7 @@ def _preserves_unknown(schema: dict[str, object]) -> bool:
 
 @record
 class CRDWithPeers:
-    """A CRD and the CRDs that precede it in the input."""
+    """A CRD being linted, together with those linted before it, for rules that look for name clashes."""
 
     crd: CRD
     previous: Sequence[CRD]

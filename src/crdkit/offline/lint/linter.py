@@ -29,9 +29,10 @@ def lint(
     errors_only: bool = False,
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
-    """Lint the CRDs in the input. ``enabled`` has the IDs of the rules to run; ``errors_only`` disables all warnings.
+    """Report the API server's errors and the lint rules' findings for the CRDs in the input.
 
-    ``advance`` is called after each document.
+    ``enabled`` has the IDs of the rules to run, and ``errors_only`` disables all warnings. ``advance`` is called
+    after each document, to show progress.
     """
     report, valid_crds = check_crds(inputs, settings.kube, advance)
     if errors_only:
@@ -49,7 +50,10 @@ def lint(
 
 
 def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
-    """Yield each distinct violation once, since versions and fields often share a generated schema."""
+    """Turn a CRD's ``(rule, path, message)`` lint violations into findings with line numbers.
+
+    Repeats are dropped, since several versions or fields often have the same generated schema.
+    """
     reported: set[tuple[str, str]] = set()
     for rule, path, message in violations:
         if (rule.id, message) in reported:

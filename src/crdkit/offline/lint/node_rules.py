@@ -1,4 +1,4 @@
-"""Lint rules that inspect one schema node."""
+"""Lint rules that check the schema of each field separately, such as for a list that lacks ``maxItems``."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def preserve_unknown_root(node: Node) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def default_under_nullable(node: Node) -> Iterator[Violation]:
-    """Report defaults that an explicit null bypasses."""
+    """Report defaults on or under a nullable field, which are not applied when the field is set to null."""
     if not node.schema.get("nullable"):
         return
     if node.schema.get("default") is not None:
@@ -81,7 +81,7 @@ def default_under_nullable(node: Node) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def object_without_fields(node: Node) -> Iterator[Violation]:
-    """Report objects whose fields are all pruned."""
+    """Report object schemas that declare no fields, so that everything a user puts in the object is pruned."""
     schema = node.schema
     keywords = (
         "properties",

@@ -41,7 +41,11 @@ def rule(
 
 @record
 class Node:
-    """A schema node. ``path`` locates it in the CRD version; ``field`` is the path of the value it describes."""
+    """The schema of one field, as lint rules see it.
+
+    ``field`` is its path in a custom resource, such as ``.spec.ports[]``. ``path`` is where the schema is written in
+    the CRD version, such as ``schema.openAPIV3Schema.properties[spec]``.
+    """
 
     schema: JsonObject
     path: str

@@ -14,7 +14,7 @@ _IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 
 
 class Unresolved(enum.Enum):
-    """The reason why a path has no schema."""
+    """Why a JSONPath leads to no schema: the field is not declared, or it lies in a free-form part of the object."""
 
     MISSING = "is not in the schema"
     UNCONSTRAINED = "can have any value"

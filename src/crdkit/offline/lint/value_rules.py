@@ -38,7 +38,7 @@ _BOUNDS: Final = (
     fix="Group the alternatives: ^(on|off)$.",
 )
 def pattern_alternation(node: Node) -> Iterator[Violation]:
-    """Report patterns that are anchored at both ends, but have an alternative that is not."""
+    """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
     pattern = node.schema.get("pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, _alternatives(pattern))):
         yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} is not anchored")
@@ -93,10 +93,10 @@ def empty_range(node: Node) -> Iterator[Violation]:
     fix="Add default: {} to the object, or describe what happens when it is omitted.",
 )
 def default_under_optional(node: Node) -> Iterator[Violation]:
-    """Report optional objects directly in spec that consist of optional fields, at least half with a default.
+    """Report optional objects in ``spec`` whose nested defaults are skipped when the object itself is omitted.
 
-    Other objects are usually union members or optional features, which must stay absent. Defaults that equal Go's
-    zero value make no difference to a controller.
+    To avoid false alarms, the object must be directly under ``spec``, have no required fields, and have a non-empty
+    default for at least half of its fields. Others are usually optional features that are meant to stay absent.
     """
     if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
         return

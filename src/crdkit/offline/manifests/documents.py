@@ -55,7 +55,7 @@ class DuplicateKey:
 
 
 class Source:
-    """The source of one document, used to look up the lines of its fields."""
+    """The raw text of one YAML or JSON document and its first line in the file, for finding fields' line numbers."""
 
     def __init__(self, data: bytes, first_line: int) -> None:
         self.data = data
@@ -108,7 +108,7 @@ def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]
 
 
 def is_excluded(file: str, patterns: Sequence[str]) -> bool:
-    """Return whether a glob pattern matches consecutive components of a path, such as a file or directory name."""
+    """Return whether any exclude pattern matches a file or one of its directories, as ``vendor`` or ``*.json`` may."""
     path = f"/{Path(file).as_posix()}/"
     return any(
         fnmatchcase(path, f"*/{Path(variant).as_posix().strip('/')}/*")
@@ -154,7 +154,7 @@ def read_file(path: str | Path) -> Iterator[Document]:
 
 
 def scan(path: str) -> Iterator[ScanResult]:
-    """Yield each object in a file, or the error in its place. Raises `OSError`."""
+    """Yield each object in a file, with a `DocumentError` in place of each malformed one. Raises `OSError`."""
     yield from scan_bytes(read_bytes(path), "<stdin>" if path == STDIN else path)
 
 
@@ -176,7 +176,7 @@ def to_utf8(data: bytes) -> bytes:
 
 
 def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
-    """Yield each object in ``data``, or the error in its place. Data that starts like JSON is tried as JSON first."""
+    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
     data = to_utf8(data)
     if data.lstrip()[:1] in (b"{", b"["):
         try:
@@ -204,7 +204,7 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
-    """Split a stream of JSON values into (value, first line) pairs."""
+    """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts."""
     text = data.decode("utf-8", "replace")
     decoder = standard_json.JSONDecoder()
     start, end, line = 0, 0, 1
@@ -243,7 +243,7 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
 
 
 def split(data: bytes) -> list[tuple[bytes, int]]:
-    """Split a YAML stream into (document, first line) pairs, as kubectl does."""
+    """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number."""
     parts, start, line = [], 0, 1
     for match in SEPARATOR.finditer(data):
         parts.append((data[start : match.start()], line))
@@ -260,7 +260,7 @@ def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
 
 
 def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
-    """Yield the object itself, or its items if it is a List."""
+    """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
         msg = f"not an object: {json.encode(value)[:60].decode(errors='replace')}"
         raise DocumentError(msg, source.first_line + lines.find(source.node, ""))

@@ -31,7 +31,7 @@ def read_revision(source: str) -> list[Input]:
 
 
 def _manifests_in(source: str, tree: str) -> Iterator[tuple[str, str]]:
-    """Yield the name and object ID of each manifest in a tree, skipping hidden ones as in a directory."""
+    """Yield the path and git blob ID of each YAML or JSON file in a git tree, except hidden files and directories."""
     listing = _git(source, "ls-tree", "-r", "-z", "--full-tree", tree).decode(errors="replace")
     for entry in filter(None, listing.split("\0")):
         mode, _, object_id, name = entry.split(maxsplit=3)
