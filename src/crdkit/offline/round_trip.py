@@ -24,7 +24,10 @@ from crdkit.webhooks.services import ServiceResolver
 
 @dataclass
 class RoundTrip:
-    """The conversion of ``objects`` from ``source`` to ``target`` and back. ``subject`` names their CRD or file."""
+    """A check that ``objects`` survive conversion from the API version ``source`` to ``target`` and back.
+
+    ``subject`` is the CRD name or file location to show in the report. `run` fills in ``problems``.
+    """
 
     subject: str
     crd: CRD
@@ -61,9 +64,10 @@ async def run_round_trips(
     function: ConversionFunction | None,
     services: ServiceResolver,
 ) -> list[RoundTrip]:
-    """Convert through ``version``, or through every other version in use. Raises `InvalidInput`.
+    """Convert the input's custom resources to ``version`` and back, and return what each round trip lost.
 
-    If the input has only CRDs, objects that set every field are generated.
+    Without ``version``, every other served or storage version is tried. If the input has only CRDs, objects that set
+    every field are generated. ``function`` stands in for the conversion webhook. Raises `InvalidInput`.
     """
     crds, documents = split_inputs(inputs, kube)
     try:

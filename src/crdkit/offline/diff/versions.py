@@ -28,7 +28,7 @@ class VersionComparison:
         yield from map(self._classify, compare_schemas(self._old.root, self._new.root))
 
     def storage_losses(self) -> Iterator[Change]:
-        """Yield a breaking change for each field of this version that is now lost because the storage version lacks it."""
+        """Yield a breaking change for each field of this version that the storage version no longer keeps."""
         old, new = self._old, self._new
         if new.crd.uses_webhook or new.version.storage:
             return

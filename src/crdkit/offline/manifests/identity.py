@@ -1,4 +1,4 @@
-"""The kind and name of a manifest, which may be malformed in any way."""
+"""Reads the kind, namespace and name of unvalidated manifests, tolerating missing or mistyped fields."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ DEFAULT_NAMESPACE: Final = "default"
 
 
 class GroupKind(NamedTuple):
-    """A kind in any version. ``str()`` gives ``Deployment.apps``."""
+    """An API group and a kind, without a version. ``str()`` gives ``Deployment.apps``."""
 
     group: str
     kind: str
@@ -35,7 +35,7 @@ def string_at(value: Json, *path: str) -> str:
 
 
 def group_kind(value: JsonObject, *path: str) -> GroupKind:
-    """Return the kind of an object, or of the ``apiVersion`` and ``kind`` reference at ``path``."""
+    """Return an object's API group and kind. With a ``path`` of field names, read them from that nested object."""
     return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
 
 

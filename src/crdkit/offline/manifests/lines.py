@@ -29,9 +29,10 @@ def find(root: Any, path: str) -> int:
 
 
 def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """Return (line, node, remaining path) for the item that ``[1]`` or ``[name="a"]`` selects.
+    """Follow the first step of the field path ``rest``, such as ``[1]`` or ``[name="a"]``, into a YAML list.
 
-    Decoding errors have no indexes, so their paths continue only through lists of one item.
+    Returns the item's line, its node and the remaining path, or None if no single item matches. A path that lacks
+    the index, as those in decoding errors do, is followed only if the list has one item.
     """
     items = node.value
     if match := _INDEX.match(rest):
@@ -45,7 +46,11 @@ def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
 
 
 def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """Return (line, node, remaining path) for the longest key that starts the path. Keys may contain dots."""
+    """Follow the first field name of the path ``rest`` into a YAML mapping.
+
+    Returns the key's line, its value node and the remaining path, or None if no key matches. Since keys may contain
+    dots, the longest matching key wins.
+    """
     if node.id != "mapping":
         return None
     rest = rest.removeprefix(".")
@@ -67,7 +72,7 @@ def _after(name: str, rest: str) -> str | None:
 
 
 def error_path(path: str, message: str) -> str:
-    """Return the path that an error refers to. Some errors on the root name the field only in their message."""
+    """Return the field path that a validation error refers to, extracting it from the message if ``path`` is empty."""
     if path not in ("", "<nil>"):
         return path
     if named := _VALIDATED.search(message) or _APPLIED_FIELD.search(message):

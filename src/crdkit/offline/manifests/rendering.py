@@ -24,9 +24,10 @@ _TIMEOUT_SECONDS: Final = 300
 
 
 class Layout(NamedTuple):
-    """Input files, divided into plain manifests, charts and kustomizations to render, and unused files.
+    """The input files of ``crdkit validate``, sorted by how they must be read.
 
-    Files that a chart or kustomization uses are left out.
+    ``manifests`` are read directly, ``roots`` are rendered with Helm or kustomize, and ``unused`` files are skipped.
+    Files that a chart or kustomization includes are in none of the lists.
     """
 
     manifests: list[str]
@@ -37,9 +38,10 @@ class Layout(NamedTuple):
 
 
 def classify(files: Sequence[str], named: Sequence[str] = ()) -> Layout:
-    """Divide files into plain manifests, charts and kustomizations to render, and unused files.
+    """Sort input files into plain manifests, Helm charts and kustomizations to render, and unused files.
 
-    Files in ``named``, which the user gave explicitly, never count as unused. Raises `NoInput`.
+    A file is unused if it lies under a kustomization that does not refer to it, unless the user ``named`` it
+    explicitly. Raises `NoInput` if a kustomization cannot be read.
     """
     paths = {file: Path(file).resolve() for file in files}
     charts = {path.parent for path in paths.values() if path.name == _CHART}
@@ -68,7 +70,10 @@ def classify(files: Sequence[str], named: Sequence[str] = ()) -> Layout:
 
 
 def render(root: Path, kube: KubeVersion) -> list[Input]:
-    """Return the objects of one of `Layout.roots`, or a single error that says why it could not be rendered."""
+    """Run Helm or kustomize for ``root``, a Chart.yaml or kustomization file, and return the objects it produces.
+
+    If rendering fails, the list holds a single error that says why.
+    """
     directory = str(root.parent.absolute())
     try:
         if root.name == _CHART:
@@ -108,7 +113,10 @@ def _trace_template(document: Document, chart: Path) -> Input:
 
 
 def _trace_resources(rendered: list[Document], kustomization: Path) -> Iterator[Input]:
-    """Locate each object in the only file that has its kind and name, or else in the kustomization."""
+    """Attribute each object in kustomize's output to its source file, so that errors point at the right lines.
+
+    Objects are matched by kind and name. One without a unique match is attributed to the kustomization file.
+    """
     originals: dict[ObjectKey, list[Document]] = {}
     for path in _referenced_files([kustomization]):
         for original in _objects(path) if path.suffix in documents.SUFFIXES else ():
@@ -128,7 +136,7 @@ def _at_start_of(file: Path, document: Document) -> Input:
 
 
 def _is_kustomization(path: Path) -> bool:
-    """Return whether a file is kustomize's. Flux's Kustomization objects are often in files of the same name."""
+    """Return whether a file is a kustomize configuration, and not a Flux Kustomization with the same file name."""
     return path.name in _KUSTOMIZATIONS and path.is_file() and not any("spec" in item.value for item in _objects(path))
 
 

@@ -28,7 +28,7 @@ def expand(sources: Sequence[str], exclude: Sequence[str] = ()) -> list[str]:
 
 
 def read_source(source: str) -> list[Input]:
-    """Return the documents of a source; see `fetch`. Raises `NoInput`."""
+    """Read and parse a file, directory, glob, ``-``, URL or ``cluster:[CONTEXT]``. Raises `NoInput` if unreadable."""
     return [item for name, data in fetch(source) for item in documents.parse(data, name)]
 
 
@@ -69,7 +69,10 @@ def _download(url: str) -> bytes:
 
 
 def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iterator[tuple[str, bytes]]:
-    """Yield a name and the JSON for each object of a resource in ``cluster:[CONTEXT]``. Raises `NoInput`."""
+    """List a resource in the cluster ``source`` (``cluster:[CONTEXT]``), yielding each object's label and JSON.
+
+    The label, such as ``cluster:prod/web``, serves as a file name in reports. Raises `NoInput` if the request fails.
+    """
     from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
 
     from crdkit.remote import client, kubeconfig  # noqa: PLC0415

@@ -1,1 +1,1 @@
-"""Findings and their output formats."""
+"""The errors and warnings that ``crdkit validate``, ``lint`` and ``test`` report, and their output formats."""

@@ -20,7 +20,7 @@ class Severity(enum.StrEnum):
 
 @record
 class Subject:
-    """The object that a finding is about, or the file if it could not be parsed."""
+    """The object that a reported error or warning is about, or just its file if that could not be parsed."""
 
     file: str
     number: int
@@ -47,7 +47,7 @@ class Finding:
 
     @property
     def file(self) -> str:
-        """The name of the file that contains the subject."""
+        """The name of the file in which the problem was found."""
         return self.subject.file
 
     @property

@@ -67,7 +67,7 @@ def _format_finding(finding: Finding) -> str:
 
 
 def _text(report: Report) -> str:
-    """Format one finding per line. Only the first finding of a lint rule has its advice."""
+    """Format a report as text, one finding per line. A lint rule's "why" and "fix" are printed only the first time."""
     lines, explained = [], set[str]()
     for finding in report.ordered():
         lines.append(_format_finding(replace(finding, why="", fix="") if finding.rule in explained else finding))
@@ -112,7 +112,7 @@ def _escape_property(text: str) -> str:
 
 
 def _junit(report: Report) -> str:
-    """Format one test suite per file and one test case per object. Warnings do not fail a case."""
+    """Format a report as JUnit XML, with a suite per file and a test case per object. Only errors fail a case."""
     by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in (*report.checked, *report.skip_reasons)}
     for finding in report.ordered():
         by_subject.setdefault(finding.subject, []).append(finding)

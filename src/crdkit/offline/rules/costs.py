@@ -28,7 +28,10 @@ _MAX_EXPRESSION_WIDTH: Final = 72
 
 @record
 class VersionCosts:
-    """The estimates for one CRD version and the line of each expression, or the error that prevented them."""
+    """The estimated cost and the line number of each CEL expression in one CRD version.
+
+    If the CRD is too malformed for estimates, ``error`` says why.
+    """
 
     file: str
     crd: str
@@ -51,7 +54,7 @@ class VersionCosts:
 
 @record(frozen=False)
 class Costs:
-    """The estimates for all input files, and their parse errors."""
+    """The CEL cost estimates for every CRD version in the input, and the errors of files that could not be parsed."""
 
     versions: list[VersionCosts] = field(default_factory=list)
     parse_errors: list[str] = field(default_factory=list)
@@ -63,7 +66,7 @@ class Costs:
 
 
 def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Callable[[], None] = lambda: None) -> Costs:
-    """Estimate the rule costs of every CRD in the input. ``advance`` is called after each document."""
+    """Estimate the cost of the CEL rules of every CRD in the input. ``advance`` reports progress, per document."""
     costs = Costs()
     for file, document in inputs:
         if isinstance(document, DocumentError):

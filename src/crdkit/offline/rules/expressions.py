@@ -34,7 +34,10 @@ class FieldPathError(ValueError):
 
 @record
 class SchemaField:
-    """A schema node and its path from the root: field names, list indexes, and None for ``[*]``."""
+    """The field of a CRD that a CEL expression sees as ``self``: its schema (``node``) and the whole schema (``root``).
+
+    ``steps`` is its path, as field names, list indexes, and None for ``[*]``.
+    """
 
     root: Structural
     node: Structural
@@ -108,7 +111,11 @@ def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
 
 @record
 class Variables:
-    """The values of variables by name, and the schema field that is the type of ``self`` and ``oldSelf``."""
+    """The JSON values of the variables that a CEL expression can read, by name.
+
+    ``field`` is the CRD field whose schema gives ``self`` and ``oldSelf`` their type; without it they are untyped.
+    ``optional_old_self`` has the effect of a rule's ``optionalOldSelf``.
+    """
 
     values: Mapping[str, Json]
     field: SchemaField | None = None
@@ -116,7 +123,10 @@ class Variables:
 
 
 class CompiledExpression:
-    """An expression compiled for the given variables. The constructor raises `CelError` or `FieldPathError`."""
+    """A CEL expression given to ``crdkit cel``, type-checked and ready to evaluate on the given variables.
+
+    The constructor raises `CelError` for an invalid expression, or `FieldPathError` if CEL cannot access the field.
+    """
 
     def __init__(self, source: str, inputs: Variables, kube: KubeVersion) -> None:
         self._inputs = inputs
@@ -143,7 +153,7 @@ class CompiledExpression:
 
     @property
     def estimate(self) -> int | None:
-        """The estimated maximum cost, or None unless a schema describes all variables used."""
+        """The expression's worst-case CEL cost, or None if it reads a variable whose size no schema describes."""
         if self._types is None or self.expression.variables - {SELF, OLD_SELF}:
             return None
         return self.expression.estimate(self._types.provider).high

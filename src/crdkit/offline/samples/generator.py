@@ -1,4 +1,4 @@
-"""Builds values from the leaves of a schema upwards, and edits them until each node's rules pass."""
+"""Generates example values for a schema, by building a simple one and editing it until the CEL rules pass."""
 
 from __future__ import annotations
 
@@ -27,9 +27,10 @@ _EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
 
 
 class Generator:
-    """A deterministic, bounded search for values of the resource schema ``root``.
+    """Generates example values for the custom resource schema ``root`` and for the fields in it.
 
-    Where the search fails, a method returns an invalid value. Results share their parts and must not be modified.
+    The search is deterministic and bounded. If it fails, a method returns an invalid value, so callers must
+    validate. Results share their nested parts and must not be modified.
     """
 
     def __init__(self, root: Node, api_version: str, kind: str) -> None:
@@ -38,7 +39,7 @@ class Generator:
         self._minimal: dict[Node, Json] = {}
 
     def minimal(self, node: Node) -> Json:
-        """Return a value with as few fields as possible."""
+        """Generate a value for the schema ``node`` with as few fields as possible."""
         if node not in self._minimal:
             self._minimal[node] = self._build_minimal(node)
         return self._minimal[node]
@@ -62,7 +63,9 @@ class Generator:
         return fields
 
     def full(self, node: Node) -> Json:
-        """Return a value with every field that the rules allow together, and one element in each list and map."""
+        """Generate a value for a schema with as many fields as can be valid together, and an element in each
+        collection.
+        """
         value = self.minimal(node)
         implicit = RESOURCE_FIELDS if node.schema.embedded_resource else ()
         children = {step: self.full(child) for step, child in node.children.items() if step not in implicit}
@@ -81,7 +84,7 @@ class Generator:
         return value
 
     def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
-        """Return a small value for ``node`` that has ``value`` at ``path``, which must exist in the schema."""
+        """Generate a small value for the schema ``node`` that contains ``value`` at ``path``, which must be declared."""
         if not path:
             return value
         child = node.child(path[0])
@@ -90,7 +93,10 @@ class Generator:
         return self.repair(node, parent, path)
 
     def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
-        """Yield distinct values, valid or not, by increasing distance from the minimal one. May never end."""
+        """Yield distinct values for a schema, valid or not: the minimal one, then those one edit away, and so on.
+
+        ``hints`` supplies the fields to edit and the constants to try. The sequence may be infinite.
+        """
         pending = deque([self.minimal(node)])
         seen = {repr(pending[0])}
         yield pending[0]
@@ -137,7 +143,7 @@ class Generator:
         return value
 
     def _edits(self, node: Node, value: Json, hints: Hints) -> Iterator[Json]:
-        """Yield values that differ from ``value`` in one place."""
+        """Yield copies of ``value`` with one change each, such as a field added, drawing on the constants in ``hints``."""
         if isinstance(value, dict):
             names = [name for name in node.properties if name in hints.fields]
             edits = [self._field_edits(node, value, name, hints) for name in names]
@@ -206,7 +212,10 @@ class Generator:
         return list(islice(chain(items, more, cycle(items)), size))
 
     def _distinct(self, node: Node, value: Json, keys: set[str]) -> Iterator[Json]:
-        """Yield distinct variations of ``value``. For objects, vary the fields named in ``keys`` where possible."""
+        """Yield variations of a list item, ``value``, for filling a list whose items must be unique.
+
+        In an object, the fields named in ``keys`` are varied if possible.
+        """
         if isinstance(value, dict):
             names = [name for name in node.properties if name in keys] or list(node.properties)
             fields = {name: node.properties[name] for name in [name for name in names if name in value] or names[:1]}

@@ -1,4 +1,4 @@
-"""The fields and constants that a schema's rules and junctors mention, which guide the search for values."""
+"""Collects the field names and constants that a schema's constraints mention, to guide example generation."""
 
 from __future__ import annotations
 
@@ -14,7 +14,11 @@ from crdkit.schema.structural import Structural
 
 @dataclass
 class Hints:
-    """Field names, constants and regular expressions worth trying at or below a schema node."""
+    """The field names, constants and regexes that a schema's constraints mention, used to generate example values.
+
+    For instance, the rule ``self.mode == 'fast'`` suggests setting the field ``mode`` and trying the string
+    ``fast``.
+    """
 
     fields: set[str] = field(default_factory=set)
     constants: list[Json] = field(default_factory=list)
@@ -22,7 +26,7 @@ class Hints:
 
     @classmethod
     def of(cls, *schemas: Structural) -> Hints:
-        """Collect hints from the nodes' own keywords, without visiting their children."""
+        """Collect the field names, constants and regexes in schemas' keywords and CEL rules, but not in their fields'."""
         hints = cls()
         for schema in schemas:
             hints._add_keywords(schema)
@@ -34,17 +38,17 @@ class Hints:
 
     @property
     def strings(self) -> list[str]:
-        """The distinct string constants."""
+        """The distinct strings that the schema's constraints mention."""
         return list(dict.fromkeys(value for value in self.constants if type(value) is str))
 
     @property
     def numbers(self) -> list[float]:
-        """The distinct values of n, n + 1 and n - 1 for each numeric constant n."""
+        """Each number that the schema's constraints mention, and that number plus and minus one, to test boundaries."""
         numbers = [value for value in self.constants if type(value) in (int, float)]
         return list(dict.fromkeys(number + offset for number in numbers for offset in (0, 1, -1)))
 
     def sizes(self, limit: int) -> list[int]:
-        """Return lengths worth trying: the `numbers` from 0 to ``limit``, as integers in ascending order."""
+        """Return string or list lengths worth trying: those at or next to a number in the schema, up to ``limit``."""
         return sorted({int(number) for number in self.numbers if 0 <= number <= limit})
 
     def _add_keywords(self, schema: Structural) -> None:

@@ -1,4 +1,4 @@
-"""Schema nodes that can validate a value on its own, without the rest of the custom resource."""
+"""A view of a CRD's schema in which each field can validate a value by itself, without a whole custom resource."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def format_path(path: SchemaPath) -> str:
 
 
 def value_at(value: Json, path: SchemaPath) -> Json:
-    """Return the value at a path, following the first element of lists and maps, or `ABSENT`."""
+    """Return the part of a value at a path, or `ABSENT`. A wildcard step selects the first list item or map value."""
     for step in path:
         if not isinstance(value, list if step is Element.ITEM else dict) or not value:
             return ABSENT
@@ -54,7 +54,10 @@ def value_at(value: Json, path: SchemaPath) -> Json:
 
 
 class Node:
-    """A schema node in which implicit fields are spelled out. Nodes are hashed by identity."""
+    """The schema of one field or of a whole resource, with methods to navigate it and validate values against it.
+
+    A resource's apiVersion, kind and metadata appear as properties even if the CRD does not declare them.
+    """
 
     def __init__(self, schema: Structural, kube: KubeVersion) -> None:
         self.schema: Final = _with_resource_fields(schema) if schema.embedded_resource else schema
@@ -66,12 +69,12 @@ class Node:
 
     @cached_property
     def properties(self) -> dict[str, Node]:
-        """The nodes of the named fields."""
+        """The schemas of an object's declared properties, by name."""
         return {name: Node(child, self.kube) for name, child in self.schema.properties.items()}
 
     @cached_property
     def items(self) -> Node | None:
-        """The node of a list's items, which inherit x-kubernetes-preserve-unknown-fields."""
+        """The schema of a list's items, or None. They inherit the list's x-kubernetes-preserve-unknown-fields."""
         if self.schema.items is None:
             return None
         items = Node(self.schema.items, self.kube)
@@ -79,7 +82,7 @@ class Node:
 
     @cached_property
     def values(self) -> Node | None:
-        """The node of all fields that are not among the properties, or None if they are pruned or forbidden."""
+        """The schema of a map's values or an object's undeclared fields, or None if those are pruned or forbidden."""
         schema = self.schema
         if schema.additional_properties:
             return Node(schema.values or Structural(nullable=True), self.kube)
@@ -87,13 +90,13 @@ class Node:
         return Node(ANY, self.kube) if preserves and schema.type in ("object", "") else None
 
     def child(self, step: Step) -> Node | None:
-        """Return the node one step down, or None if no value is kept there."""
+        """Return the schema of a named field, the list items or the map values; None if the server would prune them."""
         if isinstance(step, str):
             return self.properties.get(step, self.values)
         return self.items if step is Element.ITEM else self.values
 
     def find(self, path: SchemaPath) -> Node | None:
-        """Return the node at a path, or None if no value is kept there."""
+        """Return the schema of the nested field at ``path``, or None if the server would prune that field."""
         node: Node | None = self
         for step in path:
             node = node and node.child(step)
@@ -101,7 +104,7 @@ class Node:
 
     @cached_property
     def children(self) -> dict[Step, Node]:
-        """The child nodes that the schema declares."""
+        """The schemas of the declared properties, by name, and of any list items or map values, by wildcard."""
         steps: list[Step] = [*self.properties, Element.VALUE if self.schema.values else Element.ITEM]
         return {step: child for step in steps if (child := self.child(step))}
 
@@ -125,7 +128,7 @@ class Node:
 
     @cached_property
     def relates_children(self) -> bool:
-        """Whether the node has rules, junctors or other keywords that can reject a combination of valid children."""
+        """Whether a value can be invalid although each of its parts is valid, as through a CEL rule or ``oneOf``."""
         schema = self.schema
         counts_fields = schema.min_properties or schema.max_properties is not None
         return bool(schema.validations or schema.enum or counts_fields or any(junctor_branches(schema)))

@@ -1,4 +1,4 @@
-"""Sample custom resources, verified with the server's write pipeline."""
+"""Generates sample custom resources for a CRD, and checks that the API server would accept them."""
 
 from __future__ import annotations
 
@@ -47,7 +47,10 @@ class Sampler:
         self.generator: Final = Generator(self.root, self.version.api_version, crd.kind)
 
     def sample(self, *, full: bool = False) -> JsonObject:
-        """Return a minimal or full object that can be created. Raises `SampleError`."""
+        """Generate a valid custom resource with only its required fields, or with ``full`` as many as possible.
+
+        Raises `SampleError` if no valid object is found.
+        """
         if full:
             candidates = [self.embed((), self.generator.full(self.root))]
         else:
@@ -74,14 +77,17 @@ class Sampler:
         return self.embed(path, self.generator.minimal(node))
 
     def write(self, obj: JsonObject, old: JsonObject | None = None, subresource: str = "") -> ValidationResult:
-        """Return the response to a create or update in this version, whatever the objects' apiVersion."""
+        """Simulate creating ``obj``, or updating ``old`` to it, with their apiVersion replaced by this sampler's."""
         version = {"apiVersion": self.version.api_version}
         return self.crd.admit(
             obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN
         )
 
     def covering_samples(self) -> tuple[list[JsonObject], list[SchemaPath]]:
-        """Return valid objects that together set every field, status included, and the paths that none could set."""
+        """Generate valid objects that between them set every field of the schema, including the status.
+
+        Also returns the paths of the fields for which no valid object was found.
+        """
         full = self.embed((), self.generator.full(self.root))
         objects = [full] if self.root.accepts(full) else []
         missing = []

@@ -73,7 +73,7 @@ _RE2_SYNTAX: Final = {
 
 
 def candidates(schema: Structural, hints: Hints) -> Iterator[Json]:
-    """Yield scalars of the node's type, the most natural first."""
+    """Yield strings, numbers or booleans that might satisfy a schema, the most readable first."""
     if schema.enum:
         yield from sorted(schema.enum, key=lambda value: not value)
         return
@@ -122,7 +122,10 @@ def resized(seed: str, length: int) -> Iterator[str]:
 
 
 class _ReadableRandom(random.Random):
-    """Prefers letters, digits and few repetitions, and does not depend on the order of a set of characters."""
+    """The random source for generating readable, reproducible strings from a regular expression.
+
+    It prefers letters, digits and few repetitions.
+    """
 
     @override
     def choice(self, seq: Any) -> Any:

@@ -35,7 +35,7 @@ class NotUpgradable(ValueError):
 
 @record
 class Rewritten:
-    """The name, line and notes of an upgraded CRD."""
+    """A CRD that was converted from v1beta1 to v1: its name, its line in the file, and messages for the user."""
 
     name: str
     line: int
@@ -44,7 +44,11 @@ class Rewritten:
 
 @record(frozen=False)
 class Upgraded:
-    """The new content of a file, its upgraded CRDs, and the errors of malformed documents, which are left unchanged."""
+    """The result of converting the v1beta1 CRDs in a file to v1.
+
+    ``data`` is the new content, and ``rewritten`` lists the CRDs. ``malformed`` has the syntax errors of documents
+    that were left as they are.
+    """
 
     data: bytes
     rewritten: list[Rewritten] = field(default_factory=list)
@@ -52,7 +56,10 @@ class Upgraded:
 
 
 def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) -> Upgraded:
-    """Upgrade the v1beta1 CRDs in a YAML stream or JSON document. Raises `NotUpgradable`."""
+    """Convert the v1beta1 CRDs in a YAML or JSON file's content to v1. Raises `NotUpgradable` if one is unreadable.
+
+    With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
+    """
     data, result = documents.to_utf8(data), Upgraded(b"")
     parts, start, line = [], 0, 1
     for match in [*documents.SEPARATOR.finditer(data), None]:
@@ -138,7 +145,7 @@ def _writer(text: str) -> Any:
 
 
 def _is_folded(text: str) -> bool:
-    """Return whether the document's long strings are folded."""
+    """Return whether a YAML document wraps its long strings at about 80 columns, as generated files do."""
     lines = [line for line in text.splitlines() if len(line) > _FOLD_COLUMN and not line.lstrip().startswith("#")]
     return bool(lines) and not any(" " in line[_FOLD_COLUMN + 2 :] for line in lines)
 

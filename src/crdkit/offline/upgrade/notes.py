@@ -9,7 +9,7 @@ from crdkit.meta.records import record
 
 @record
 class Note:
-    """A message. ``needs_action`` marks a problem that the user must fix by hand."""
+    """A message about a CRD's upgrade to v1. ``needs_action`` marks a problem that the user must fix by hand."""
 
     message: str
     needs_action: bool = False

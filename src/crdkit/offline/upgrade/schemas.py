@@ -1,4 +1,4 @@
-"""Makes v1beta1 schemas structural where their intent is clear."""
+"""Rewrites v1beta1 CRD schemas into the structural form that v1 requires, for example by adding missing types."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ _COMBINATORS: Final = ("anyOf", "oneOf")
 
 
 def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
-    """Rewrite a schema in place. ``keep_unknown`` disables pruning for every object in it."""
+    """Add the types that v1 requires to a v1beta1 schema, in place, and describe the changes in ``notes``.
+
+    ``keep_unknown`` also sets x-kubernetes-preserve-unknown-fields on every object in it.
+    """
     marked: list[str] = []
     typed: list[str] = []
     for node, path, is_metadata in _nodes(schema, "", is_resource=True):

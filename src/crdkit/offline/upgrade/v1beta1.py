@@ -90,7 +90,10 @@ def _versions(spec: Any, notes: Notes) -> Any:
 
 
 def _move_to_versions(spec: Any, name: str, version_field: str, versions: Any, indent: int) -> None:
-    """Move a field of the spec into every version that does not set its own."""
+    """Move the CRD-wide field ``spec.<name>`` into each version that lacks its own, as ``version_field``.
+
+    Its YAML comments are indented by ``indent`` more columns to match.
+    """
     if name not in spec:
         return
     value = spec[name]

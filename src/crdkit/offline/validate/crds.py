@@ -27,7 +27,10 @@ class ValidCRD(NamedTuple):
 def check_crds(
     inputs: Iterable[Input], kube: KubeVersion, advance: Callable[[], None] = lambda: None
 ) -> tuple[Report, list[ValidCRD]]:
-    """Return the server's findings for each CRD, and the valid CRDs. ``advance`` is called once per document."""
+    """Validate each CRD in the input as the API server would, and return the report and the CRDs that passed.
+
+    ``advance`` is called once per document, to show progress.
+    """
     report, valid = Report(), []
     for number, (file, document) in enumerate(inputs):
         advance()

@@ -15,7 +15,10 @@ _KIND_FIELD: Final = re.compile(rb"""kind["']?\s*+:\s*+["']?([\w-]++)""")
 
 
 class CRDLibrary:
-    """Finds CRDs in files, given as names and contents. Searching bytes is hundreds of times faster than parsing."""
+    """The extra CRDs that manifests can be validated against, held as unparsed ``(file name, content)`` pairs.
+
+    A lookup searches the raw bytes and parses only the likely documents, so that a large collection stays fast.
+    """
 
     def __init__(self, files: Iterable[tuple[str, bytes]] = ()) -> None:
         self._files = dict(files)
@@ -34,7 +37,11 @@ class CRDLibrary:
         return cls(files)
 
     def find(self, wanted: GroupKind) -> list[Input]:
-        """Return the CRDs for a kind. If there are none, return the other CRDs and the parse errors of its group."""
+        """Return the CRDs that define a kind.
+
+        If there are none, return the other CRDs of its API group, and the errors of unparsable documents that
+        mention the group. They let the caller explain what is wrong, such as a misspelled kind.
+        """
         found = [item for item in self._search(wanted.group, wanted.kind) if _defines(item) == wanted]
         return found or list(self._search(wanted.group, KIND))
 

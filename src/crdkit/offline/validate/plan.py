@@ -27,7 +27,10 @@ from crdkit.scheme.kinds import all_kinds
 
 
 class Stage(enum.IntEnum):
-    """The order of manifests. Those of all stages but the last are stored, because they affect other objects."""
+    """The phases in which manifests are applied, so that policies, CRDs and namespaces precede what they affect.
+
+    Ordinary objects come last, as dry runs. The objects of all earlier phases are really stored.
+    """
 
     PARAM_DEPENDENCY = enum.auto()
     PARAM = enum.auto()
@@ -56,7 +59,10 @@ _STAGES: Final = {
 
 
 class Step(NamedTuple):
-    """A manifest to apply. An ``existing`` one describes the cluster, and is not itself being checked."""
+    """One manifest to apply during validation, and the phase in which to apply it.
+
+    An ``existing`` manifest stands for an object that is already in the cluster, and is not itself being checked.
+    """
 
     stage: Stage
     existing: bool
@@ -66,7 +72,10 @@ class Step(NamedTuple):
 
 
 class Plan:
-    """The steps of one validation run, the kinds that it knows, and the documents that could not be parsed."""
+    """Sorts the manifests of a ``crdkit validate`` run into the order in which to apply them, as ``steps``.
+
+    ``inputs`` are to be checked, ``against`` are already in the cluster, and ``library`` supplies missing CRDs.
+    """
 
     def __init__(
         self, inputs: Sequence[Input], against: Sequence[Input], library: CRDLibrary, kube: KubeVersion
@@ -101,7 +110,7 @@ class Plan:
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
     def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[Input]:
-        """Return the CRDs that the manifests use but do not contain, and the parse errors met in looking for them."""
+        """Fetch from ``library`` the CRDs that the manifests need but do not include, plus any parse errors on the way."""
         used = {group_kind(value, *path) for value in _values(items) for path in ((), ("spec", "paramKind"))}
         missing = sorted(kind for kind in used - self.kinds.keys() if "." in kind.group)
         found = list({id(item): item for kind in missing for item in library.find(kind)}.values())
@@ -125,7 +134,10 @@ def _values(items: Sequence[Input]) -> Iterator[JsonObject]:
 
 
 def _params_first(steps: list[Step]) -> Iterator[Step]:
-    """Move the parameters of policies, with their CRDs and namespaces, ahead of the policies."""
+    """Reschedule the objects that admission policies read as ``params``, so that they exist before the policies.
+
+    Their CRDs and namespaces are moved earlier still.
+    """
     references = list(_param_references(steps))
     params = {step.key for step in steps if any(_is_param(step, kind, ref) for kind, ref in references)}
     kinds, namespaces = {kind for kind, _ in references}, {ObjectKey(_NAMESPACE, "", key.namespace) for key in params}
@@ -147,7 +159,7 @@ def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject
 
 
 def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
-    """Return whether a paramRef may select an object. A selector's matchExpressions are left to the server."""
+    """Return whether a policy binding's paramRef, ``ref``, may select a manifest. matchExpressions are ignored."""
     selector = ref.get("selector")
     labels = selector.get("matchLabels") if isinstance(selector, dict) else None
     return (

@@ -30,7 +30,11 @@ def parse_finding(subject: Subject, error: DocumentError) -> Finding:
 def result_findings(
     document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation = FieldValidation.STRICT
 ) -> Iterator[Finding]:
-    """Yield the findings for a write that was sent with fieldValidation=Warn, which reports all problems at once."""
+    """Turn the server's response to a manifest into errors and warnings with line numbers.
+
+    The request must have used fieldValidation=Warn, so that unknown fields did not hide other errors. ``validation``
+    decides whether those fields are reported as errors, as warnings or not at all.
+    """
     yield from _errors(document, subject, result)
     unknown = {f'unknown field "{path}"': path for path in result.unknown_fields}
     if validation is not FieldValidation.IGNORE:

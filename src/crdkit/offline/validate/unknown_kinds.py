@@ -16,13 +16,16 @@ KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 
 
 def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
-    """Return whether an object could belong to a CRD of an API group that nothing is known about."""
+    """Return whether an object may be a custom resource whose CRD was not supplied, rather than a typo.
+
+    That is assumed if its API group has a dot and contains no ``known`` kind.
+    """
     group, kind = group_kind(obj)
     return bool(kind) and "." in group and all(other.group != group for other in known)
 
 
 def similar_group(wanted: GroupKind, known: KnownKinds) -> str | None:
-    """Return an API group that has the wanted kind and nearly the wanted name."""
+    """Suggest a correction for a misspelled API group: a known group with a similar name that has the same kind."""
     groups = [group for group, kind in known if kind == wanted.kind]
     return next(iter(get_close_matches(wanted.group, groups, cutoff=0.9)), None)
 
@@ -39,7 +42,10 @@ def not_served(obj: JsonObject, known: KnownKinds) -> ValidationResult:
 
 
 def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:
-    """Return the field that is probably wrong, and a hint, which may be empty."""
+    """Guess whether an unrecognized object's ``apiVersion`` or its ``kind`` is wrong.
+
+    Returns the name of that field and a hint such as ``did you mean apps/v1?``, which may be empty.
+    """
     if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
         return "apiVersion", "run crdkit upgrade to convert it to v1"
     wanted = group_kind(obj)

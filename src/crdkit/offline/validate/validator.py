@@ -31,7 +31,12 @@ _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
 
 @record
 class Settings:
-    """Options of a validation run. ``skip_kinds`` has names such as ``Issuer`` or ``Issuer.cert-manager.io``."""
+    """The options of ``crdkit validate``.
+
+    ``validation`` says how to treat unknown fields. ``strict_kinds`` makes an object without a CRD an error instead
+    of skipping it. ``server_side`` uses server-side apply. ``skip_kinds`` has names such as ``Issuer`` or
+    ``Issuer.cert-manager.io``.
+    """
 
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
@@ -50,7 +55,8 @@ def validate(
 ) -> Report:
     """Validate each document as a create, or as an update if ``against`` contains the same object.
 
-    ``advance`` is called after each object. This runs its own event loop, so asynchronous code calls it in a thread.
+    ``library`` supplies CRDs that are not in the input. ``advance`` is called after each object, to show progress.
+    This runs its own event loop, so asynchronous code must call it in a thread.
     """
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
     report = Report(plan.parse_errors)
@@ -71,7 +77,10 @@ def validate(
 
 
 def validate_text(text: str, settings: Settings, *, against: str = "", crds: Iterable[JsonObject] = ()) -> Report:
-    """Run `validate` on YAML or JSON in memory. The files are named ``<input>``, ``<against>`` and ``<crd N>``."""
+    """Validate the manifests in a YAML or JSON string, given the existing objects in ``against`` and extra ``crds``.
+
+    Findings give their file name as ``<input>``, ``<against>`` or ``<crd N>``.
+    """
     return validate(
         documents.parse(text.encode(errors="replace"), "<input>"),
         settings,
@@ -81,7 +90,7 @@ def validate_text(text: str, settings: Settings, *, against: str = "", crds: Ite
 
 
 class _Validator:
-    """Runs the steps of a plan and adds their results to a report."""
+    """Applies manifests one by one to an in-memory cluster, and adds its errors and warnings to a report."""
 
     def __init__(self, cluster: Cluster, plan: Plan, settings: Settings, report: Report) -> None:
         self._cluster, self._kinds, self._settings, self._report = cluster, plan.kinds, settings, report
@@ -145,7 +154,10 @@ class _Validator:
         return result
 
     async def _add_existing(self, step: Step) -> None:
-        """Store an existing object if an input updates it or it affects other objects."""
+        """Load an object that is said to exist already into the in-memory cluster, if validation depends on it.
+
+        That is so if a manifest updates it, or if it affects other objects, as a CRD or a policy does.
+        """
         update, problem = self._inputs.get(step.key), ""
         if step.stage is not Stage.DRY_RUN:
             result = await self._apply(step, without_metadata(step.document.value, "uid", "managedFields"), store=True)
@@ -181,7 +193,11 @@ class _Validator:
         return ""
 
     def _warn_if_redefined(self, step: Step) -> None:
-        """Warn about a second manifest for an object. Overlays and charts are expected to repeat each other's."""
+        """Warn if an earlier manifest defined the same object.
+
+        Ordinary objects from different Helm charts or kustomize overlays may repeat, as may identical CRDs and the
+        like.
+        """
         document, is_stored = step.document, step.stage is not Stage.DRY_RUN
         scope = step.key, step.existing, "" if is_stored else document.rendered_from
         previous, self._previous[scope] = self._previous.get(scope), step
@@ -195,7 +211,7 @@ class _Validator:
 
 
 def _missing_identity_field(manifest: JsonObject) -> str | None:
-    """Return a field that a manifest needs in order to describe an existing object, but lacks."""
+    """Return the first of ``apiVersion``, ``kind`` and ``metadata.name`` that a manifest needs but lacks, or None."""
     if _is_test_file(manifest) or string_at(manifest, "metadata", "generateName"):
         return None
     fields = ("apiVersion", "kind", "metadata.name")
@@ -207,7 +223,7 @@ def _is_test_file(document: JsonObject) -> bool:
 
 
 def _is_unsafe_to_store(kind: GroupKind) -> bool:
-    """Return whether storing an object of a kind would make the cluster call the network."""
+    """Return whether a kind is a webhook configuration, which must not take effect during offline validation."""
     return kind.group == "admissionregistration.k8s.io" and kind.kind.endswith("WebhookConfiguration")
 
 
