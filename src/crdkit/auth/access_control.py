@@ -1,4 +1,4 @@
-"""The authentication and authorization services that resources use while handling a request."""
+"""Bundles a server's authenticator and authorizer for the API handlers that need them, such as TokenReview's."""
 
 from __future__ import annotations
 

@@ -49,7 +49,10 @@ class RequestAttributes(Protocol):
 
 @record
 class ResourceAttributes:
-    """A verb on an API resource, for permission checks that the server makes itself."""
+    """Describes an action on an API resource for an authorizer, such as ``bind`` on a ClusterRole.
+
+    It is used for permission checks other than that of the HTTP request itself, as in a SubjectAccessReview.
+    """
 
     verb: str
     group: str
@@ -64,7 +67,7 @@ class ResourceAttributes:
 
 @record
 class NonResourceAttributes:
-    """A verb on a non-resource path, such as ``/healthz``."""
+    """Describes a request for a non-resource URL to an authorizer, such as ``get`` on ``/healthz``."""
 
     verb: str
     path: str

@@ -18,9 +18,10 @@ class TokenFileError(ValueError):
 
 
 class Authenticator:
-    """Maps bearer tokens to users. ``audiences`` are those of the API server itself.
+    """Authenticates bearer tokens: the static ones in ``tokens``, and ServiceAccount tokens.
 
-    Static tokens are looked up by a digest with a random key, so the lookup time reveals nothing about them.
+    ``audiences`` identify this API server, as in ``--api-audiences``. Static tokens are looked up by a hash with a
+    random key, to prevent timing attacks.
     """
 
     def __init__(
@@ -36,6 +37,7 @@ class Authenticator:
     def authenticate(self, authorization: str, warnings: list[str]) -> User:
         """Return the user for an Authorization header, or the anonymous user if it has no bearer token.
 
+        A warning for the client is appended to ``warnings`` if the header is ignored because of an extra space.
         Raises `StatusError` (401) for an invalid token.
         """
         scheme, *rest = authorization.strip().split(" ", 2)
@@ -52,7 +54,11 @@ class Authenticator:
             raise StatusError(failure(401, "Unauthorized", "Unauthorized")) from error
 
     def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
-        """Validate a token for any of the audiences, by default the server's own. Raises `InvalidToken`."""
+        """Return the user of a bearer token, and which of ``audiences`` the token is valid for.
+
+        ``audiences`` defaults to the API server's own. Raises `InvalidToken` if the token is invalid or matches
+        none.
+        """
         if user := self._users.get(self._digest(token)):
             matching = [audience for audience in self.audiences if not audiences or audience in audiences]
             if matching or not audiences:
@@ -76,7 +82,10 @@ def read_token_file(path: Path) -> dict[str, User]:
 
 
 def parse_tokens(lines: Iterable[str], path: str) -> dict[str, User]:
-    """Parse the lines of a token file. If a token is repeated, its last row wins."""
+    """Parse the CSV lines of a static token file into users by token. If a token is repeated, its last row wins.
+
+    ``path`` is used only in the message of the `TokenFileError` for a row with too few columns.
+    """
     users: dict[str, User] = {}
     for record in csv.reader(lines):
         if not record:

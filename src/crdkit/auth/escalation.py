@@ -22,7 +22,7 @@ _MAX_REPORT_LENGTH: Final = 128 * 1024
 
 
 class EscalationChecker:
-    """Checks writes of roles and bindings against the permissions of the requesting user."""
+    """Prevents users from granting RBAC permissions that they lack themselves when they write roles and bindings."""
 
     def __init__(self, resolver: RuleResolver, authorizer: Authorizer) -> None:
         self._resolver, self._authorizer = resolver, authorizer
@@ -86,7 +86,10 @@ class EscalationChecker:
 
 
 async def find_missing(held: Sequence[PolicyRule], requested: Iterable[PolicyRule]) -> tuple[list[PolicyRule], bool]:
-    """Return the single permissions in ``requested`` that no held rule covers, and whether the list is truncated."""
+    """Find the permissions that the ``requested`` RBAC rules would grant beyond those already ``held``.
+
+    Return them as rules with one verb and one resource or URL each, and whether the list was cut off for length.
+    """
     missing: list[PolicyRule] = []
     length = 0
     async for rule in time_sliced(requested):

@@ -44,10 +44,10 @@ def impersonate(
     authorizer: Authorizer,
     kube: KubeVersion,
 ) -> User:
-    """Return the user to act as, given the request's headers with lower-case names.
+    """Return the user that a request's ``Impersonate-*`` headers name, or ``user`` if there are no such headers.
 
-    Raises `StatusError` (403) if ``user`` may not impersonate that user, and `StatusError` or `PlainTextError` if the
-    headers lack a user name.
+    Header names must be lower case. Raises `StatusError` (403) if ``user`` may not impersonate that user, and
+    `StatusError` or `PlainTextError` if the headers lack a user name.
     """
     target = _parse_headers(headers)
     if target == User():
@@ -132,7 +132,11 @@ def _authorize_legacy(authorizer: Authorizer, user: User, target: User) -> None:
 def _authorize_constrained(
     authorizer: Authorizer, user: User, target: User, request: RequestAttributes, mode: str
 ) -> None:
-    """Require permission both to make this request while impersonating and to assume the target's identity."""
+    """Raise `StatusError` (403) unless constrained impersonation (KEP-5284) lets ``user`` act as ``target``.
+
+    That takes two permissions: ``impersonate-on:<mode>:<verb>`` on the requested resource, and
+    ``impersonate:<mode>`` on the target's identity. An example of a ``mode`` is ``serviceaccount``.
+    """
     copy = ResourceAttributes(*(getattr(request, field.name) for field in fields(ResourceAttributes)))
     require(authorizer, user, replace(copy, verb=f"impersonate-on:{mode}:{request.verb}"))
     verb = f"impersonate:{mode}"
@@ -151,7 +155,11 @@ def _authorize_constrained(
 
 
 def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]:
-    """Yield a resource name and a reason for each group or extra that no constrained permission can allow."""
+    """Find the groups or extras of ``target`` that constrained impersonation never allows, such as system:masters.
+
+    ``resource`` selects what to check: ``groups`` or ``userextras``. Yields the object name (the group, or "" for an
+    extra) and the reason to put in the Forbidden error.
+    """
     if resource == "groups":
         for group in ("", MASTERS):
             if group in target.groups:
@@ -179,7 +187,7 @@ def _add_implied_groups(target: User) -> User:
 def _missing_username_error(
     target: User, request: RequestAttributes, kube: KubeVersion
 ) -> StatusError | PlainTextError:
-    """Build the error for impersonation headers without a user name, which prints them in Go syntax."""
+    """Return kube-apiserver's error for a request that impersonates groups, a UID or extras, but no user name."""
     if kube.has(Feature.CONSTRAINED_IMPERSONATION):
         groups = fmt.strings(list(target.groups) or None).go
         extra = ", ".join(

@@ -27,6 +27,9 @@ class RbacAuthorizer:
         return Decision(allowed=False, reason=f"RBAC: {error}") if error else NO_OPINION
 
     def permissions(self, user: User, namespace: str) -> Permissions:
-        """Return the rules bound to a user in a namespace. The ``system:masters`` bypass is not a rule."""
+        """Return the RBAC rules that apply to a user in a namespace.
+
+        Only rules from bindings are listed, although members of ``system:masters`` may do anything without one.
+        """
         grants, error = self._resolver.grants(user, namespace)
         return Permissions([rule for grant in grants for rule in grant.rules], error)

@@ -49,9 +49,9 @@ class Grant(NamedTuple):
 
 
 class RuleResolver:
-    """An index of roles and bindings, kept in sync with a storage cache that has been started.
+    """Finds the RBAC rules that apply to a user, from an index of roles and bindings that follows storage.
 
-    Lookups never modify the index, so requests cannot grow it and worker threads may read it.
+    ``cache`` must already be started. Lookups never modify the index, so worker threads may make them too.
     """
 
     def __init__(self, cache: Cache) -> None:
@@ -65,12 +65,15 @@ class RuleResolver:
                 self._add(kind, entry.key, json.decode(entry.value))
 
     def close(self) -> None:
-        """Unsubscribe from the storage cache."""
+        """Stop following changes to roles and bindings."""
         for unsubscribe in self._unsubscribe:
             unsubscribe()
 
     def grants(self, user: User, namespace: str) -> tuple[list[Grant], str]:
-        """Return a user's grants in a namespace ("" for the cluster scope), and a message naming any missing roles."""
+        """Return the rules that each applicable binding gives a user in a namespace ("" for the cluster scope).
+
+        The second result is an error message if some of those bindings refer to missing roles, and otherwise "".
+        """
         subjects: list[_BoundSubject] = []
         for scope in ("", namespace) if namespace else ("",):
             for key in {(scope, "User", user.name), *[(scope, "Group", group) for group in user.groups]}:

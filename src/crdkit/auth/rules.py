@@ -78,7 +78,7 @@ def expand(rule: PolicyRule) -> Iterator[PolicyRule]:
 
 
 def compact(permissions: Sequence[PolicyRule]) -> list[PolicyRule]:
-    """Merge the single resource permissions that differ only in their verb."""
+    """Merge RBAC rules for resources that differ only in their verbs, to shorten an error message."""
     verbs: dict[PolicyRule, list[str]] = {}
     for permission in permissions:
         if not permission.urls:
@@ -100,5 +100,5 @@ def describe(rule: PolicyRule) -> str:
 
 
 def quote_list(values: Iterable[str]) -> str:
-    """Format strings as Go's ``%q`` formats a slice."""
+    """Format strings as ``["a" "b"]``, which is how kube-apiserver prints lists in RBAC errors."""
     return "[" + " ".join(map(quote, values)) + "]"

@@ -30,7 +30,7 @@ class User:
         return self if group in self.groups else replace(self, groups=(*self.groups, group))
 
     def to_user_info(self) -> JsonObject:
-        """Return the fields of a UserInfo, including the empty ones."""
+        """Return this user as the JSON of an authentication.k8s.io UserInfo. Empty fields are included."""
         extra = {name: list(values) for name, values in self.extra.items()}
         return {"username": self.name, "uid": self.uid, "groups": list(self.groups), "extra": extra}
 

@@ -1,4 +1,4 @@
-"""Provides the token keys, from files or from the store."""
+"""Loads the keys that sign and verify ServiceAccount tokens from files, or generates one and keeps it in storage."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ _KEY_NAME: Final = "service-accounts"
 
 
 class KeySource:
-    """The token keys of a server. Raises `OSError` if a key file is unreadable or invalid.
+    """Provides the keys that sign and verify ServiceAccount tokens. Raises `OSError` for a bad key file.
 
-    Without a signing key file, a key is generated on first use. It is stored beside the objects, so it survives
-    restarts and all servers on one etcd share it.
+    ``key_files`` hold additional keys for verification only. Without a ``signing_key_file``, a key is generated on
+    first use and kept in storage, so it survives restarts and all servers on one etcd share it.
     """
 
     def __init__(self, cache: Cache, signing_key_file: Path | None = None, key_files: Sequence[Path] = ()) -> None:
@@ -42,7 +42,7 @@ class KeySource:
             self._public_keys = [key for path in key_files for key in _read(path, keys.parse_public_keys)]
 
     def current(self) -> KeySet:
-        """Return the keys that exist now, which may not include a signing key."""
+        """Return the keys for verifying ServiceAccount tokens. This never generates a missing signing key."""
         entry = None if self._signing_key else self._cache.get(STORAGE_PREFIX + _KEY_NAME)
         if self._loaded is None or self._loaded[0] != entry:
             from crdkit.auth.service_accounts import keys
@@ -52,7 +52,7 @@ class KeySource:
         return self._loaded[1]
 
     async def with_signing_key(self) -> KeySet:
-        """Return the keys, after generating the signing key if there is none yet."""
+        """Return the ServiceAccount token keys, first generating and storing a signing key if there is none yet."""
         if self._signing_key is None and self._cache.get(STORAGE_PREFIX + _KEY_NAME) is None:
             from crdkit.auth.service_accounts import keys
 

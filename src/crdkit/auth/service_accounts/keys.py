@@ -27,7 +27,7 @@ _CACHE_BYTES: Final = 4 * 1024 * 1024
 
 
 class KeySet:
-    """An optional signing key, and the public keys whose signatures are accepted besides its own."""
+    """Signs JSON Web Tokens with ``signing_key``, if given, and verifies them with that key or any of ``others``."""
 
     def __init__(self, signing_key: PrivateKey | None, others: Sequence[PublicKey]) -> None:
         self._signing_key = signing_key
@@ -42,7 +42,7 @@ class KeySet:
         return jwt.encode(claims, self._signing_key, _algorithm(public_key), headers={"kid": _key_id(public_key)})
 
     def verify(self, token: str) -> JsonObject | None:
-        """Return the claims of a token, without checking them, or None unless one of the keys signed it."""
+        """Return a JWT's claims if one of these keys signed it, or else None. Expiry and audience are not checked."""
         if (cached := self._verified.get(token)) is not None:
             return cached
         for key in self._public_keys.values():
@@ -105,7 +105,10 @@ def _algorithm(key: PublicKey) -> str:
 
 
 def _key_id(key: PublicKey) -> str:
-    """Derive the key ID as kube-apiserver does, so that it accepts tokens signed with a key that it shares."""
+    """Return a key's ID for the JWT ``kid`` header: the base64url-encoded SHA-256 hash of the public key.
+
+    kube-apiserver computes the same ID, so it accepts our tokens if it is configured with the same key.
+    """
     der = key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
     return base64url_encode(hashlib.sha256(der).digest()).decode()
 

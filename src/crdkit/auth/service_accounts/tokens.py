@@ -35,7 +35,10 @@ class Authenticated(NamedTuple):
 
 
 class ServiceAccountTokens:
-    """The token authority of a server. It issues tokens as the first of ``issuers``, and accepts all of them."""
+    """Issues and validates ServiceAccount tokens.
+
+    New tokens have the first of ``issuers`` as their ``iss`` claim. Tokens from any of them are accepted.
+    """
 
     def __init__(
         self, cache: Cache, keys: KeySource, issuers: Sequence[str], clock: Callable[[], float] = time.time
@@ -69,7 +72,11 @@ class ServiceAccountTokens:
         return {"token": keys.sign(claims), "expirationTimestamp": _timestamp(now + seconds)}
 
     def authenticate(self, token: str, audiences: Sequence[str]) -> Authenticated:
-        """Validate a token for any of the audiences. Raises `InvalidToken`."""
+        """Return the user of a ServiceAccount token, and which of ``audiences`` the token is valid for.
+
+        Raises `InvalidToken` if the token is not authentic, has expired, matches no audience or is bound to an
+        object that no longer exists.
+        """
         claims = self.keys.current().verify(token) if token.count(".") == 2 else None
         if claims is None or claims.get("iss") not in self.issuers:
             raise InvalidToken
@@ -82,7 +89,7 @@ class ServiceAccountTokens:
             raise InvalidToken("service account token claims could not be validated") from error
 
     def find(self, kind: BuiltinKind, namespace: str, name: str) -> JsonObject | None:
-        """Return a stored object that tokens can refer to, or None."""
+        """Return a stored ServiceAccount, Pod, Secret or Node, or None if it does not exist."""
         entry = self._cache.get(f"{kind.prefix}{namespace}/{name}" if kind.namespaced else kind.prefix + name)
         return json.decode(entry.value) if entry else None
 
@@ -93,7 +100,10 @@ class ServiceAccountTokens:
             raise InvalidToken("service account token is not valid yet")
 
     def _check_objects(self, references: JsonObject) -> None:
-        """Check that the account and the bound object still exist. The node of a bound pod is only informational."""
+        """Raise `InvalidToken` if a token's ServiceAccount, or the object it is bound to, was deleted or recreated.
+
+        ``references`` is the token's ``kubernetes.io`` claim. If it names a pod, the pod's node is not checked.
+        """
         bound = [kind for kind in BINDABLE_KINDS.values() if kind.singular in references]
         for kind in (SERVICE_ACCOUNT, *bound[:1]):
             reference, is_account = references[kind.singular], kind is SERVICE_ACCOUNT

@@ -20,7 +20,7 @@ _CLIENT_SIGNER: Final = "kubernetes.io/kube-apiserver-client"
 
 
 class CertificateApproval(AdmissionPlugin):
-    """Requires the ``approve`` permission on the signer for writes to /approval."""
+    """Lets a user approve or deny a CertificateSigningRequest only with the ``approve`` permission on its signer."""
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -28,7 +28,7 @@ class CertificateApproval(AdmissionPlugin):
 
 
 class CertificateSigning(AdmissionPlugin):
-    """Requires the ``sign`` permission on the signer for changes through /status."""
+    """Lets a user change a CertificateSigningRequest's status only with the ``sign`` permission on its signer."""
 
     @override
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -49,7 +49,10 @@ class CertificateSubjectRestriction(AdmissionPlugin):
 
 
 def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, csr: JsonObject, verb: str) -> None:
-    """Raise `StatusError` (403) unless the user may act for the signer or for all signers of its domain."""
+    """Raise `StatusError` (403) unless the user may ``approve`` or ``sign`` (``verb``) for a CSR's signerName.
+
+    The permission may name the signer itself or its whole domain, as in ``example.com/*``.
+    """
     signer = csr["spec"]["signerName"]
     for name in (signer, f"{signer.partition('/')[0]}/*"):
         if authorizer.authorize(

@@ -1,4 +1,4 @@
-"""The lookups and the error that admission plugins share."""
+"""Helpers for admission plugins to read stored objects and to reject a request."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from crdkit.scheme.kinds import BuiltinKind
 
 
 def get_object(cluster: Cluster, kind: BuiltinKind, *namespace_and_name: str) -> JsonObject | None:
-    """Return a private copy of a stored object, or None if it does not exist."""
+    """Return a copy of a stored object, or None if it does not exist. For a cluster-scoped kind, pass only the name."""
     entry = cluster.cache.get(kind.prefix + "/".join(namespace_and_name))
     return json.decode(entry.value) if entry else None
 
 
 async def list_objects(cluster: Cluster, kind: BuiltinKind, namespace: str = "") -> list[JsonObject]:
-    """Return private copies of the stored objects of a kind, ordered by name."""
+    """Return copies of the stored objects of a kind, in name order, optionally from one namespace only."""
     entries = cluster.cache.list(f"{kind.prefix}{namespace}/" if namespace else kind.prefix).entries
     return [json.decode(entry.value) async for entry in time_sliced(entries)]
 
 
 def rejection(ctx: WriteContext, obj: JsonObject, detail: str) -> StatusError:
-    """Return the 403 error with which a plugin rejects an object, which may not have a name yet."""
+    """Return the 403 Forbidden error with which an admission plugin rejects ``obj`` for the reason ``detail``."""
     name = obj["metadata"].get("name") or obj["metadata"].get("generateName") or "Unknown"
     return forbidden(ctx.info.group_resource, name, detail)

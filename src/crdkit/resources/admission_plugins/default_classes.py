@@ -17,7 +17,10 @@ from crdkit.resources.storage.classes import is_default_storage_class
 
 
 def _default_class(cluster: Cluster, api_version: str, kind: str, is_default: Callable[[JsonObject], bool]) -> str:
-    """Return the name of the newest default class, or "" if there is none. Among equals, the first name wins."""
+    """Return the name of the default StorageClass or IngressClass, or "" if there is none.
+
+    If several are marked as the default, the newest wins, and then the first by name.
+    """
     info = cluster.resolve_kind(api_version, kind)
     entries = cluster.cache.list(info.prefix).entries if info else ()
     classes = (json.decode(entry.value) for entry in entries if b"is-default-class" in entry.value)
@@ -26,7 +29,7 @@ def _default_class(cluster: Cluster, api_version: str, kind: str, is_default: Ca
 
 
 class DefaultStorageClass(AdmissionPlugin):
-    """Gives the default StorageClass to new claims that specify no class, not even an empty one."""
+    """Sets the default StorageClass on new PVCs that specify none. An explicit empty class name is left alone."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:

@@ -26,7 +26,7 @@ _MAX_COMPARISONS: Final = 20_000
 
 
 class LimitRanger(AdmissionPlugin):
-    """Gives containers the default resources of their namespace, and keeps pods and claims within its bounds."""
+    """Enforces LimitRanges: defaults container resources, and rejects pods and PVCs that are out of range."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -42,7 +42,10 @@ class LimitRanger(AdmissionPlugin):
                 raise rejection(ctx, new, errors.join_messages(messages))
 
     async def _limits(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[list[JsonObject]]:
-        """Return the limits of each LimitRange that applies to a request."""
+        """Return ``spec.limits`` of each LimitRange in the request's namespace.
+
+        The result is empty for updates that are exempt: pod updates other than resizes, and objects being deleted.
+        """
         can_resize = ctx.info.kind == _CLAIM or ctx.request.subresource == "resize"
         if old is not None and (old["metadata"].get("deletionTimestamp") or not can_resize):
             return []
@@ -78,7 +81,11 @@ def _violations(kind: str, spec: JsonObject, limits: list[JsonObject]) -> list[s
 
 
 def _bounded_resources(kind: str, spec: JsonObject, limit_type: str) -> list[JsonObject]:
-    """Return the resource requirements in a pod or claim that a type of limit applies to."""
+    """Return the ``{"requests": ..., "limits": ...}`` dicts that a LimitRange item of ``limit_type`` constrains.
+
+    ``spec`` belongs to a Pod or a PVC, as ``kind`` says. The type Container gives one dict per container, Pod the
+    pod's totals, and PersistentVolumeClaim the claim's requests.
+    """
     if limit_type == "Container":
         return [container["resources"] for field in _CONTAINER_LISTS for container in spec.get(field, ())]
     if limit_type != kind:
@@ -108,7 +115,7 @@ def _limit_violations(limit: JsonObject, resources: JsonObject) -> Iterator[str]
 
 
 def _amounts(resources: JsonObject, name: str) -> dict[str, str]:
-    """Return the ``request`` and ``limit`` of one resource, where they are set."""
+    """Return the request and limit for one resource, as in ``{"request": "1", "limit": "2"}``, omitting unset ones."""
     return {key: resources[f"{key}s"][name] for key in ("request", "limit") if name in resources.get(f"{key}s", ())}
 
 

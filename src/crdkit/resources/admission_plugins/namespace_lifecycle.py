@@ -1,4 +1,4 @@
-"""The NamespaceLifecycle admission plugin."""
+"""The NamespaceLifecycle admission plugin, which keeps new objects out of missing and terminating namespaces."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ class TaintNodesByCondition(AdmissionPlugin):
 
 
 class DefaultTolerationSeconds(AdmissionPlugin):
-    """Lets pods stay on a failed node for five minutes, unless they already tolerate the failure."""
+    """Adds five-minute tolerations for the not-ready and unreachable node taints to pods that lack them."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -44,7 +44,7 @@ class DefaultTolerationSeconds(AdmissionPlugin):
 
 
 class PodTopologyLabels(AdmissionPlugin):
-    """Copies the region and zone of a node to the Bindings and new pods that name it (KEP-4742)."""
+    """Copies a node's region and zone labels to the pods that are bound to it or created on it (KEP-4742)."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:

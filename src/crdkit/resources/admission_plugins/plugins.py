@@ -1,4 +1,4 @@
-"""The table of built-in admission plugins. A plugin's module is imported when a write first needs it."""
+"""Lists the built-in admission plugins and the resources that each applies to, and loads them on first use."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class PluginNameError(ValueError):
 
 
 def check_plugin_names(options: ClusterOptions) -> None:
-    """Check the plugins that the options enable and disable. Raises `PluginNameError`."""
+    """Raise `PluginNameError` if the lists of admission plugins to enable and disable cannot be honored."""
     enabled, disabled = set(options.enable_admission_plugins), set(options.disable_admission_plugins)
     implemented = set(map(_plugin_name, PLUGINS)) | _ALWAYS_ON
     for problem, names in (
@@ -76,7 +76,7 @@ def _plugin_name(reference: str) -> str:
 
 
 class AdmissionPlugins:
-    """The plugin instances of one server."""
+    """Creates a server's enabled built-in admission plugins on demand, and selects those that apply to a request."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -92,7 +92,7 @@ class AdmissionPlugins:
         }
 
     def for_endpoint(self, endpoint: Endpoint) -> list[AdmissionPlugin]:
-        """Return the plugins that see creates and updates through an endpoint."""
+        """Return the enabled admission plugins that apply to writes to a resource or subresource, in calling order."""
         plugins = self._by_endpoint.get(endpoint)
         if plugins is None:
             path = f"{endpoint.resource.info.group_resource}/{endpoint.subresource}".rstrip("/")

@@ -1,4 +1,4 @@
-"""The Priority admission plugin."""
+"""The Priority admission plugin, which sets a pod's priority from its PriorityClass."""
 
 from __future__ import annotations
 
@@ -56,6 +56,6 @@ class Priority(AdmissionPlugin):
                 raise rejection(ctx, new, detail)
 
     async def _default_class(self) -> JsonObject | None:
-        """Return the default class. If concurrent writes have left several, the lowest priority wins."""
+        """Return the PriorityClass with ``globalDefault``, or None. If there are several, the lowest value wins."""
         defaults = [obj for obj in await list_objects(self.cluster, _PRIORITY_CLASS) if obj.get("globalDefault")]
         return min(defaults, key=lambda obj: obj["value"], default=None)

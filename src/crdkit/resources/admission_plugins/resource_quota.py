@@ -1,4 +1,4 @@
-"""The ResourceQuota admission plugin."""
+"""The ResourceQuota admission plugin, which enforces the quotas of a namespace."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _IGNORED: Final = ("events", "events.events.k8s.io")
 
 
 class ResourceQuota(AdmissionPlugin):
-    """Rejects writes that would exceed a quota, and adds the others to its ``status.used``."""
+    """Rejects writes that would exceed a ResourceQuota, and adds the usage of allowed writes to its ``status.used``."""
 
     validates_last = True
 
@@ -49,7 +49,12 @@ class ResourceQuota(AdmissionPlugin):
     async def _charge_remaining(
         self, ctx: WriteContext, new: JsonObject, old: JsonObject | None, charged: set[str]
     ) -> bool:
-        """Charge the quotas whose keys are not yet in ``charged``. Return False if one has changed meanwhile."""
+        """Check a write against the namespace's ResourceQuotas, and add its usage to their ``status.used``.
+
+        Return False if a quota was modified concurrently, in which case the caller must retry. ``charged`` collects
+        the storage keys of the quotas already updated, which a retry skips. Raises `StatusError` (403) if a quota
+        would be exceeded.
+        """
         from crdkit.resources.core.quota.charging import QuotaError, charge  # noqa: PLC0415 (few servers have quotas)
 
         updates = {}

@@ -1,4 +1,4 @@
-"""The RuntimeClass admission plugin."""
+"""The RuntimeClass admission plugin, which applies a RuntimeClass's overhead and scheduling settings to pods."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class RuntimeClass(AdmissionPlugin):
             raise rejection(ctx, new, detail)
 
     def _class_of(self, ctx: WriteContext, pod: JsonObject) -> JsonObject:
-        """Return a pod's RuntimeClass, which is empty if it names none. Raises `StatusError` if it is missing."""
+        """Return the RuntimeClass that a pod names, or {} if it names none. Raises `StatusError` if it is not found."""
         if (name := pod["spec"].get("runtimeClassName")) is None:
             return {}
         if (runtime_class := get_object(self.cluster, _RUNTIME_CLASS, name)) is None:
@@ -65,7 +65,7 @@ def _check_overhead(ctx: WriteContext, pod: JsonObject, expected: ResourceList) 
 
 
 async def _without_redundant(tolerations: list[JsonObject]) -> list[JsonObject]:
-    """Drop each toleration that another one covers. Of equal ones, the first stays."""
+    """Return the tolerations without duplicates, and without those that a broader toleration makes unnecessary."""
     distinct = list({json.encode(item, sort=True): item for item in tolerations}.values())
     return [
         item

@@ -1,4 +1,4 @@
-"""The ServiceAccount admission plugin."""
+"""The ServiceAccount admission plugin, which gives each new pod a ServiceAccount and mounts its token."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _DEFAULT_ACCOUNT_WAIT_SECONDS: Final = 1.5
 
 
 class ServiceAccount(AdmissionPlugin):
-    """Gives new pods a ServiceAccount, which must exist, with its token volume and image pull secrets."""
+    """Defaults a new pod's ServiceAccount, checks that it exists, and adds its token volume and image pull secrets."""
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -47,7 +47,10 @@ class ServiceAccount(AdmissionPlugin):
             spec.setdefault("imagePullSecrets", account["imagePullSecrets"])
 
     async def _wait_for(self, key: str) -> None:
-        """Give the controller a moment to create the default account of a new namespace."""
+        """Wait briefly until the ServiceAccount with the given storage key exists. A timeout is not an error.
+
+        In a new namespace, the controller may not have created the ``default`` ServiceAccount yet.
+        """
         if self.cluster.cache.get(key):
             return
         created = asyncio.Event()

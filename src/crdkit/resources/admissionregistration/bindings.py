@@ -20,7 +20,7 @@ _SPEC: Final = ROOT / "spec"
 
 
 def default_binding(obj: JsonObject) -> None:
-    """Apply the defaults of a validating or mutating binding."""
+    """Set the defaults of a ValidatingAdmissionPolicyBinding or MutatingAdmissionPolicyBinding in place."""
     if (constraints := obj["spec"].get("matchResources")) is not None:
         matching.default_match_resources(constraints)
 

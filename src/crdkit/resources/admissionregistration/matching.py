@@ -28,7 +28,7 @@ _MAX_CONDITIONS: Final = 64
 
 
 def default_rules(rules: Sequence[JsonObject]) -> None:
-    """Default the scope of each rule."""
+    """Set ``scope`` to ``*`` in each resource rule of a webhook or admission policy that does not specify it."""
     for rule in rules:
         rule.setdefault("scope", "*")
 
@@ -71,7 +71,10 @@ def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
 
 
 def typed_list(go_type: str, values: list[str]) -> fmt.Typed:
-    """Wrap strings so that an error message prints them as a slice of a named Go type."""
+    """Wrap a list of strings so that a field error prints it in Go syntax, as older kube-apiservers do.
+
+    For example, with the ``go_type`` OperationType: ``[]admissionregistration.OperationType{"CREATE"}``.
+    """
     return fmt.Typed(values, f"[]admissionregistration.{go_type}{{{', '.join(map(fmt.quote, values))}}}")
 
 
@@ -124,7 +127,10 @@ def validate_match_resources(criteria: JsonObject, path: FieldPath, kube: KubeVe
 
 
 def validate_mutating_operations(criteria: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    """Reject DELETE in the rules of a mutating policy or binding. kube-apiserver omits the indexes from the path."""
+    """Reject the DELETE operation in the resourceRules of a MutatingAdmissionPolicy or its binding.
+
+    As in kube-apiserver, the field path in the error has no list indexes.
+    """
     for rule in criteria.get("resourceRules") or ():
         for operation in rule.get("operations") or ():
             yield from validate_enum(operation, MUTATING_OPERATIONS, path / "resourceRules" / "operations")

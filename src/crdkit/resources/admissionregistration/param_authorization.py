@@ -1,4 +1,7 @@
-"""Requires the author of a policy or binding to be able to read its parameters, which the policy could reveal."""
+"""Checks that whoever writes an admission policy or binding is allowed to read the parameter objects that it uses.
+
+Otherwise, a policy's messages could leak those objects to its author.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +54,10 @@ def authorize_param_ref(cluster: Cluster, user: User, spec: JsonObject, policy_k
 
 
 def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, namespace: str, name: str) -> bool:
-    """Return whether a user can get a parameter, or list them if ``name`` is empty. Unknown kinds need a wildcard."""
+    """Return whether a user may get an admission policy's parameter object, or list them if ``name`` is empty.
+
+    If ``param_kind`` is None or not served, the user needs that permission on all resources (``*``).
+    """
     group, resource = "*", "*"
     if param_kind is not None:
         info = cluster.resolve_kind(param_kind["apiVersion"], param_kind["kind"])
@@ -61,6 +67,6 @@ def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, names
 
 
 def _format_user(user: User) -> str:
-    """Format a user as Go prints a pointer to its user.DefaultInfo."""
+    """Format a user for an error message as kube-apiserver does: ``&{name uid [groups] map[extra]}``."""
     extra = " ".join(f"{key}:[{' '.join(values)}]" for key, values in sorted(user.extra.items()))
     return f"&{{{user.name} {user.uid} [{' '.join(user.groups)}] map[{extra}]}}"

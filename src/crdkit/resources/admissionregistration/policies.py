@@ -39,7 +39,10 @@ def default_policy(obj: JsonObject) -> None:
 
 
 class _Options:
-    """The compilers and settings for validating one policy; ``old`` is None on create."""
+    """The state for validating one admission policy, mainly the CEL compilers for its expressions.
+
+    ``old`` is the stored policy, or None on create. ``mutates`` is true for a MutatingAdmissionPolicy.
+    """
 
     def __init__(self, new: JsonObject, old: JsonObject | None, kube: KubeVersion, *, mutates: bool = False) -> None:
         from crdkit.admission.cel.compilation import Compiler  # noqa: PLC0415 (CEL is slow to import)

@@ -1,4 +1,4 @@
-"""The strategies of webhook configurations, admission policies and their bindings (admissionregistration.k8s.io/v1)."""
+"""Connects the defaults, validation and table columns of the admissionregistration.k8s.io/v1 kinds to the server."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class _ConfigurationStrategy(BuiltinStrategy):
 
 
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
-    """The strategy for ValidatingWebhookConfigurations."""
+    """Defaults and validates ValidatingWebhookConfigurations, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -78,7 +78,7 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
 
 
 class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
-    """The strategy for MutatingWebhookConfigurations, which add a reinvocation policy."""
+    """Handles MutatingWebhookConfigurations like validating ones, but also defaults ``reinvocationPolicy``."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -118,7 +118,7 @@ class _PolicyStrategy(_ConfigurationStrategy):
 
 
 class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
-    """The strategy for ValidatingAdmissionPolicies."""
+    """Defaults and validates ValidatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
     counted_field = "validations"
     status_resets_metadata = True
@@ -137,7 +137,7 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
-    """The strategy for MutatingAdmissionPolicies."""
+    """Defaults and validates MutatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
     counted_field = "mutations"
 
@@ -178,7 +178,7 @@ class _BindingStrategy(_ConfigurationStrategy):
 
 
 class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
-    """The strategy for ValidatingAdmissionPolicyBindings."""
+    """Defaults and validates ValidatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = VALIDATING_POLICY
 
@@ -188,7 +188,7 @@ class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
-    """The strategy for MutatingAdmissionPolicyBindings."""
+    """Defaults and validates MutatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = MUTATING_POLICY
 

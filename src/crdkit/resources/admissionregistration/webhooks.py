@@ -37,7 +37,7 @@ def default_mutating(obj: JsonObject) -> None:
 
 
 def _default_webhook(webhook: JsonObject) -> None:
-    """Apply the defaults that both kinds of webhook share."""
+    """Set the defaults that mutating and validating webhooks share, in place."""
     webhook["admissionReviewVersions"] = webhook["admissionReviewVersions"] or None
     webhook.setdefault("failurePolicy", "Fail")
     webhook.setdefault("matchPolicy", "Equivalent")
@@ -51,7 +51,7 @@ def _default_webhook(webhook: JsonObject) -> None:
 
 @record
 class _Options:
-    """Relaxations for an update, which may keep invalid values that the stored object already has."""
+    """The checks to relax in an update of a webhook configuration, so that it can keep its stored values."""
 
     allow_side_effects: bool = False
     allow_unknown_versions: bool = False

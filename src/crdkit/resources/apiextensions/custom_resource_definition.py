@@ -25,7 +25,7 @@ _MAX_INLINE_SCHEMA_NODES: Final = 200
 
 
 class CustomResourceDefinitionStrategy(BuiltinStrategy):
-    """The strategy for CRDs."""
+    """Defaults and validates CRDs, and defines their ``kubectl get`` columns."""
 
     allow_unconditional_update = False
 

@@ -1,1 +1,1 @@
-"""The API group apiregistration.k8s.io."""
+"""Implements the apiregistration.k8s.io API group: APIService."""

@@ -24,7 +24,7 @@ _CONDITION_STATUSES: Final = ("True", "False", "Unknown")
 
 
 class APIServiceStrategy(BuiltinStrategy):
-    """The strategy for APIServices. One without a Service is local, and is available from the start."""
+    """Defaults and validates APIServices. One without ``spec.service`` is local and is marked Available on creation."""
 
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)

@@ -16,7 +16,7 @@ LOCAL_CONDITION: Final = {
 
 
 def describe_availability(api_service: JsonObject) -> str:
-    """Summarize the condition for a table: ``True``, ``False (MissingEndpoints)`` or ``Unknown``."""
+    """Format an APIService's Available condition for a table cell, such as ``True`` or ``False (MissingEndpoints)``."""
     for condition in api_service["status"].get("conditions", ()):
         if condition["type"] == "Available":
             status: str = condition["status"]

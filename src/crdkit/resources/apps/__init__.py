@@ -1,1 +1,1 @@
-"""The apps API group."""
+"""Implements the apps API group, with kinds such as Deployment and StatefulSet."""

@@ -1,4 +1,4 @@
-"""ControllerRevision (apps/v1)."""
+"""Validation and table columns for ControllerRevisions (apps/v1)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrate
 
 
 class ControllerRevisionStrategy(BuiltinStrategy):
-    """The strategy for ControllerRevisions. Their data is compared as JSON, where kube-apiserver compares its bytes."""
+    """Validates ControllerRevisions, whose ``data`` is immutable.
+
+    Unlike kube-apiserver, which compares raw bytes, this accepts an update that only reformats the JSON in ``data``.
+    """
 
     metadata_rules = CORE_METADATA_RULES
 

@@ -1,4 +1,4 @@
-"""DaemonSet (apps/v1)."""
+"""Defaults, validation, warnings and table columns for DaemonSets (apps/v1)."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _STATUS_COUNTS: Final = (
 
 
 class DaemonSetStrategy(WorkloadStrategy):
-    """The strategy for DaemonSets."""
+    """Defaults and validates DaemonSets, and defines their ``kubectl get`` columns."""
 
     warns_about_name = False
 

@@ -1,4 +1,4 @@
-"""Deployment (apps/v1)."""
+"""Defaults, validation, warnings and table columns for Deployments (apps/v1)."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _ROLLING_UPDATE: Final = SPEC / "strategy" / "rollingUpdate"
 
 
 class DeploymentStrategy(WorkloadStrategy):
-    """The strategy for Deployments."""
+    """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

@@ -1,4 +1,4 @@
-"""ReplicaSet (apps/v1)."""
+"""Defaults, validation, warnings and table columns for ReplicaSets (apps/v1)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 
 
 class ReplicaSetStrategy(WorkloadStrategy):
-    """The strategy for ReplicaSets."""
+    """Defaults and validates ReplicaSets, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -48,7 +48,7 @@ class ReplicaSetStrategy(WorkloadStrategy):
 def validate_selector_and_template(
     strategy: WorkloadStrategy, obj: JsonObject, old: JsonObject | None
 ) -> Iterator[FieldError]:
-    """Validate the fields that ReplicaSets share with Deployments. The messages are the same for both kinds."""
+    """Validate the selector and pod template of a ReplicaSet or Deployment, and that they match each other."""
     spec, kube = obj["spec"], strategy.kube
     yield from validation.validate_selector(spec, kube)
     yield from validation.validate_selector_not_empty(spec, "deployment", kube)

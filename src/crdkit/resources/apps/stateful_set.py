@@ -1,4 +1,4 @@
-"""StatefulSet (apps/v1)."""
+"""Defaults, validation, warnings and table columns for StatefulSets (apps/v1)."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _IMMUTABLE_FIELDS: Final = {
 
 
 class StatefulSetStrategy(WorkloadStrategy):
-    """The strategy for StatefulSets."""
+    """Defaults and validates StatefulSets, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -141,7 +141,11 @@ def _claims(obj: JsonObject) -> list[JsonObject]:
 
 
 def _as_deployed(obj: JsonObject) -> JsonObject:
-    """Return a copy whose pod template has a volume per claim, and lacks the DNS names that the controller sets."""
+    """Return a copy of a StatefulSet whose pod template is adjusted for validation.
+
+    A volume is added for each volumeClaimTemplate, so that containers can mount it. ``hostname`` and ``subdomain``
+    are removed, because the controller overwrites them.
+    """
     template: JsonObject = obj["spec"]["template"]
     spec = {name: value for name, value in template["spec"].items() if name not in ("hostname", "subdomain")}
     claims = dict.fromkeys(claim["metadata"].get("name", "") for claim in _claims(obj))

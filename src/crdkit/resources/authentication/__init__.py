@@ -1,1 +1,1 @@
-"""The kinds of authentication.k8s.io."""
+"""Implements the authentication.k8s.io API group: SelfSubjectReview and TokenReview."""

@@ -1,4 +1,4 @@
-"""TokenReview and SelfSubjectReview (authentication.k8s.io/v1)."""
+"""Evaluates TokenReviews and SelfSubjectReviews (authentication.k8s.io/v1)."""
 
 from __future__ import annotations
 

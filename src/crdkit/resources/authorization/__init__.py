@@ -1,1 +1,1 @@
-"""The kinds of authorization.k8s.io."""
+"""Implements the authorization.k8s.io API group, with kinds such as SubjectAccessReview."""

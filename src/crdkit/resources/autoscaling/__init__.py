@@ -1,1 +1,1 @@
-"""The autoscaling API group."""
+"""Implements the autoscaling API group: HorizontalPodAutoscaler."""

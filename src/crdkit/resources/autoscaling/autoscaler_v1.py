@@ -1,4 +1,4 @@
-"""HorizontalPodAutoscaler (autoscaling/v1)."""
+"""Serves HorizontalPodAutoscalers in autoscaling/v1 by converting them to and from autoscaling/v2."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.scheme.equality import semantic_equal
 
 
 class HorizontalPodAutoscalerStrategy(autoscaler_v2.HorizontalPodAutoscalerStrategy):
-    """Applies the rules of autoscaling/v2 to the converted object."""
+    """Defaults and validates an autoscaling/v1 HorizontalPodAutoscaler by converting it to v2 first."""
 
     @override
     def to_storage(self, obj: JsonObject) -> JsonObject:

@@ -1,4 +1,4 @@
-"""HorizontalPodAutoscaler (autoscaling/v2), the version that is stored and validated."""
+"""Defaults and validation for HorizontalPodAutoscalers in autoscaling/v2, the version in which they are stored."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _DEFAULT_CPU_UTILIZATION: Final = 80
 
 
 class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
-    """The strategy for HorizontalPodAutoscalers."""
+    """Defaults and validates HorizontalPodAutoscalers, and defines their ``kubectl get`` columns."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 

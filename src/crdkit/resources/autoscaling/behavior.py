@@ -19,7 +19,10 @@ _MAX_PERIOD_SECONDS: Final = 1800
 
 
 def set_behavior_defaults(behavior: JsonObject) -> None:
-    """Default ``scaleUp`` and ``scaleDown`` in place. The controller chooses the scale-down stabilization window."""
+    """Default ``scaleUp`` and ``scaleDown`` in a HorizontalPodAutoscaler's ``spec.behavior``, in place.
+
+    The scale-down stabilization window stays unset, because its default is a kube-controller-manager setting.
+    """
     for direction, limits in _DEFAULT_POLICIES.items():
         policies = [{"type": unit, "value": value, "periodSeconds": 15} for unit, value in limits.items()]
         set_missing(behavior.setdefault(direction, {}), selectPolicy="Max", policies=policies)
@@ -27,7 +30,7 @@ def set_behavior_defaults(behavior: JsonObject) -> None:
 
 
 def validate_behavior(behavior: JsonObject) -> Iterator[FieldError]:
-    """Validate a defaulted behavior."""
+    """Validate a HorizontalPodAutoscaler's ``spec.behavior``, after its defaults have been set."""
     for direction in _DEFAULT_POLICIES:
         rules, path = behavior[direction], SPEC / "behavior" / direction
         if (window := rules.get("stabilizationWindowSeconds", 0)) < 0:

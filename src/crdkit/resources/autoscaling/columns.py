@@ -1,4 +1,4 @@
-"""The table of HorizontalPodAutoscalers."""
+"""The columns of ``kubectl get horizontalpodautoscalers``."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _SHOWN_METRICS: Final = 2
 
 
 def autoscaler_table(to_v2: Callable[[JsonObject], JsonObject]) -> Table:
-    """Return the table of either version, given its conversion to autoscaling/v2."""
+    """Return the columns of ``kubectl get hpa``. ``to_v2`` converts an object of the served API version to v2."""
     return build_table(
         NAME_COLUMN,
         column("Reference", "The scaled object.", lambda obj: "{kind}/{name}".format(**obj["spec"]["scaleTargetRef"])),

@@ -1,4 +1,8 @@
-"""Converts autoscalers between autoscaling/v1 and v2. What v1 has no fields for is kept in annotations, as JSON."""
+"""Converts HorizontalPodAutoscalers between autoscaling/v1 and v2.
+
+Fields that v1 lacks, such as ``spec.behavior``, are carried as JSON in ``autoscaling.alpha.kubernetes.io/``
+annotations.
+"""
 
 from __future__ import annotations
 
@@ -58,7 +62,7 @@ _RULE_FIELDS: Final = ("stabilizationWindowSeconds", "selectPolicy", "policies",
 
 
 def without_conversion_annotations(metadata: JsonObject) -> JsonObject:
-    """Return a copy of an autoscaler's metadata without the annotations that exist only in v1."""
+    """Return a copy of an HPA's metadata without the annotations in which autoscaling/v1 carries v2-only fields."""
     annotations = {key: value for key, value in metadata.get("annotations", {}).items() if key not in _ANNOTATIONS}
     result = metadata | {"annotations": annotations}
     if not annotations:
@@ -67,7 +71,7 @@ def without_conversion_annotations(metadata: JsonObject) -> JsonObject:
 
 
 def to_v1(obj: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Convert a v2 autoscaler without modifying it."""
+    """Return the autoscaling/v1 form of a v2 HorizontalPodAutoscaler, leaving the input unchanged."""
     spec, status = dict(obj["spec"]), dict(obj["status"])
     metrics = spec.get("metrics", [])
     spec["targetCPUUtilizationPercentage"] = _cpu_utilization(metrics, "target")
@@ -85,7 +89,10 @@ def to_v1(obj: JsonObject, kube: KubeVersion) -> JsonObject:
 
 
 def to_v2(obj: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Convert a v1 autoscaler without modifying it. As in kube-apiserver, a malformed annotation is dropped."""
+    """Return the autoscaling/v2 form of a v1 HorizontalPodAutoscaler, leaving the input unchanged.
+
+    Fields that v1 carries in annotations are restored. As in kube-apiserver, a malformed annotation is dropped.
+    """
     spec, status = dict(obj["spec"]), dict(obj["status"])
     if (current := status.pop("currentCPUUtilizationPercentage", None)) is not None:
         source = {"name": "cpu", "current": {"averageUtilization": current}}
@@ -121,7 +128,11 @@ def _field_to_v1(field: str, value: Json) -> Json:
 
 
 def _parse_annotation(annotation: str, section: str, field: str, kube: KubeVersion) -> Json:
-    """Return the decoded v2 field that an annotation holds, or None if the annotation is malformed."""
+    """Parse the JSON annotation in which a v1 HPA carries a v2 field, and return that field's value.
+
+    ``section`` and ``field`` name the v2 field, such as ``spec`` and ``behavior``. A malformed annotation gives
+    None.
+    """
     try:
         value = json.decode(annotation.encode())
         if field in _ROLES:
@@ -134,7 +145,10 @@ def _parse_annotation(annotation: str, section: str, field: str, kube: KubeVersi
 
 
 def _change_initials(value: Json, change: Callable[[str], str], depth: int = 4) -> Json:
-    """Change the case of the first letter of each key in a behavior, which is ``depth`` levels deep."""
+    """Return a copy of a JSON value with ``change`` applied to the first letter of each key, down to ``depth`` levels.
+
+    The behavior annotation of a v1 HPA uses Go field names (``ScaleUp``), where v2 uses ``scaleUp``.
+    """
     if depth and isinstance(value, list):
         return [_change_initials(item, change, depth - 1) for item in value]
     if depth and isinstance(value, dict):
@@ -143,7 +157,11 @@ def _change_initials(value: Json, change: Callable[[str], str], depth: int = 4) 
 
 
 def _convert_metrics(metrics: Json, role: str, convert: Callable[[str, JsonObject, str], JsonObject]) -> Json:
-    """Convert the sources in a list of metrics. Values of the wrong type are left for decoding to reject."""
+    """Convert a list of HPA metrics between v1 and v2 by calling ``convert`` on each source, such as ``pods``.
+
+    ``role`` is ``target`` for metrics in the spec and ``current`` for those in the status. Malformed input is
+    returned unchanged, to be rejected when it is decoded.
+    """
     if not isinstance(metrics, list) or not all(isinstance(metric, dict) for metric in metrics):
         return metrics
     return [
@@ -154,7 +172,11 @@ def _convert_metrics(metrics: Json, role: str, convert: Callable[[str, JsonObjec
 
 
 def _source_fields(source_name: str, role: str) -> Iterator[tuple[str, str, str, str | None]]:
-    """Yield each field's v1 name, its v2 parent (empty at the top level), its v2 name and its value when absent."""
+    """Yield how each field of an HPA metric source, such as ``pods``, maps between autoscaling/v1 and v2.
+
+    Each tuple is (v1 name, v2 parent field or "", v2 name, default if absent), such as ``("metricName", "metric",
+    "name", None)``. ``role`` is ``target`` in the spec and ``current`` in the status.
+    """
     for pattern, path in _SOURCE_FIELDS[source_name].items():
         name, (parent, _, leaf) = pattern.format(role), path.format(role).rpartition(".")
         yield name, parent, leaf, "0" if name in _REQUIRED_QUANTITIES[source_name] else None

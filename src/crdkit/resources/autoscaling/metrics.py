@@ -28,7 +28,11 @@ SOURCES: Final = {
 
 
 class _TargetRule(NamedTuple):
-    """The fields of a target that a source accepts, and the field and message of the error if none or both are set."""
+    """Says which fields of an HPA metric's ``target`` can hold its value, for one type of metric.
+
+    At least one of ``fields`` must be set. ``missing`` is the (field, message) of the error if none is. ``both`` is
+    the same for the error if two are, or None if that is allowed.
+    """
 
     fields: tuple[str, ...]
     missing: tuple[str, str]
@@ -56,7 +60,7 @@ _TARGET_RULES: Final = {
 
 
 def cpu_metric(utilization: int) -> JsonObject:
-    """Return the metric that targets an average CPU utilization, in percent of the requests."""
+    """Return an autoscaling/v2 MetricSpec that targets an average CPU utilization of ``utilization`` percent."""
     target = {"type": "Utilization", "averageUtilization": utilization}
     return {"type": "Resource", "resource": {"name": "cpu", "target": target}}
 
@@ -70,7 +74,7 @@ def validate_reference(reference: JsonObject, path: FieldPath) -> Iterator[Field
 def validate_api_version(
     reference: JsonObject, path: FieldPath, kube: KubeVersion, *, needs_group: bool = False
 ) -> Iterator[FieldError]:
-    """Validate the apiVersion of a CrossVersionObjectReference."""
+    """Validate the apiVersion in an HPA's reference to another object. ``needs_group`` rejects a bare ``v1``."""
     if not kube.has(Feature.HPA_VALIDATES_API_VERSION):
         return
     api_version = reference.get("apiVersion", "")
@@ -101,7 +105,7 @@ def validate_metric(metric: JsonObject, path: FieldPath, kube: KubeVersion) -> I
 
 
 def _validate_subject(source: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the described object and the metric, resource and container names of a metric source."""
+    """Validate the fields of an HPA metric that say what is measured: the object, metric, resource or container."""
     if reference := source.get("describedObject"):
         yield from validate_reference(reference, path / "describedObject")
         yield from validate_api_version(reference, path / "describedObject", kube)

@@ -1,1 +1,1 @@
-"""The batch API group."""
+"""Implements the batch API group: CronJob and Job."""

@@ -1,4 +1,4 @@
-"""CronJob (batch/v1)."""
+"""Defaults, validation, warnings and table columns for CronJobs (batch/v1)."""
 
 from __future__ import annotations
 
@@ -31,7 +31,10 @@ _MAX_NAME_LENGTH: Final = 52
 
 
 class CronJobStrategy(WorkloadStrategy):
-    """The strategy for CronJobs. The job template gets the defaults of pods, but not those of Jobs."""
+    """Defaults and validates CronJobs.
+
+    The pod template is defaulted as usual, but Job defaults such as ``backoffLimit`` are not set in ``jobTemplate``.
+    """
 
     template_path = _JOB_SPEC / "template"
 

@@ -9,11 +9,14 @@ from crdkit.gocompat import fmt, numeric
 
 
 class IndexesError(ValueError):
-    """A list of indexes is malformed. The message is kube-apiserver's."""
+    """A string of Job completion indexes, such as ``1,3-5``, is malformed or out of range."""
 
 
 def parse_indexes(string: str, completions: int) -> list[range]:
-    """Parse a list of indexes that are all below ``completions``. Raises `IndexesError`."""
+    """Parse Job completion indexes such as ``1,3-5`` into ranges.
+
+    Raises `IndexesError` unless they are well-formed, increasing and less than ``completions``.
+    """
     intervals, previous = [], -1
     for fragment in string.split(",") if string else ():
         if fragment.count("-") > 1:

@@ -1,4 +1,4 @@
-"""Job (batch/v1)."""
+"""Defaults, validation, warnings and table columns for Jobs (batch/v1)."""
 
 from __future__ import annotations
 
@@ -43,7 +43,10 @@ _STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarg
 
 
 class JobStrategy(WorkloadStrategy):
-    """The strategy for Jobs. Unless ``manualSelector`` is set, the server generates the selector and its labels."""
+    """Defaults and validates Jobs.
+
+    Unless ``manualSelector`` is set, the server generates the selector and its labels.
+    """
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN

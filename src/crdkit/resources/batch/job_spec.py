@@ -37,7 +37,10 @@ def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
 
 
 def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate a JobSpec, apart from its selector and pod template. It need not have a Job's defaults."""
+    """Validate the JobSpec of a Job or CronJob, apart from its selector and most of its pod template.
+
+    Fields that a Job defaults may be absent, as they are in a CronJob's jobTemplate.
+    """
     yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)
     if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:
         yield errors.required(path / "backoffLimitPerIndex", "when maxFailedIndexes is specified")
@@ -56,7 +59,7 @@ def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> I
 
 
 def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
-    """Yield the warnings for a valid JobSpec."""
+    """Yield warnings about a JobSpec's pod template, and about Indexed Jobs that are too large to track reliably."""
     if spec.get("completionMode") == "Indexed" and _is_large(spec) and spec.get("parallelism", 0) > _LARGE_JOB_LIMIT:
         yield (
             f"{path}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than "

@@ -16,12 +16,12 @@ from crdkit.scheme.types import json_fields
 
 
 def conditions_with(status: JsonObject, state: str = "True") -> set[str]:
-    """Return the types of the conditions that have the given status."""
+    """Return the types of a Job's conditions that are True, or that are in another given ``state``."""
     return {condition["type"] for condition in status.get("conditions", ()) if condition["status"] == state}
 
 
 class JobStatusUpdate:
-    """A write to the status of a Job."""
+    """Validates an update of a Job's status against the Job's spec and previous status."""
 
     def __init__(self, new: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
         self._spec, self._status, self._old_status = new["spec"], new["status"], old["status"]
@@ -30,7 +30,7 @@ class JobStatusUpdate:
         self._kube = kube
 
     def validate(self) -> Iterator[FieldError]:
-        """Yield the errors of the update."""
+        """Yield an error for each inconsistency in the Job's new status, and each forbidden change from the old one."""
         status = self._status
         yield from non_negative(status, STATUS, "active", "succeeded", "failed", "ready", "terminating")
         yield from self._validate_uncounted_pods()
@@ -51,6 +51,7 @@ class JobStatusUpdate:
         yield from self._validate_progress()
 
     def _invalid(self, name: str, detail: str, former_detail: str = "") -> FieldError:
+        """Return an "Invalid value" error for a status field. Older releases use ``former_detail`` if it is given."""
         if former_detail and not self._kube.has(Feature.SHORT_ERROR_DETAILS):
             detail = f"{name} {former_detail}"
         field = json_fields("batch.v1.JobStatus", self._kube)[name]
@@ -124,7 +125,7 @@ class JobStatusUpdate:
             yield self._invalid("failedIndexes", f"failedIndexes and completedIndexes overlap at index: {index}")
 
     def _validate_progress(self) -> Iterator[FieldError]:
-        """Validate that the update does not undo what the Job has already done."""
+        """Reject a status update that moves a Job backward, such as by lowering a counter or removing ``Complete``."""
         spec, removed = self._spec, self._old_conditions - self._conditions
         for condition in ("Failed", "Complete", "FailureTarget"):
             if condition in removed:

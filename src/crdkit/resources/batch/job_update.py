@@ -54,7 +54,7 @@ def _validate_template_changes(template: JsonObject, old: JsonObject, kube: Kube
 
 
 def _is_waiting(job: JsonObject, kube: KubeVersion) -> bool:
-    """Return whether a Job is suspended and without pods, so that a queue controller may adjust its template."""
+    """Return whether a Job is suspended and has no running pods, in which case parts of its template may change."""
     status = job["status"]
     idle = not status.get("startTime")
     if kube.has(Feature.MUTABLE_SUSPENDED_JOBS):

@@ -102,7 +102,7 @@ def _check_macro(macro: str) -> None:
 
 
 def _term_problem(term: str, field: _Field) -> str | None:
-    """Return the first problem with a term such as ``*``, ``mon-fri`` or ``5/10``."""
+    """Return why one item of a cron field, such as ``mon-fri`` or ``5/10``, is invalid, or None if it is valid."""
     span, *steps = term.split("/")
     bounds = span.split("-")
     if bounds[0] in ("*", "?"):

@@ -1,6 +1,7 @@
-"""The objects that every cluster starts with, complete apart from their UIDs and timestamps.
+"""Defines the objects that every cluster starts with, such as the system namespaces and default RBAC roles.
 
-``recorded.jsonl`` is written by ``scripts/record_bootstrap_objects.py``, most recently from Kubernetes 1.34.
+Most are read from ``recorded.jsonl``, which ``scripts/record_bootstrap_objects.py`` last recorded from Kubernetes
+1.34. UIDs and timestamps are added when the objects are stored.
 """
 
 from __future__ import annotations
@@ -35,7 +36,10 @@ _DEFAULT_VERSION_PRIORITY: Final = 15
 
 
 def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> Iterator[JsonObject]:
-    """Yield new copies of the objects of a server that serves ``kinds``."""
+    """Yield the objects that a new cluster starts with, such as the system namespaces and default RBAC roles.
+
+    ``kinds`` are the served built-in kinds, whose API versions get APIServices. The caller may modify the objects.
+    """
     yield from map(_namespace, SYSTEM_NAMESPACES)
     with Path(__file__).with_name("recorded.jsonl").open("rb") as lines:
         yield from map(json.decode, lines)

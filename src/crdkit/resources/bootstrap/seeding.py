@@ -1,7 +1,7 @@
-"""Writes the bootstrap objects to storage.
+"""Writes a cluster's initial objects, such as the system namespaces and default roles, directly to storage.
 
-They are already defaulted and valid, which a test verifies, so they are stored like the objects of a backup. Creating
-them through the API would load a dozen kinds at start-up, and let a stored webhook block it.
+They are already defaulted and valid, which a test verifies. Creating them through the API would slow start-up by
+loading a dozen kinds, and would let a stored admission webhook block it.
 """
 
 from __future__ import annotations
@@ -24,13 +24,20 @@ _AUTO_UPDATE: Final = "rbac.authorization.kubernetes.io/autoupdate"
 
 
 async def seed(cache: Cache, resources: Iterable[Resource], objects: Iterable[JsonObject]) -> None:
-    """Store the objects that are missing, and restore what has been removed from the default roles and bindings."""
+    """Store each of a cluster's initial ``objects`` that does not exist yet, bypassing admission and validation.
+
+    Existing default roles and bindings get back any missing rules and subjects, unless the storage is shared with
+    other servers. ``resources`` must include the REST resource for each object's kind.
+    """
     # Concurrent writes share one storage transaction.
     await asyncio.gather(*(_put(cache, entry) for entry in _pending_writes(cache, resources, objects)))
 
 
 def _pending_writes(cache: Cache, resources: Iterable[Resource], objects: Iterable[JsonObject]) -> Iterator[Entry]:
-    """Yield each value to write, with the revision that it replaces."""
+    """Yield a storage entry for each of a cluster's initial objects that must be created or repaired.
+
+    The entry's revision is the one that the write expects to replace, or `ABSENT` for a new object.
+    """
     by_kind = {(resource.info.api_version, resource.info.kind): resource for resource in resources}
     now = time.now()
     for obj in objects:
@@ -54,9 +61,10 @@ def _stamp(obj: JsonObject, now: str) -> None:
 
 
 def _reconcile(stored: JsonObject, default: JsonObject) -> bool:
-    """Add a default's missing rules or subjects to the stored object, and return whether there were any.
+    """Add to a stored role or binding the rules or subjects of its built-in ``default`` that it lacks.
 
-    See https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation.
+    Return whether ``stored`` was changed. See
+    https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation.
     """
     opted_out = stored["metadata"].get("annotations", {}).get(_AUTO_UPDATE) == "false"
     if opted_out or stored.get("roleRef") != default.get("roleRef"):

@@ -1,1 +1,1 @@
-"""The API group certificates.k8s.io."""
+"""Implements the certificates.k8s.io API group: CertificateSigningRequest."""

@@ -1,4 +1,7 @@
-"""CertificateSigningRequest (certificates.k8s.io/v1). No signer runs, so certificates are issued only by clients."""
+"""Serves CertificateSigningRequests (certificates.k8s.io/v1) and their /approval and /status subresources.
+
+crdkit has no signing controller, so a certificate appears only if a client writes one to the status.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ from crdkit.resources.certificates.validation import DECISIONS, conditions_of
 
 
 class CertificateSigningRequestStrategy(BuiltinStrategy):
-    """The strategy for CertificateSigningRequests. The spec records who created the request, and never changes."""
+    """Validates CertificateSigningRequests. The spec records who created the request, and never changes."""
 
     metadata_rules = CORE_METADATA_RULES
     unowned_fields = ("spec",)
@@ -78,7 +81,7 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
 
 
 class _ApprovalStrategy(SubresourceStrategy):
-    """The /approval subresource, which writes the conditions."""
+    """The /approval subresource, through which a CertificateSigningRequest gets its Approved or Denied condition."""
 
     reset_fields = ("spec",)
 
@@ -93,7 +96,10 @@ class _ApprovalStrategy(SubresourceStrategy):
 
 
 def _set_condition_times(new: JsonObject, old: JsonObject) -> None:
-    """Fill in missing times. A condition whose status is unchanged keeps its transition time."""
+    """Fill in missing lastUpdateTime and lastTransitionTime values in a CertificateSigningRequest's conditions.
+
+    Both default to the current time, but a condition whose status is unchanged keeps its old transition time.
+    """
     now = time.now()
     previous = {
         (each["type"], each["status"]): each["lastTransitionTime"] for each in old["status"].get("conditions", ())

@@ -11,7 +11,10 @@ from crdkit.gocompat import fmt, pem
 
 
 def request_organizations(encoded: str | None) -> list[str | bytes]:
-    """Check a PKCS #10 request and return the organizations of its subject. Raises `ValueError`."""
+    """Return the subject's organizations (the requested groups) from a CSR's base64-encoded ``spec.request``.
+
+    Raises `ValueError` unless that is a PEM-encoded PKCS #10 request with a valid signature.
+    """
     blocks = _blocks(encoded)
     if not blocks or blocks[0].type != "CERTIFICATE REQUEST":
         raise ValueError("PEM block type must be CERTIFICATE REQUEST")

@@ -31,12 +31,12 @@ _CONDITIONS: Final = STATUS / "conditions"
 
 
 def conditions_of(csr: JsonObject, condition_type: str) -> list[JsonObject]:
-    """Return the conditions of one type."""
+    """Return a CertificateSigningRequest's conditions of the given type, such as ``Approved``."""
     return [condition for condition in csr["status"].get("conditions", ()) if condition["type"] == condition_type]
 
 
 def validate_spec(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the spec of a new request."""
+    """Validate the spec of a new CertificateSigningRequest."""
     try:
         request_organizations(spec["request"])
     except ValueError as error:
@@ -92,7 +92,10 @@ def _first_invalid_label(part: str, check: Callable[[str], list[str]]) -> list[F
 
 
 def validate_status_update(new: JsonObject, old: JsonObject, *, may_decide: bool) -> Iterator[FieldError]:
-    """Validate a change of the status. Only a writer who ``may_decide`` can approve or deny the request."""
+    """Validate an update of a CertificateSigningRequest's conditions and certificate.
+
+    ``may_decide`` allows adding an Approved or Denied condition. It is true for /approval and false for /status.
+    """
     yield from _validate_conditions(new["status"].get("conditions", []))
     certificate, issued = new["status"].get("certificate"), old["status"].get("certificate")
     if certificate and certificate != issued and (reason := certificate_error(certificate)):

@@ -1,1 +1,1 @@
-"""The kinds of coordination.k8s.io."""
+"""Implements the coordination.k8s.io API group: Lease."""

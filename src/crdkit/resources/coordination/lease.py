@@ -1,4 +1,4 @@
-"""Lease (coordination.k8s.io/v1)."""
+"""Validation and table columns for Leases (coordination.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _HOLDER_DESCRIPTION: Final = (
 
 
 class LeaseStrategy(BuiltinStrategy):
-    """The strategy for Leases. The fields of coordinated leader election, which is disabled by default, are dropped."""
+    """Validates Leases. The fields of coordinated leader election, which is disabled by default, are dropped."""
 
     allow_create_on_update = True
     allow_unconditional_update = False

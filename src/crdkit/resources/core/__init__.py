@@ -1,1 +1,1 @@
-"""The kinds of the core API group."""
+"""Implements the core API group, with kinds such as Pod, Service and ConfigMap."""

@@ -27,7 +27,7 @@ _DATA_DESCRIPTION: Final = (
 
 
 class ConfigMapStrategy(BuiltinStrategy):
-    """The strategy for ConfigMaps."""
+    """Defaults and validates ConfigMaps, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
 

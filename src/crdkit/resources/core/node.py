@@ -1,4 +1,4 @@
-"""Node (v1)."""
+"""Defaults, validation, warnings and table columns for Nodes (core/v1)."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _RESOURCE_LISTS: Final = ("capacity", "allocatable")
 
 
 class NodeStrategy(BuiltinStrategy):
-    """The strategy for Nodes."""
+    """Defaults and validates Nodes, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
     keeps_status_on_create = True

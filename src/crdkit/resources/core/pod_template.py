@@ -1,4 +1,4 @@
-"""PodTemplates (core/v1)."""
+"""Defaults, validation, warnings and table columns for PodTemplates (core/v1)."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _TEMPLATE: Final = ROOT / "template"
 
 
 class PodTemplateStrategy(BuiltinStrategy):
-    """The strategy for PodTemplates."""
+    """Defaults and validates PodTemplates, and defines their ``kubectl get`` columns."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     tracks_generation = True

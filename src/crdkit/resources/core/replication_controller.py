@@ -1,4 +1,4 @@
-"""ReplicationController (v1)."""
+"""Defaults, validation, warnings and table columns for ReplicationControllers (core/v1)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
 
 
 class ReplicationControllerStrategy(WorkloadStrategy):
-    """The strategy for ReplicationControllers, whose selector is a map of labels and may change."""
+    """Defaults and validates ReplicationControllers, whose selector is a map of labels and may change."""
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN

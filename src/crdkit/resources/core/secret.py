@@ -1,4 +1,4 @@
-"""Secret (v1)."""
+"""Defaults, validation, warnings and table columns for Secrets (core/v1)."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ _DATA_DESCRIPTION: Final = (
 
 
 class SecretStrategy(BuiltinStrategy):
-    """The strategy for Secrets. ``stringData`` is merged into ``data`` and never stored."""
+    """Defaults and validates Secrets. ``stringData`` is merged into ``data`` and never stored."""
 
     metadata_rules = CORE_METADATA_RULES
 

@@ -1,4 +1,4 @@
-"""ServiceAccount (v1)."""
+"""Warnings and table columns for ServiceAccounts (core/v1)."""
 
 from __future__ import annotations
 

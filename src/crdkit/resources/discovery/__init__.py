@@ -1,1 +1,1 @@
-"""The kinds of the discovery.k8s.io group."""
+"""Implements the discovery.k8s.io API group: EndpointSlice."""

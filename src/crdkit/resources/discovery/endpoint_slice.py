@@ -1,4 +1,4 @@
-"""EndpointSlice (discovery.k8s.io/v1)."""
+"""Defaults, validation, warnings and table columns for EndpointSlices (discovery.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ _SLICE: Final = struct(
 
 
 class EndpointSliceStrategy(BuiltinStrategy):
-    """The strategy for EndpointSlices."""
+    """Defaults and validates EndpointSlices, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)

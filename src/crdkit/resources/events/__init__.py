@@ -1,1 +1,1 @@
-"""The kinds of events.k8s.io."""
+"""Implements the events.k8s.io API group: Event."""

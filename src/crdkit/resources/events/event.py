@@ -1,4 +1,4 @@
-"""Event (events.k8s.io/v1): a stricter view of core Events, with other field names."""
+"""Serves events.k8s.io/v1 Events, which are stored as core/v1 Events but have other field names and stricter rules."""
 
 from __future__ import annotations
 
@@ -51,7 +51,10 @@ _IMMUTABLE: Final = (
 
 
 class EventStrategy(core_event.EventStrategy):
-    """The rules of events.k8s.io Events. Validation runs on the stored version, so errors use its field names."""
+    """Validates events.k8s.io Events and converts them to and from core/v1.
+
+    Validation runs on the core/v1 form, so errors name its fields, such as ``involvedObject`` for ``regarding``.
+    """
 
     controller_field = "reportingController"
 
@@ -119,7 +122,7 @@ def _validate_series(series: JsonObject | None) -> Iterator[FieldError]:
 
 
 def _error_value(field: str, value: Json) -> Json:
-    """Return a field's value as kube-apiserver's internal type shows it."""
+    """Wrap the value of an Event field so that a "field is immutable" error prints it as kube-apiserver does."""
     match field:
         case "involvedObject":
             return internal_struct("core.ObjectReference", value, core_event.REFERENCE_FIELDS)

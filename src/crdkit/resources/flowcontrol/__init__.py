@@ -1,1 +1,1 @@
-"""The API group flowcontrol.apiserver.k8s.io."""
+"""Implements the flowcontrol.apiserver.k8s.io API group: FlowSchema and PriorityLevelConfiguration."""

@@ -25,7 +25,7 @@ class _FlowControlStrategy(BuiltinStrategy):
 
 
 class FlowSchemaStrategy(_FlowControlStrategy):
-    """The strategy for FlowSchemas."""
+    """Sets the defaults of FlowSchemas, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -44,7 +44,7 @@ class FlowSchemaStrategy(_FlowControlStrategy):
 
 
 class PriorityLevelConfigurationStrategy(_FlowControlStrategy):
-    """The strategy for PriorityLevelConfigurations."""
+    """Sets the defaults of PriorityLevelConfigurations, and defines their ``kubectl get`` columns."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

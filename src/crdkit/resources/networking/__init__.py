@@ -1,1 +1,1 @@
-"""The kinds of the networking.k8s.io group."""
+"""Implements the networking.k8s.io API group, with kinds such as Ingress and NetworkPolicy."""

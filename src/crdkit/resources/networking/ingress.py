@@ -1,4 +1,4 @@
-"""Ingress (networking.k8s.io/v1)."""
+"""Validation, warnings and table columns for Ingresses (networking.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ from crdkit.scheme.error_values import error_value
 
 
 def _validate_service_backend(service: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    """Validate a backend's ``service``. ``path`` is that of the backend."""
+    """Validate the Service name and port in an Ingress backend. ``path`` is the field path of the whole backend."""
     name, port = service["name"], service["port"]
     if name:
         yield from (
@@ -101,7 +101,7 @@ _SPEC: Final = struct(
 
 
 class IngressStrategy(BuiltinStrategy):
-    """The strategy for Ingresses."""
+    """Validates Ingresses, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

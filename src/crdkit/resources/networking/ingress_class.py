@@ -1,4 +1,4 @@
-"""IngressClass (networking.k8s.io/v1)."""
+"""Defaults, validation and table columns for IngressClasses (networking.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ _SPEC: Final = struct(
 
 
 class IngressClassStrategy(BuiltinStrategy):
-    """The strategy for IngressClasses."""
+    """Defaults and validates IngressClasses, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

@@ -1,4 +1,4 @@
-"""NetworkPolicy (networking.k8s.io/v1)."""
+"""Defaults, validation, warnings and table columns for NetworkPolicies (networking.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ _SPEC: Final = struct(
 
 
 class NetworkPolicyStrategy(BuiltinStrategy):
-    """The strategy for NetworkPolicies."""
+    """Defaults and validates NetworkPolicies, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES

@@ -1,4 +1,7 @@
-"""ServiceCIDR and IPAddress (networking.k8s.io/v1). They do not affect which cluster IPs Services get."""
+"""Validation and table columns for ServiceCIDRs and IPAddresses (networking.k8s.io/v1).
+
+crdkit stores these objects but, unlike Kubernetes, does not use them to allocate cluster IPs.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ _PARENT: Final = SPEC / "parentRef"
 
 
 class ServiceCIDRStrategy(BuiltinStrategy):
-    """The strategy for ServiceCIDRs. The only allowed change is to add a range of the other IP family."""
+    """Validates ServiceCIDRs. The only allowed change is to add a range of the other IP family."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     status_resets_metadata = True
@@ -65,7 +68,7 @@ class ServiceCIDRStrategy(BuiltinStrategy):
 
 
 class IPAddressStrategy(BuiltinStrategy):
-    """The strategy for IPAddresses, which are named after their address."""
+    """Validates IPAddresses, which are named after their address."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 

@@ -1,1 +1,1 @@
-"""The kinds of the group node.k8s.io."""
+"""Implements the node.k8s.io API group: RuntimeClass."""

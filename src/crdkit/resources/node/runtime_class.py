@@ -1,4 +1,4 @@
-"""RuntimeClass (node.k8s.io/v1)."""
+"""Validation, warnings and table columns for RuntimeClasses (node.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _FIELDS: Final = rules.struct(
 
 
 class RuntimeClassStrategy(BuiltinStrategy):
-    """The strategy for RuntimeClasses."""
+    """Validates RuntimeClasses, and defines their ``kubectl get`` columns."""
 
     allow_create_on_update = True
     allow_unconditional_update = False

@@ -1,1 +1,1 @@
-"""The policy API group."""
+"""Implements the policy API group: PodDisruptionBudget."""

@@ -1,4 +1,4 @@
-"""PodDisruptionBudget (policy/v1)."""
+"""Validation and table columns for PodDisruptionBudgets (policy/v1)."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _BOUNDS: Final = ("minAvailable", "maxUnavailable")
 
 
 class PodDisruptionBudgetStrategy(BuiltinStrategy):
-    """The strategy for PodDisruptionBudgets."""
+    """Validates PodDisruptionBudgets, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     allow_unconditional_update = False

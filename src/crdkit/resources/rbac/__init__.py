@@ -1,1 +1,1 @@
-"""The kinds of rbac.authorization.k8s.io."""
+"""Implements the rbac.authorization.k8s.io API group, with kinds such as Role and RoleBinding."""

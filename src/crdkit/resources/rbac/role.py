@@ -1,4 +1,4 @@
-"""Role and ClusterRole (rbac.authorization.k8s.io/v1)."""
+"""Defaults and validation for Roles and ClusterRoles (rbac.authorization.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from crdkit.resources.rbac.strategy import RbacStrategy
 
 
 class RoleStrategy(RbacStrategy):
-    """The strategy for Roles."""
+    """Defaults and validates Roles on create and update."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -58,7 +58,7 @@ class RoleStrategy(RbacStrategy):
 
 
 class ClusterRoleStrategy(RoleStrategy):
-    """The strategy for ClusterRoles, which may aggregate other ClusterRoles."""
+    """Defaults and validates ClusterRoles, which may aggregate other ClusterRoles."""
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:

@@ -1,4 +1,4 @@
-"""RoleBinding and ClusterRoleBinding (rbac.authorization.k8s.io/v1)."""
+"""Defaults, validation and table columns for RoleBindings and ClusterRoleBindings (rbac.authorization.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _SUBJECT_KINDS: Final = ("ServiceAccount", "User", "Group")
 
 
 class RoleBindingStrategy(RbacStrategy):
-    """The strategy for RoleBindings."""
+    """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
 
     role_kinds: tuple[str, ...] = ("Role", "ClusterRole")
     role_scope = "reference a Role in the current namespace or"
@@ -93,7 +93,7 @@ class RoleBindingStrategy(RbacStrategy):
 
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
-    """The strategy for ClusterRoleBindings."""
+    """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
 
     role_kinds = ("ClusterRole",)
     role_scope = "only reference"

@@ -1,4 +1,4 @@
-"""The rules that roles and bindings share."""
+"""The base class for RBAC roles and bindings, which checks their writes for privilege escalation."""
 
 from __future__ import annotations
 

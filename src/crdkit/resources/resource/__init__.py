@@ -1,1 +1,1 @@
-"""The API group resource.k8s.io, for dynamic resource allocation."""
+"""Implements the resource.k8s.io API group, with kinds such as ResourceClaim and DeviceClass."""

@@ -1,4 +1,7 @@
-"""The kinds of dynamic resource allocation. Their specs are defaulted and checked for immutability only."""
+"""Serves the dynamic resource allocation kinds, such as ResourceClaim and DeviceClass (resource.k8s.io/v1).
+
+Their specs are defaulted, and changes to immutable fields are rejected, but they are not otherwise validated.
+"""
 
 from __future__ import annotations
 
@@ -33,13 +36,13 @@ class _ImmutableSpecStrategy(_ResourceStrategy):
 
 
 class DeviceClassStrategy(_ResourceStrategy):
-    """The strategy for DeviceClasses."""
+    """Validates only the metadata of DeviceClasses, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
 
 
 class ResourceClaimStrategy(_ImmutableSpecStrategy):
-    """The strategy for ResourceClaims."""
+    """Defaults ResourceClaims and rejects changes to their spec."""
 
     status_resets_metadata = True
 
@@ -53,7 +56,7 @@ class ResourceClaimStrategy(_ImmutableSpecStrategy):
 
 
 class ResourceClaimTemplateStrategy(_ImmutableSpecStrategy):
-    """The strategy for ResourceClaimTemplates."""
+    """Defaults ResourceClaimTemplates and rejects changes to their spec."""
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -61,7 +64,7 @@ class ResourceClaimTemplateStrategy(_ImmutableSpecStrategy):
 
 
 class ResourceSliceStrategy(_ResourceStrategy):
-    """The strategy for ResourceSlices."""
+    """Rejects changes to the pool name, driver and node of a ResourceSlice."""
 
     tracks_generation = True
 

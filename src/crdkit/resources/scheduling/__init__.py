@@ -1,1 +1,1 @@
-"""The kinds of the group scheduling.k8s.io."""
+"""Implements the scheduling.k8s.io API group: PriorityClass."""

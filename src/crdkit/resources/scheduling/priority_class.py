@@ -1,4 +1,4 @@
-"""PriorityClass (scheduling.k8s.io/v1)."""
+"""Defaults, validation and table columns for PriorityClasses (scheduling.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _FIELDS: Final = rules.struct(preemptionPolicy=rules.Required(rules.one_of("Pree
 
 
 class PriorityClassStrategy(BuiltinStrategy):
-    """The strategy for PriorityClasses."""
+    """Defaults and validates PriorityClasses, and defines their ``kubectl get`` columns."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
 
@@ -75,7 +75,7 @@ class PriorityClassStrategy(BuiltinStrategy):
 
 
 def _system_class_mismatch(obj: JsonObject) -> str | None:
-    """Return how a class differs from the system class of the same name, if it does."""
+    """Return why a PriorityClass named ``system-*`` is not one of the built-in classes, or None if it matches one."""
     name = obj["metadata"]["name"]
     if name not in _SYSTEM_CLASSES:
         return f"{name} is not a known system priority class"

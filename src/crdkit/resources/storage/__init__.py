@@ -1,1 +1,1 @@
-"""The kinds of the storage.k8s.io group."""
+"""Implements the storage.k8s.io API group, with kinds such as StorageClass and CSIDriver."""

@@ -1,4 +1,4 @@
-"""StorageClass and VolumeAttributesClass (storage.k8s.io/v1)."""
+"""Defaults, validation and table columns for StorageClasses and VolumeAttributesClasses (storage.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ _ATTRIBUTES_CLASS: Final = struct(
 
 
 class StorageClassStrategy(BuiltinStrategy):
-    """The strategy for StorageClasses."""
+    """Defaults and validates StorageClasses, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
@@ -143,7 +143,7 @@ class StorageClassStrategy(BuiltinStrategy):
 
 
 class VolumeAttributesClassStrategy(BuiltinStrategy):
-    """The strategy for VolumeAttributesClasses."""
+    """Validates VolumeAttributesClasses, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES

@@ -1,4 +1,4 @@
-"""CSIDriver (storage.k8s.io/v1)."""
+"""Defaults, validation and table columns for CSIDrivers (storage.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ _SPEC: Final = struct(
 
 
 class CSIDriverStrategy(BuiltinStrategy):
-    """The strategy for CSIDrivers, which have no generation until their spec first changes."""
+    """Defaults and validates CSIDrivers, which have no generation until their spec first changes."""
 
     allow_unconditional_update = False
     return_deleted_object = True

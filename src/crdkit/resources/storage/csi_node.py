@@ -1,4 +1,4 @@
-"""CSINode (storage.k8s.io/v1)."""
+"""Validation and table columns for CSINodes (storage.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def _drivers(obj: JsonObject) -> list[JsonObject]:
 
 
 class CSINodeStrategy(BuiltinStrategy):
-    """The strategy for CSINodes. Drivers can be added and removed, but not changed."""
+    """Validates CSINodes. Drivers can be added and removed, but not changed."""
 
     allow_unconditional_update = False
     return_deleted_object = True

@@ -1,4 +1,4 @@
-"""CSIStorageCapacity (storage.k8s.io/v1)."""
+"""Validation and warnings for CSIStorageCapacities (storage.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _CAPACITY: Final = struct(
 
 
 class CSIStorageCapacityStrategy(BuiltinStrategy):
-    """The strategy for CSIStorageCapacities."""
+    """Validates CSIStorageCapacities on create and update."""
 
     allow_unconditional_update = False
     metadata_rules = CORE_METADATA_RULES

@@ -1,4 +1,4 @@
-"""VolumeAttachment (storage.k8s.io/v1)."""
+"""Defaults, validation and table columns for VolumeAttachments (storage.k8s.io/v1)."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ _STATUS: Final = struct(attachError=_VOLUME_ERROR, detachError=_VOLUME_ERROR)
 
 
 class VolumeAttachmentStrategy(BuiltinStrategy):
-    """The strategy for VolumeAttachments."""
+    """Defaults and validates VolumeAttachments, and defines their ``kubectl get`` columns."""
 
     allow_unconditional_update = False
     return_deleted_object = True

@@ -1,1 +1,1 @@
-"""The kinds of storagemigration.k8s.io."""
+"""Implements the storagemigration.k8s.io API group: StorageVersionMigration."""

@@ -29,7 +29,7 @@ _RESOURCE_VERSION: Final = re.compile(r"[1-9][0-9]*+")
 
 
 class StorageVersionMigrationStrategy(BuiltinStrategy):
-    """The strategy for StorageVersionMigrations."""
+    """Validates StorageVersionMigrations, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
     allow_unconditional_update = False

@@ -1,4 +1,7 @@
-"""The controls of https://kubernetes.io/docs/concepts/security/pod-security-standards/."""
+"""The individual checks ("controls") of the baseline and restricted Pod Security Standards.
+
+See https://kubernetes.io/docs/concepts/security/pod-security-standards/.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The PodSecurity admission plugin."""
+"""The PodSecurity admission plugin, which applies the Pod Security level that a namespace's labels select."""
 
 from __future__ import annotations
 

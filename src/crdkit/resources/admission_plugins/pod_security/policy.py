@@ -26,16 +26,22 @@ class Policy(NamedTuple):
 
     @property
     def strictness(self) -> int:
-        """The rank of the level. It is 0 for privileged, which allows everything."""
+        """The Pod Security level as a number: 0 for privileged, 1 for baseline and 2 for restricted."""
         return LEVELS.index(self.level)
 
     def minor(self, kube: KubeVersion) -> int:
-        """Return the minor release whose standards a server of release ``kube`` applies."""
+        """Return which version of the Pod Security Standards to apply, as a minor number: 30 for ``v1.30``.
+
+        ``latest``, and any version newer than the server's release ``kube``, mean the server's own.
+        """
         return kube.minor if self.version == "latest" else min(kube.minor, int(self.version.removeprefix("v1.")))
 
 
 def policy_for(labels: Mapping[str, str], mode: str) -> Policy:
-    """Return a namespace's policy for the mode enforce, audit or warn. Warn defaults to the enforced policy."""
+    """Return the Pod Security level and version that a namespace's labels set for ``enforce``, ``audit`` or ``warn``.
+
+    The default is ``privileged:latest``, except that ``warn`` defaults to the enforced policy.
+    """
     level, version = labels.get(LABEL_PREFIX + mode), labels.get(f"{LABEL_PREFIX}{mode}-version", "")
     default = policy_for(labels, "enforce") if mode == "warn" and level is None else Policy("privileged", "latest")
     if level is not None and level not in LEVELS:  # Stored while the plugin was disabled.

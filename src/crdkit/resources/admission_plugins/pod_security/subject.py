@@ -1,4 +1,4 @@
-"""The view of a pod that the controls share, and the phrases that their messages are built from."""
+"""Helpers for Pod Security checks: they find securityContext settings in a pod and word the violation messages."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from crdkit.resources.core.pod.traversal import all_containers
 
 
 class Violation(NamedTuple):
-    """A failed control: its short name, and what the pod must change."""
+    """One failed Pod Security check: a short ``reason`` such as "host namespaces", and the offending settings."""
 
     reason: str
     detail: str
@@ -22,7 +22,7 @@ def plural(noun: str, items: Sized) -> str:
 
 
 def quoted(values: Iterable[str]) -> str:
-    """Join strings, each in unescaped quotes."""
+    """Format strings as ``"a", "b"``, without escaping any characters in them."""
     return ", ".join(f'"{value}"' for value in values)
 
 
@@ -32,7 +32,7 @@ def named(noun: str, items: Collection[str]) -> str:
 
 
 def users(noun: str, items: Collection[str]) -> str:
-    """Return a phrase such as ``container "a" uses``."""
+    """Return the start of a violation message, such as ``container "a" uses`` or ``volumes "a", "b" use``."""
     return f"{named(noun, items)} {'uses' if len(items) == 1 else 'use'}"
 
 
@@ -45,7 +45,10 @@ def setting(holder: JsonObject, path: str) -> Json:
 
 
 class Subject:
-    """A pod or pod template, to be checked against the standards of Kubernetes 1.``minor``."""
+    """A pod or pod template under a Pod Security check, with methods to search its securityContexts.
+
+    ``minor`` is the version of the Pod Security Standards to apply, such as 30 for v1.30.
+    """
 
     def __init__(self, pod: JsonObject, minor: int) -> None:
         self.spec: JsonObject = pod["spec"]
@@ -84,5 +87,8 @@ class Subject:
         )
 
     def unset(self, path: str) -> str:
-        """Return a phrase naming the containers that neither set nor inherit a securityContext field, or ""."""
+        """Return a phrase such as ``container "a"`` for the containers that lack the securityContext field ``path``.
+
+        The result is "" if all containers set the field, or if the pod sets it for them.
+        """
         return self.containers_where(path, lambda value: value is None) if setting(self.spec, path) is None else ""

@@ -45,7 +45,7 @@ _SELECTABLE: Final = (
 
 
 class PodStrategy(BuiltinStrategy):
-    """The strategy for Pods."""
+    """Defaults and validates Pods, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
     tracks_generation = True

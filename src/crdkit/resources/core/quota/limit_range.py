@@ -1,4 +1,4 @@
-"""LimitRange (v1)."""
+"""Defaults, validation and table columns for LimitRanges (core/v1)."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ Each pair is followed by the field at which the error is reported, the field who
 
 
 class LimitRangeStrategy(BuiltinStrategy):
-    """The strategy for LimitRanges."""
+    """Defaults and validates LimitRanges, and defines their ``kubectl get`` columns."""
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)

@@ -1,4 +1,4 @@
-"""ResourceQuota (v1)."""
+"""Defaults, validation, warnings and table columns for ResourceQuotas (core/v1)."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _SCOPES_WITH_VALUES: Final = ("PriorityClass", "VolumeAttributesClass")
 
 
 class ResourceQuotaStrategy(BuiltinStrategy):
-    """The strategy for ResourceQuotas."""
+    """Defaults and validates ResourceQuotas, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)

@@ -1,4 +1,4 @@
-"""Endpoints (v1)."""
+"""Defaults, validation, warnings and table columns for Endpoints (core/v1)."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ _SUBSETS: Final = each(_require_addresses, struct(addresses=_ADDRESSES, notReady
 
 
 class EndpointsStrategy(BuiltinStrategy):
-    """The strategy for Endpoints. Subsets are stored as they are sent, without sorting or merging."""
+    """Defaults and validates Endpoints. Subsets are stored as they are sent, without sorting or merging."""
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES

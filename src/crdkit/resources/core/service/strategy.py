@@ -47,7 +47,7 @@ logger = logging.getLogger(__name__)
 
 
 class ServiceStrategy(BuiltinStrategy):
-    """The strategy for Services."""
+    """Defaults and validates Services, and defines their ``kubectl get`` columns."""
 
     allow_create_on_update = True
     return_deleted_object = True

@@ -1,4 +1,4 @@
-"""PersistentVolumeClaim (v1)."""
+"""Defaults, validation, warnings and table columns for PersistentVolumeClaims (core/v1)."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ _STATUS: Final = struct(
 
 
 class PersistentVolumeClaimStrategy(BuiltinStrategy):
-    """The strategy for PersistentVolumeClaims."""
+    """Defaults and validates PersistentVolumeClaims, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES

@@ -1,4 +1,4 @@
-"""PersistentVolume (v1)."""
+"""Defaults, validation, warnings and table columns for PersistentVolumes (core/v1)."""
 
 from __future__ import annotations
 
@@ -116,7 +116,7 @@ def _keeps_affinity(spec: JsonObject, old: JsonObject) -> bool:
 
 
 class PersistentVolumeStrategy(BuiltinStrategy):
-    """The strategy for PersistentVolumes."""
+    """Defaults and validates PersistentVolumes, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
