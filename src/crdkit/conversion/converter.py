@@ -1,4 +1,4 @@
-"""The interface of all conversion strategies."""
+"""The interface for converting custom resources between the versions of their CRD, whatever the strategy."""
 
 from __future__ import annotations
 

@@ -16,7 +16,7 @@ from crdkit.webhooks.client import HttpCaller
 
 @record
 class ConverterFactory:
-    """Creates converters that share a webhook caller, a batch size and metrics."""
+    """Creates the version converter for each CRD. Webhook converters share one HTTP client and one set of metrics."""
 
     caller: Caller = field(default_factory=HttpCaller)
     batch_size: int = 1

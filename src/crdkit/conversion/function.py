@@ -1,4 +1,7 @@
-"""Offline conversion by a Python function, which must follow the same rules as a webhook."""
+"""Converts custom resources with a user's Python function in place of a conversion webhook, for offline tools.
+
+The function's results are validated like those of a webhook.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,10 @@ def describe_exception(error: BaseException) -> str:
 
 
 def _location(error: BaseException) -> str:
-    """Return `` (FILE:LINE)`` for the innermost frame in the called function's file, or "" if it has none."""
+    """Return `` (FILE:LINE)`` for the place where the user's conversion function failed, or "" if it is unknown.
+
+    That is the deepest traceback frame in the function's own file, so frames in libraries are skipped.
+    """
     frames = traceback.extract_tb(error.__traceback__)[1:]
     own = [frame for frame in frames if frame.filename == frames[0].filename != json.__file__]
     return f" ({own[-1].filename}:{own[-1].lineno})" if own else ""

@@ -14,7 +14,7 @@ _ANY: Final = Structural(preserve_unknown_fields=True)
 
 
 class Loss(NamedTuple):
-    """A field whose data was lost. ``removed`` is true if the field is gone, and false if its value changed."""
+    """A field whose data did not survive version conversion or pruning: it was ``removed``, or else it changed."""
 
     path: str
     removed: bool

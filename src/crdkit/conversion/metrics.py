@@ -21,7 +21,7 @@ INVALID_OBJECT: Final = "conversion_webhook_invalid_converted_object_failure"
 
 
 class CallLabels(NamedTuple):
-    """The labels of one series. ``failure`` is empty for successful calls."""
+    """The Prometheus labels of a conversion webhook call. ``failure`` is the type of failure, or empty on success."""
 
     crd: str
     from_version: str
@@ -30,7 +30,10 @@ class CallLabels(NamedTuple):
 
 
 class ConversionMetrics:
-    """One histogram per label set. When there are too many, the oldest is dropped."""
+    """Latency histograms of conversion webhook calls, one for each CRD, pair of versions and outcome.
+
+    Their number is limited; beyond the limit, the oldest histogram is dropped.
+    """
 
     def __init__(self) -> None:
         self._series: dict[CallLabels, Histogram] = {}

@@ -1,4 +1,4 @@
-"""The ``None`` conversion strategy."""
+"""The ``None`` conversion strategy of CRDs, which changes only an object's apiVersion."""
 
 from __future__ import annotations
 

@@ -30,14 +30,21 @@ class InvalidReview(ValueError):
 
 
 def encode_request(version: str, uid: str, objects: Sequence[JsonObject], api_version: str) -> bytes:
-    """Encode a review that asks for objects in ``api_version``. Like kube-apiserver's, it has an empty response."""
+    """Encode a ConversionReview that asks a webhook to convert ``objects`` to ``api_version``.
+
+    ``version`` is the review's own version, ``v1`` or ``v1beta1``. As in kube-apiserver, the request includes an
+    empty ``response`` field.
+    """
     request = {"uid": uid, "desiredAPIVersion": api_version, "objects": list(objects)}
     response: JsonObject = {"uid": "", "convertedObjects": None, "result": {"metadata": {}}}
     return json.encode({"kind": _KIND, "apiVersion": f"{_GROUP}/{version}", "request": request, "response": response})
 
 
 class ReviewResponse:
-    """A webhook's decoded response to a review of the given version. Raises `InvalidReview` if it is undecodable."""
+    """The ConversionReview that a webhook returned, decoded as ``version`` (``v1`` or ``v1beta1``).
+
+    The constructor raises `InvalidReview` if the body cannot be decoded.
+    """
 
     def __init__(self, data: bytes, version: str, kube: KubeVersion) -> None:
         self._version = version
@@ -53,7 +60,10 @@ class ReviewResponse:
             raise InvalidReview(str(error)) from error
 
     def objects(self, uid: str) -> list[Json]:
-        """Return the unvalidated converted objects. Raises `InvalidReview` unless review ``uid`` succeeded."""
+        """Return the webhook's ``convertedObjects``, which have not been validated yet.
+
+        Raises `InvalidReview` if the webhook reported a failure or, in v1, did not echo the request's ``uid``.
+        """
         strict = self._version == "v1"
         if strict and (message := type_meta_error(self._document, f"{_GROUP}/v1", _KIND)):
             raise InvalidReview(message)

@@ -34,10 +34,11 @@ def validate_converted(
     kube: KubeVersion,
     index: int | None = None,
 ) -> JsonObject:
-    """Return ``converted`` with the original's metadata, apart from labels and annotations. Raises `ConversionFailed`.
+    """Check an object returned by a conversion webhook, and return it with the metadata of ``original`` restored.
 
-    Two arguments only affect messages: ``raw_json`` returns the object as the converter sent it, and ``index`` is its
-    position in a batch, or None if it was converted alone.
+    Only changes to labels and annotations are kept. Raises `ConversionFailed` if, for example, the kind or name
+    changed. Two arguments only affect messages: ``raw_json`` returns the object as the webhook sent it, and
+    ``index`` is its position in a batch, or None if it was converted alone.
     """
 
     def invalid(detail: str, subject: str, batch_subject: str = "converted object") -> ConversionFailed:

@@ -1,4 +1,7 @@
-"""The ``Webhook`` conversion strategy."""
+"""The ``Webhook`` conversion strategy of CRDs: sends a ConversionReview and validates the returned objects.
+
+See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
+"""
 
 from __future__ import annotations
 

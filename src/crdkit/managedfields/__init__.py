@@ -1,6 +1,6 @@
-"""Server-side apply and ``metadata.managedFields``, in the layers of structured-merge-diff.
+"""Implements server-side apply and maintains ``metadata.managedFields``.
 
-`fieldpath` has sets of field paths, `typed` has the operations on values with a schema, `updater` moves ownership
-between field managers, and `manager` is the interface for the write pipeline.
-See https://kubernetes.io/docs/reference/using-api/server-side-apply/.
+The layout follows Kubernetes' structured-merge-diff library. `fieldpath` has sets of field paths, `typed` compares
+and merges objects according to their schema, `updater` moves ownership between field managers, and `manager` is the
+entry point. See https://kubernetes.io/docs/reference/using-api/server-side-apply/.
 """

@@ -11,7 +11,10 @@ MAX_UPDATE_MANAGERS: Final = 10
 
 
 def cap_update_managers(managed: ManagedFields) -> None:
-    """Merge the oldest Update entries into one ``ancient-changes`` entry per API version until ten remain."""
+    """Limit an object's managedFields to ten Update entries, in place, as kube-apiserver does.
+
+    The oldest entries are merged under the field manager ``ancient-changes``, which has one entry per API version.
+    """
     updaters = [manager for manager in managed if manager.operation == UPDATE]
     excess = len(updaters) - MAX_UPDATE_MANAGERS
     if excess <= 0:

@@ -1,4 +1,4 @@
-"""Apply conflicts and their 409 response."""
+"""Builds the 409 error for a server-side apply that would change fields owned by other field managers."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ Conflicts: TypeAlias = dict[ManagerId, FieldSet]
 
 
 def reject_conflicts(conflicts: Conflicts, allowed: FieldSet) -> None:
-    """Raise a 409 `StatusError`, with one cause per field, unless every conflicting field is ``allowed``."""
+    """Reject a server-side apply with a 409 `StatusError` that lists each conflicting field and its manager.
+
+    Conflicts on the ``allowed`` fields are ignored. If no others remain, nothing is raised.
+    """
     causes, lines = [], []
     for manager in sorted(conflicts, key=ManagerId.sort_key):
         if fields := sets.difference(conflicts[manager], allowed):

@@ -21,7 +21,10 @@ class InvalidManagedFields(ValueError):
 
 
 class ManagerId(NamedTuple):
-    """The identity of an entry. ``api_version`` is empty for an applier, which has one entry for all versions."""
+    """The values that identify one entry in managedFields: manager name, operation, API version and subresource.
+
+    ``api_version`` is empty for the Apply operation, where a manager has a single entry whichever version it uses.
+    """
 
     name: str
     operation: str
@@ -52,7 +55,7 @@ ManagedFields: TypeAlias = dict[ManagerId, VersionedSet]
 
 
 def read(entries: Iterable[JsonObject]) -> ManagedFields:
-    """Load the managedFields of a stored object, which are already valid and canonical."""
+    """Index the managedFields of a stored object by field manager, without validating them again."""
     managed: ManagedFields = {}
     for entry in entries:
         operation, api_version = entry["operation"], entry["apiVersion"]
@@ -84,7 +87,10 @@ def _canonical_entry(entry: JsonObject, index: int) -> JsonObject:
 
 
 def encode(managed: ManagedFields) -> list[JsonObject]:
-    """Return the entries sorted by operation, time, manager name, API version and subresource."""
+    """Return the JSON list for ``metadata.managedFields``, sorted as in kube-apiserver.
+
+    The order is by operation, time, manager name, API version and subresource.
+    """
     return [_encode_entry(manager, owned) for manager, owned in sorted(managed.items(), key=_entry_order)]
 
 

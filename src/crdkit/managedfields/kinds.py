@@ -1,4 +1,4 @@
-"""Construction of field managers for custom resources and built-in kinds."""
+"""Creates the `FieldManager`, which performs server-side apply and tracks managedFields, for a CRD or built-in kind."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ async def set_api_version(obj: JsonObject, api_version: str) -> JsonObject:
 
 
 class CRDVersions:
-    """All versions of a CRD, served or not. Conversions go through ``hub``, the version of the request."""
+    """Gives server-side apply the schema of each version of a CRD, served or not, and converts between them.
+
+    ``hub`` is the version of the request. A conversion between two other versions goes through it in two steps.
+    """
 
     def __init__(self, hub: CRDVersion, convert: Convert) -> None:
         self._crd = hub.crd
@@ -40,7 +43,7 @@ class CRDVersions:
         self._types: dict[str, Type] = {}
 
     def merge_type(self, api_version: str) -> Type:
-        """Return the merge schema of a version, building it on first use."""
+        """Return the schema by which server-side apply merges objects of ``api_version``, building it on first use."""
         if api_version not in self._types:
             schema = self._versions[api_version].compiled.structural
             self._types[api_version] = type_converter.from_structural(schema, self._crd.kube)
@@ -61,20 +64,23 @@ class CRDVersions:
 
 
 class SingleVersion(NamedTuple):
-    """The only version of a built-in kind."""
+    """Gives server-side apply the schema of a built-in kind that has only one API version and needs no conversion."""
 
     type: Type
 
     def merge_type(self, api_version: str) -> Type:
-        """Return the kind's merge schema."""
+        """Return the schema by which server-side apply merges objects of this kind, whatever ``api_version`` is."""
         return self.type
 
     async def convert(self, obj: JsonObject, api_version: str) -> None:
-        """Return None, since every other version is obsolete."""
+        """Return None, meaning that ``api_version`` does not exist, because this kind has no other version."""
 
 
 def custom(version: CRDVersion, convert: Convert = set_api_version, *, subresource: str = "") -> FieldManager:
-    """Return the field manager for a CRD version, or for its ``status`` subresource."""
+    """Return the object that handles server-side apply and managedFields for a CRD version or its /status.
+
+    ``convert`` converts a custom resource to another apiVersion, for field managers that used a different one.
+    """
     return FieldManager(
         api_version=version.api_version,
         kind=version.crd.names.kind,
@@ -104,10 +110,11 @@ def builtin(
     empty: JsonObject | None = None,
     versions: Versions | None = None,
 ) -> FieldManager:
-    """Return the field manager for a built-in kind or one of its subresources.
+    """Return the object that handles server-side apply and managedFields for a built-in kind or a subresource.
 
-    ``reset`` has the dotted paths that the endpoint ignores; ``empty`` is the JSON of the kind's Go zero value.
-    ``versions`` is needed only for a kind that is served in several versions.
+    ``reset`` lists the fields that writes to this endpoint cannot change, such as ``status``, as dotted paths.
+    ``empty`` is how Go serializes an object with nothing set; a create does not own those fields. ``versions``
+    provides schemas and conversion if the kind has several API versions.
     """
     return FieldManager(
         api_version=kind.api_version,

@@ -21,7 +21,11 @@ ANNOTATION: Final = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def allowed_conflicts(live: TypedObject) -> FieldSet:
-    """Return the fields that are unchanged since the last client-side apply, which kubectl may take over."""
+    """Return the fields that ``kubectl apply --server-side`` may take from other managers without a conflict.
+
+    These are the fields in the object's last-applied-configuration annotation that still have the value recorded
+    there. This lets users switch from client-side apply.
+    """
     try:
         last = json.decode(_annotations(live.value).get(ANNOTATION, "").encode())
         validate(live.type, live.value, duplicates=False)
@@ -37,7 +41,10 @@ def allowed_conflicts(live: TypedObject) -> FieldSet:
 
 
 def update_annotation(obj: JsonObject, config: JsonObject) -> None:
-    """Record the applied configuration if the object has the annotation, or drop the annotation if it is too large."""
+    """Update the last-applied-configuration annotation of ``obj``, if it has one, to the applied ``config``.
+
+    This lets users switch back to client-side apply. The annotation is removed if it would exceed the size limit.
+    """
     annotations = _annotations(obj)
     if not annotations.get(ANNOTATION):
         return

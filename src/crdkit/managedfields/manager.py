@@ -1,7 +1,8 @@
-"""The interface through which the write pipeline maintains ``metadata.managedFields``.
+"""Defines `FieldManager`, the entry point for server-side apply and for updating ``metadata.managedFields``.
 
-Build one `FieldManager` per endpoint with `kinds`. Objects are in its API version, and ``now`` is an RFC 3339 time.
-A ``live`` object is never modified, but results share parts with it and with the applied configuration.
+In its methods, ``live`` is the stored object, ``manager`` is the name of the client's field manager, and ``now`` is
+an RFC 3339 time. ``live`` is never modified, but results share nested values with it and with the applied
+configuration. The `kinds` module creates the instances.
 """
 
 from __future__ import annotations
@@ -27,10 +28,10 @@ from crdkit.meta.version import KubeVersion
 
 
 class FieldManager:
-    """Tracks field ownership for one version of a resource or subresource.
+    """Performs server-side apply and updates managedFields for one API version of a resource or subresource.
 
-    ``reset`` has, by API version, the fields that requests to this endpoint cannot set. ``empty`` has the fields that
-    Go serializes even when they are unset; nobody owns those.
+    ``reset`` maps each API version to the fields that requests cannot set here, such as ``status``. ``empty`` is how
+    Go serializes an object with nothing set; a create does not own those fields.
     """
 
     def __init__(
@@ -58,10 +59,11 @@ class FieldManager:
             _set_managed_fields(obj, self._updater.create(self._empty, obj, self._updater_id(manager), now))
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
-        """Set the managedFields of ``new`` after an update, or a patch other than apply.
+        """Set the managedFields of ``new`` so that ``manager`` owns the fields changed from the stored object ``live``.
 
-        Valid managedFields in ``new`` replace those of ``live``. If the change cannot be tracked, the write still
-        succeeds and the object loses its managedFields, as in kube-apiserver.
+        This is for updates and for patches other than apply. If the client sent valid managedFields in ``new``, they
+        are the starting point. If ownership cannot be computed, for example because conversion fails, the object
+        loses its managedFields and the write still succeeds, as in kube-apiserver.
         """
         managed = self._initial_entries(live, new["metadata"].pop("managedFields", None))
         if (not managed and live["metadata"].get("uid")) or not _is_same_group_kind(live, new):
@@ -79,9 +81,11 @@ class FieldManager:
     async def apply(
         self, live: JsonObject | None, config: JsonObject, manager: str, *, force: bool, now: str
     ) -> JsonObject:
-        """Apply a configuration to ``live`` (None on create). The result still needs defaulting and validation.
+        """Server-side apply ``config`` to the stored object ``live`` (None on create), and return the merged object.
 
-        Raises `StatusError`: 400 for the wrong kind, 409 for conflicts, 500 for a schema mismatch or failed conversion.
+        The result has updated managedFields, but still needs defaulting and validation. Raises `StatusError`: 400
+        for the wrong kind, 409 for conflicts unless ``force`` is set, and 500 for a schema mismatch or failed
+        conversion.
         """
         self._check_kind(config)
         live = live or self._empty.value
@@ -115,7 +119,11 @@ class FieldManager:
         return ManagerId(manager or UNKNOWN, UPDATE, self.api_version, self.subresource)
 
     def _initial_entries(self, live: JsonObject, requested: Json) -> ManagedFields:
-        """Return the entries from which an update starts: the request's if they are valid, else the stored ones."""
+        """Return the managedFields that an update starts from: those ``requested`` by the client, or the stored ones.
+
+        The client's are used if they are valid and the write is not to a subresource. ``[]`` and ``[{}]`` clear
+        them.
+        """
         stored = live["metadata"].get("managedFields")
         if requested is not None and not self.subresource and requested != stored:
             if requested in ([], [{}]):
@@ -125,7 +133,10 @@ class FieldManager:
         return entries.read(stored or ())
 
     def _before_first_apply(self, live: JsonObject, now: str) -> ManagedFields:
-        """Assign the fields of an untracked object to a placeholder manager, so that changing them is a conflict."""
+        """Return managedFields for an object that has none, giving all its fields to ``before-first-apply``.
+
+        With that placeholder manager, a server-side apply that changes an existing field gets a conflict.
+        """
         context = "failed to create manager for existing fields: failed to convert new object ({}) to smd typed"
         self._validate(live, context, duplicates=True)
         return self._updater.create(self._empty, live, self._updater_id("before-first-apply"), now)
@@ -138,7 +149,11 @@ class FieldManager:
             raise bad_request(f"invalid object type: {_format_kind(api_version, kind)}")
 
     def _validate(self, obj: JsonObject, context: str, *, duplicates: bool) -> None:
-        """Raise a 500 `StatusError` for a schema mismatch. ``context`` has a placeholder for the object's name."""
+        """Raise `StatusError` (500) if an object has wrong types or unknown fields, which prevent server-side apply.
+
+        ``context`` starts the message, with ``{}`` for the object's name and kind. ``duplicates`` allows list items
+        that have the same key.
+        """
         try:
             validate(self._type, obj, duplicates=duplicates)
         except ValidationErrors as error:
@@ -172,15 +187,19 @@ def without_managed_fields(obj: JsonObject) -> JsonObject:
 
 
 def _content(obj: JsonObject, *, shared_with: JsonObject) -> JsonObject:
-    """Return the top-level fields of ``obj`` whose values are not the same Python objects as in ``shared_with``.
+    """Return the top-level fields of ``obj`` that came from the request and so still need a type check.
 
-    These came from the request. Metadata is left out, because decoding has already checked its types.
+    A value that is the same Python object as in the stored object ``shared_with`` is left out. So is metadata, which
+    decoding has checked.
     """
     return {name: value for name, value in obj.items() if name != "metadata" and value is not shared_with.get(name, ())}
 
 
 def _differing_content(obj: JsonObject, validated: JsonObject) -> JsonObject:
-    """Return the top-level fields of ``obj``, except metadata, whose values differ from those in ``validated``."""
+    """Return the top-level fields of ``obj`` that still need a type check, given that ``validated`` has passed one.
+
+    Fields with equal values in both are left out, and so is metadata.
+    """
     return {name: value for name, value in obj.items() if name != "metadata" and value != validated.get(name)}
 
 
@@ -205,7 +224,7 @@ def _is_same_group_kind(live: JsonObject, new: JsonObject) -> bool:
 
 
 def _string(obj: Json, field: str) -> str:
-    """Return a string field of an unvalidated value, or an empty string."""
+    """Return ``obj[field]`` if ``obj`` is a dict and that value is a string, or else an empty string."""
     value = obj.get(field) if isinstance(obj, dict) else None
     return value if isinstance(value, str) else ""
 

@@ -19,6 +19,6 @@ def manager_name(field_manager: str, user_agent: str) -> str:
 
 @cache_short_strings
 def _program_name(user_agent: str) -> str:
-    """Return the printable characters before the first slash, truncated to 128 bytes."""
+    """Return the program in a User-Agent, such as ``kubectl`` for ``kubectl/v1.34``, as at most 128 printable bytes."""
     printable = "".join(filter(str.isprintable, _SURROGATE.sub("\ufffd", user_agent.partition("/")[0])))
     return printable.encode()[:_MAX_BYTES].decode(errors="ignore")

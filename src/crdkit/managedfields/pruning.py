@@ -1,4 +1,4 @@
-"""Removing the fields that an applier no longer specifies, unless another manager owns them."""
+"""Removes the fields that a manager applied before but now omits, unless another field manager owns them."""
 
 from __future__ import annotations
 
@@ -14,13 +14,17 @@ from crdkit.meta.version import KubeVersion
 
 
 class Pruner(NamedTuple):
-    """Prunes the objects of one kind after an apply."""
+    """Removes from the result of a server-side apply the fields that the client has stopped applying."""
 
     versions: Versions
     kube: KubeVersion
 
     async def prune(self, merged: TypedObject, managed: ManagedFields, last: VersionedSet) -> TypedObject:
-        """Remove the ``last`` applied fields that no field manager in ``managed`` owns. Raises `ConversionFailed`."""
+        """Return ``merged``, the result of a server-side apply, without the fields that the client stopped applying.
+
+        ``last`` has the fields of the client's previous apply. They are removed unless some entry in ``managed``,
+        which includes the current apply, still owns them. Raises `ConversionFailed`.
+        """
         context = "failed to convert merged object to last applied version: "
         full = await self._convert(merged, last.api_version, context)
         if full is None:
@@ -31,9 +35,10 @@ class Pruner(NamedTuple):
         return await self._convert(pruned, merged.api_version, "") or merged
 
     async def _add_back_owned(self, merged: TypedObject, pruned: TypedObject, managed: ManagedFields) -> TypedObject:
-        """Return ``pruned`` with every field that still has a field manager restored from ``merged``.
+        """Put back the fields that server-side apply removed from an object but that some field manager still owns.
 
-        Fields owned in the object's own API version are restored first, since conversion may need them.
+        ``merged`` and ``pruned`` are the object before and after the removal. Fields owned in the object's own API
+        version are restored first, since conversion to other versions may need them.
         """
         by_version: dict[str, FieldSet] = {}
         for owned in sorted(managed.values(), key=lambda owned: owned.api_version != merged.api_version):
@@ -48,7 +53,11 @@ class Pruner(NamedTuple):
         return pruned
 
     async def _add_back_dangling(self, merged: TypedObject, pruned: TypedObject, last: FieldSet) -> TypedObject:
-        """Restore the unowned fields, such as defaults, that the applier did not specify last time either."""
+        """Put back the fields that server-side apply removed although the client never applied them, such as defaults.
+
+        ``merged`` and ``pruned`` are the object before and after the removal. Only fields in ``last``, those of the
+        client's previous apply, stay removed.
+        """
         context = "failed add back dangling items: failed to convert pruned object to last applied version: "
         partial = await self._convert(pruned, merged.api_version, context)
         if partial is None:

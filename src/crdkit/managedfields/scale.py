@@ -23,9 +23,10 @@ _REPLICAS: Final[Path] = ("f:spec", "f:replicas")
 
 
 class ScaleFieldManager(FieldManager):
-    """The field manager for the Scale of a custom resource.
+    """Handles server-side apply and managedFields for the /scale subresource of a custom resource.
 
-    An apply succeeds only if it changes nothing, because kube-apiserver passes the Scale to the CRD's converter.
+    It reproduces a quirk of kube-apiserver: an apply that changes the Scale fails with a conversion error, because
+    the Scale is passed to the CRD's version converter.
     """
 
     def __init__(self, kube: KubeVersion) -> None:
@@ -58,9 +59,10 @@ class ScaleFieldManager(FieldManager):
 
 
 class ScaleHandler:
-    """Translates ownership of the replica count between an object in ``api_version`` and its Scale.
+    """Translates the managedFields for the replica count between a scalable object and its Scale.
 
-    ``replica_paths`` maps every API version of the kind to a path such as ``.spec.replicas``, or None if it has none.
+    ``api_version`` is that of the object. ``replica_paths`` maps every API version of its kind to a path such as
+    ``.spec.replicas``, or to None if that version has no /scale.
     """
 
     def __init__(self, api_version: str, replica_paths: Mapping[str, str | None]) -> None:
@@ -71,7 +73,10 @@ class ScaleHandler:
         }
 
     def to_subresource(self, parent: list[JsonObject]) -> list[JsonObject]:
-        """Return the managedFields of the Scale, given those of the parent object."""
+        """Return the managedFields for a Scale: one entry for each manager that owns the scaled object's replicas.
+
+        ``parent`` is the managedFields of that object, such as a Deployment.
+        """
         return entries.encode(
             {
                 manager: VersionedSet(sets.from_paths(_REPLICAS), _API_VERSION, owned.time)
@@ -81,7 +86,11 @@ class ScaleHandler:
         )
 
     def to_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
-        """Return the managedFields of the parent object, updated from those of its modified Scale."""
+        """Return the new managedFields of a scaled object, such as a Deployment, after a write to its /scale.
+
+        ``parent`` is the object's current managedFields. Its replicas field passes to the managers that own the
+        replicas in ``scale``, the managedFields of the written Scale.
+        """
         parent_entries, scale_entries = entries.read(parent), entries.read(scale)
         result: ManagedFields = {}
         for manager, owned in parent_entries.items():

@@ -1,4 +1,7 @@
-"""Merge schemas built from the structural schemas of CRDs and the OpenAPI schemas of built-in kinds."""
+"""Converts the OpenAPI schemas of CRDs and built-in kinds to the simpler schemas that server-side apply uses.
+
+Those *merge schemas* keep only field types, defaults, list keys and which maps and lists are atomic.
+"""
 
 from __future__ import annotations
 
@@ -23,13 +26,13 @@ _lock: Final = threading.Lock()
 
 
 def from_structural(schema: Structural, kube: KubeVersion) -> Type:
-    """Return the merge schema of a custom resource, including apiVersion, kind and metadata."""
+    """Convert a CRD's structural schema to the schema for server-side apply, adding apiVersion, kind and metadata."""
     builder = _StructuralBuilder(kube)
     return builder.type_of(schema, preserve=False, resource=True)
 
 
 def from_builtin(name: str, kube: KubeVersion) -> Type:
-    """Return the merge schema of a built-in type, given its OpenAPI name (``io.k8s.api.core.v1.ConfigMap``)."""
+    """Return the server-side apply schema of a built-in type, given a name like ``io.k8s.api.core.v1.ConfigMap``."""
     with _lock:  # another thread must not see a partly built type
         return _builtin_types(kube).named(name)
 
@@ -48,7 +51,10 @@ def _scalar(kind: str, format: str) -> Type:
 
 
 class _StructuralBuilder:
-    """Converts structural schemas. ``preserve`` is true at and below a node that preserves unknown fields."""
+    """Converts the nodes of a CRD's structural schema to the types that server-side apply merges by.
+
+    In its methods, ``preserve`` is true at and below a node with ``x-kubernetes-preserve-unknown-fields``.
+    """
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
@@ -99,7 +105,7 @@ def _list_type(items: Type, list_type: str | None, keys: tuple[str, ...], kube: 
 
 
 class _OpenApiBuilder:
-    """Converts and caches OpenAPI schemas, which may be recursive."""
+    """Converts the OpenAPI schemas of built-in types, which may be recursive, to cached server-side apply schemas."""
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
@@ -154,7 +160,7 @@ class _OpenApiBuilder:
 
 
 def _reference(schema: JsonObject) -> str:
-    """Return the name that a schema refers to, directly or through a single ``allOf``; empty if there is none."""
+    """Return the type name in a schema's ``$ref``, which may be wrapped in ``allOf``, or "" if there is none."""
     ref: str = schema.get("$ref", "")
     parts: list[JsonObject] = schema.get("allOf") or []
     if not ref and len(parts) == 1:
@@ -163,7 +169,10 @@ def _reference(schema: JsonObject) -> str:
 
 
 def _list_semantics(schema: JsonObject) -> tuple[str | None, tuple[str, ...]]:
-    """Return a list's type and keys, from x-kubernetes-list-type or else from its patch strategy."""
+    """Return how server-side apply merges a list, as its list type and key fields, such as ``("map", ("name",))``.
+
+    Without ``x-kubernetes-list-type``, the strategic merge patch extensions decide. A type of None means atomic.
+    """
     if list_type := schema.get("x-kubernetes-list-type"):
         return list_type, tuple(schema.get("x-kubernetes-list-map-keys") or ())
     if schema.get("x-kubernetes-patch-strategy") not in ("merge", "merge,retainKeys"):

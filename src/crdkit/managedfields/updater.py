@@ -1,4 +1,7 @@
-"""The rules by which updates and applies transfer fields between managers (structured-merge-diff's Updater)."""
+"""Computes which field manager owns which fields after a create, an update or a server-side apply.
+
+This is the counterpart of the Updater in Kubernetes' structured-merge-diff library.
+"""
 
 from __future__ import annotations
 
@@ -37,9 +40,10 @@ class _Change(NamedTuple):
 
 
 class Updater(NamedTuple):
-    """Computes managedFields for one endpoint. Its methods leave their arguments unchanged.
+    """Computes an object's new managedFields after a create, an update or a server-side apply.
 
-    ``reset`` has, by API version, the fields whose changes the endpoint discards, such as ``status``.
+    ``reset`` maps each API version to the fields that the write cannot change and so does not come to own, such as
+    ``status``. The public methods leave their arguments unchanged.
     """
 
     versions: Versions
@@ -47,14 +51,17 @@ class Updater(NamedTuple):
     kube: KubeVersion
 
     def create(self, empty: TypedObject, new: JsonObject, manager: ManagerId, now: str) -> ManagedFields:
-        """Assign to the manager every field in which a new object differs from an empty one."""
+        """Return the managedFields of a new object: ``manager`` owns every field in which it differs from ``empty``."""
         change = self._change(compare(empty.type, empty.value, new), empty.api_version)
         return _drop_empty({manager: _updated_entry(_NO_ENTRY, change, empty.api_version, now)})
 
     async def update(
         self, live: TypedObject, new: JsonObject, managed: ManagedFields, manager: ManagerId, now: str
     ) -> ManagedFields:
-        """Make the manager the sole owner of the fields that it changed. Raises `ConversionFailed`."""
+        """Return the managedFields after an update from ``live`` to ``new``, given the current ones in ``managed``.
+
+        ``manager`` becomes the sole owner of the fields that it changed. Raises `ConversionFailed`.
+        """
         managed = await self._reconcile(live, managed)
         comparison = compare(live.type, live.value, new)
         if not comparison.is_same:
@@ -66,10 +73,10 @@ class Updater(NamedTuple):
     async def apply(
         self, live: TypedObject, config: JsonObject, managed: ManagedFields, manager: ManagerId, now: str
     ) -> tuple[JsonObject, ManagedFields, Conflicts]:
-        """Merge a configuration into an object, and prune the fields that the manager no longer specifies.
+        """Merge the applied ``config`` into ``live``, and remove the fields that ``manager`` no longer applies.
 
-        Returns the object and managedFields of a forced apply, and the conflicts that it overrides.
-        Raises `ConversionFailed` and `InvalidListItem`.
+        Returns the new object, its managedFields, and the fields taken from other managers. The caller must reject
+        the apply for those conflicts unless it is forced. Raises `ConversionFailed` or `InvalidListItem`.
         """
         managed = await self._reconcile(live, managed)
         last = managed.get(manager, _NO_ENTRY)
@@ -91,7 +98,11 @@ class Updater(NamedTuple):
         return new.value, _drop_empty(managed), conflicts
 
     async def _reconcile(self, live: TypedObject, managed: ManagedFields) -> ManagedFields:
-        """Return the entries adjusted to the current schemas, without those of obsolete versions."""
+        """Return an object's managedFields adjusted for schema changes since they were recorded.
+
+        Entries for API versions that no longer exist are dropped. A manager that owned part of a map or list that
+        has become atomic now owns all of it.
+        """
         result: ManagedFields = {}
         by_version: dict[str, TypedObject | None] = {live.api_version: live}
         for manager, entry in managed.items():
@@ -140,7 +151,10 @@ class Updater(NamedTuple):
 
 
 def _updated_entry(entry: VersionedSet, change: _Change, api_version: str, now: str) -> VersionedSet:
-    """Return the entry of an updater after its own change. The time advances only if it wrote a field."""
+    """Return a manager's Update entry in managedFields, with the fields that it just wrote added.
+
+    Fields that it removed are dropped. The entry's time is set to ``now`` only if it wrote a field.
+    """
     kept = sets.difference(entry.fields, change.removed)
     if kept:
         kept = sets.difference(kept, sets.intersection(change.written, _NEVER_OWNED))

@@ -1,4 +1,4 @@
-"""Values as structured-merge-diff sees them."""
+"""Equality of JSON values as server-side apply defines it, and a stand-in for values that JSON cannot express."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from crdkit.meta.values import same_fingerprint
 
 
 def equals(left: Json, right: Json) -> bool:
-    """Compare two values numerically at any depth: ``1`` equals ``1.0``, but not ``true``."""
+    """Return whether two JSON values are deeply equal, where ``1`` equals ``1.0`` but does not equal ``true``."""
     return left is right or (left == right and (same_fingerprint(left, right) or _same_booleans(left, right)))
 
 
@@ -24,14 +24,17 @@ def _same_booleans(left: Json, right: Json) -> bool:
 
 
 class NonJsonValue(str):
-    """A Go value without a JSON form, such as a CEL timestamp in an apply configuration. It matches no type."""
+    """Stands in for a value that JSON cannot express, such as a CEL timestamp from a mutating admission policy.
+
+    It fails every type check of server-side apply, and carries the strings that kube-apiserver's error would show.
+    """
 
     __slots__ = ("go_type", "syntax")
     syntax: str
     go_type: str
 
     def __new__(cls, text: str, syntax: str, go_type: str) -> Self:
-        """Create a value from its ``%v``, ``%#v`` and ``%T`` formats."""
+        """Create a value from the ways that Go prints it: as text (``%v``), source (``%#v``) and type (``%T``)."""
         value = super().__new__(cls, text)
         value.syntax = syntax
         value.go_type = go_type

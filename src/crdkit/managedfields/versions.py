@@ -1,4 +1,8 @@
-"""Conversion between API versions. A field set is only meaningful in the version in which it was recorded."""
+"""Converts objects between API versions for server-side apply.
+
+Each managedFields entry names fields in the version that its manager used, so changes must be compared in that
+version.
+"""
 
 from __future__ import annotations
 
@@ -14,17 +18,17 @@ class ConversionFailed(Exception):
 
 
 class Versions(Protocol):
-    """The API versions of one kind."""
+    """Gives server-side apply the schema of each API version of a kind, and converts objects between the versions."""
 
     def merge_type(self, api_version: str) -> Type:
-        """Return the merge schema of an existing version."""
+        """Return the schema by which server-side apply merges objects of ``api_version``, which must exist."""
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject | None:
-        """Return a converted copy of the object, or None if the version is obsolete. Raises `ConversionFailed`."""
+        """Return a copy of ``obj`` in ``api_version``, or None if that version is gone. Raises `ConversionFailed`."""
 
 
 class TypedObject(NamedTuple):
-    """An object that has been validated against the merge schema of its API version."""
+    """An object together with its API version and the server-side apply schema that it conforms to."""
 
     value: JsonObject
     type: Type
@@ -35,7 +39,11 @@ class TypedObject(NamedTuple):
         return TypedObject(value, self.type, self.api_version)
 
     async def convert(self, api_version: str, versions: Versions, error_prefix: str = "") -> TypedObject | None:
-        """Return the object in another version, or None if that version is obsolete. Raises `ConversionFailed`."""
+        """Return the object converted to ``api_version``, or None if the kind no longer has that version.
+
+        Raises `ConversionFailed`, with ``error_prefix`` before the message, if conversion fails or the result is
+        invalid.
+        """
         if api_version == self.api_version:
             return self
         try:

@@ -63,7 +63,10 @@ def _write(entries: list[Entry], newest: Revision, file: Path) -> None:
 
 
 def _with_unique_revisions(entries: list[Entry]) -> Iterator[tuple[Revision, Entry]]:
-    """Yield entries in write order with unique revisions; an etcd transaction can give several the same one."""
+    """Yield ``(revision, entry)`` pairs in write order, raising revisions where needed to make them unique.
+
+    One etcd transaction can give several keys the same revision, but in a backup it is the table's primary key.
+    """
     last = 0
     for entry in sorted(entries, key=lambda entry: entry.revision):
         last = max(last + 1, entry.revision)
@@ -74,7 +77,10 @@ def _with_unique_revisions(entries: list[Entry]) -> Iterator[tuple[Revision, Ent
 
 
 def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
-    """Install a backup in a directory that is not in use and return the object count. Raises `StorageError`."""
+    """Restore the backup ``file`` as the SQLite store in ``directory``, and return the number of objects.
+
+    Raises `StorageError` if a server is using the directory, or if it has a store already and ``replace`` is false.
+    """
     target = directory / connections.NAME
     with _opened_backup(file) as backup, _locked(directory):
         if target.exists() and not replace:
@@ -118,7 +124,11 @@ def _remove_wal(path: Path) -> None:
 
 
 async def restore(file: Path, driver: Driver, *, replace: bool) -> int:
-    """Make a live store match a backup and return the object count. Raises `StorageError`."""
+    """Restore the backup ``file`` into an open store, such as etcd, and return the number of objects.
+
+    With ``replace``, existing objects are overwritten or deleted. Without it, the store must be empty. Raises
+    `StorageError`.
+    """
     desired = {entry.key: entry for entry in await asyncio.to_thread(_read, file)}
     existing = {entry.key: entry for entry in (await driver.read("")).entries}
     if existing and not replace:
@@ -138,7 +148,10 @@ def _in_dependency_order(desired: dict[str, Entry]) -> tuple[list[str], list[str
 async def _set(
     driver: Driver, key: str, desired: Entry | None, existing: Entry | None, semaphore: asyncio.Semaphore
 ) -> None:
-    """Put or delete a key until it has the desired value, overriding concurrent writes."""
+    """Make a key hold the value of ``desired``, or delete it if that is None, retrying after conflicts.
+
+    ``existing`` is the key's last known entry. ``semaphore`` limits the number of concurrent writes.
+    """
     async with semaphore:
         while (desired.value if desired else None) != (existing.value if existing else None):
             expected = existing.revision if existing else ABSENT
@@ -160,7 +173,10 @@ def _read(file: Path) -> list[Entry]:
 
 
 def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
-    """Upgrade a writable copy of a store and return its verified entries. Raises `Corrupted`."""
+    """Return the latest version of every object in a SQLite store. Raises `Corrupted` if a checksum is wrong.
+
+    The database is first upgraded to the current format, so pass a copy and never the user's backup.
+    """
     queries.migrate(copy)
     return queries.read(copy, "", None, "", 0).entries
 
@@ -169,9 +185,10 @@ def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
 
 
 def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
-    """Rebuild a SQLite store without its corrupt objects. Raises `StorageError`.
+    """Rebuild a SQLite store without its corrupt objects, saving each of those to a file for inspection.
 
-    Return the corrupt keys, each with the file in which its value is saved. A dry run only finds them.
+    Returns the path of that file for each corrupt key. With ``dry_run``, nothing is saved or removed. Raises
+    `StorageError`.
     """
     path = directory / connections.NAME
     if not path.exists():

@@ -1,6 +1,7 @@
-"""The watch cache: the current state of a store in memory, its recent events and its subscribers.
+"""The watch cache: an in-memory copy of all stored objects and recent changes, which serves reads and watches.
 
-Every change arrives from the driver, including this process's own writes, so other servers can share the store.
+Even this server's own writes enter the cache only when the storage driver reports them. It therefore stays correct
+when several servers share one etcd.
 """
 
 from __future__ import annotations
@@ -56,7 +57,10 @@ _revision_of = attrgetter("revision")
 
 
 class Cache:
-    """Serves reads from memory. A write returns once it is committed and visible to reads.
+    """An in-memory copy of the key-value store that serves reads and watches, and passes writes on to the store.
+
+    Keys look like ``/registry/pods/default/web`` and values are JSON bytes. A write returns once it is committed and
+    visible to reads.
 
     Everything runs on one event loop, so calls with no await between them see the same state: a `list` followed by a
     `watch` from its revision misses nothing.
@@ -147,7 +151,10 @@ class Cache:
         return {key for key in keys if key not in self._entries}
 
     def require_readable(self, prefix: str) -> None:
-        """Raise `Corrupted` if a value under ``prefix`` is unreadable, so that `list` would be incomplete or stale."""
+        """Raise `Corrupted` if etcd holds a value under ``prefix`` that cannot be decoded, such as an encrypted one.
+
+        Call this before a list or watch, which would otherwise silently omit the object or show an old version.
+        """
         for key, message in self._unreadable.items():
             if key.startswith(prefix):
                 raise Corrupted(message)
@@ -158,14 +165,18 @@ class Cache:
         return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
 
     def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
-        """Return (the entries that `list` selects, as slices of the cache; the number of entries beyond ``limit``).
+        """Select the same entries as `list`, but return them as slices of the cache's own chunks instead of copying.
 
-        The slices are valid only until the next await.
+        The second result is the number of further entries beyond ``limit``. The slices are valid only until the next
+        await, since a write may change the chunks.
         """
         return self._sorted.slices(prefix, after, limit)
 
     async def list_at(self, prefix: str, *, at: Revision, after: str = "", limit: int = 0) -> Page:
-        """List the state at an earlier revision. Raises `Compacted` or `FutureRevision`."""
+        """List the entries under ``prefix`` as they were at revision ``at``. Raises `Compacted` or `FutureRevision`.
+
+        The page has up to ``limit`` entries (0 for all), starting after the key ``after``.
+        """
         if at > self._revision:
             raise FutureRevision(self._revision)
         try:
@@ -186,7 +197,11 @@ class Cache:
     async def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Revision:
-        """Write a value with `Driver.put` and wait until it is visible. Raises `Conflict` or `StorageError`."""
+        """Store a value, and return the new revision once reads from the cache reflect it.
+
+        Raises `Conflict` unless the key is at revision ``expected`` (0 to create) and the other keys in
+        ``preconditions`` are at theirs. Raises `StorageError` if the store fails.
+        """
         # Copy the value, since an encoder's buffer can be several times larger than its contents.
         value = bytes(memoryview(value))
         return await self._commit(
@@ -194,15 +209,20 @@ class Cache:
         )
 
     async def delete(self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()) -> Revision:
-        """Delete a key with `Driver.delete` and wait until that is visible. Raises `Conflict` or `StorageError`."""
+        """Delete a key, and return the new revision once reads from the cache reflect the deletion.
+
+        Raises `Conflict` unless the key is at revision ``expected`` and the other keys in ``preconditions`` are at
+        theirs. Raises `StorageError` if the store fails.
+        """
         return await self._commit(
             self._driver.delete(key, expected=expected, preconditions=fencing.fenced(preconditions))
         )
 
     async def roll_back(self, snapshot: Sequence[Entry]) -> None:
-        """Undo every change since ``snapshot`` was listed, and discard the history. No other write may be running.
+        """Reset the store to ``snapshot``, an earlier list of all its entries, and discard the event history.
 
-        Unchanged keys are left alone, so subscribers keep what they have derived from them, such as compiled CRDs.
+        No other write may be running. Unchanged keys are not rewritten, so that data derived from them, such as
+        compiled CRD schemas, stays cached.
         """
         for key in self._entries.keys() - {entry.key for entry in snapshot}:
             await self.delete(key, expected=self._entries[key].revision)
@@ -280,7 +300,7 @@ class Cache:
         return lambda: self._callbacks.discard(prefix, callback)
 
     def _on_change(self, change: Change) -> None:
-        """Apply a change that a local driver has committed."""
+        """Update the cache with a write that the memory or SQLite store has committed. On failure, stop the cache."""
         if not self._live:
             return
         try:
@@ -291,7 +311,7 @@ class Cache:
             self._shut_down()
 
     async def _follow(self, driver: SharedDriver) -> None:
-        """Follow a shared store, and reload its state whenever changes have been missed."""
+        """Keep the cache up to date by watching etcd, and reload everything if the watch has missed changes."""
         try:
             while True:
                 try:
@@ -314,7 +334,7 @@ class Cache:
             self._shut_down()
 
     async def _apply_stream(self, driver: SharedDriver) -> None:
-        """Apply a shared store's changes until the driver closes."""
+        """Watch etcd from the cache's revision and apply each change to the cache, until the driver is closed."""
         async for batch in driver.follow(after=self._revision):
             for change in batch.changes:
                 self._apply(change)

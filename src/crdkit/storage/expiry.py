@@ -1,4 +1,7 @@
-"""Time to live for keys, which is how Events expire. The etcd driver uses leases instead of `Expirer`."""
+"""Deletes keys when their time to live has passed, which is how Kubernetes Events expire.
+
+The memory and SQLite stores use `Expirer` for this. The etcd store uses etcd's own leases.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +38,7 @@ class _Deadline(NamedTuple):
 
 
 class Expirer:
-    """Deletes the expired keys of a local driver. Its task only runs while there are keys to expire."""
+    """Deletes keys from the memory or SQLite store, in a background task, when their time to live has passed."""
 
     def __init__(self, driver: Driver, ttl: TimeToLive | None) -> None:
         self._driver, self._ttl = driver, ttl
@@ -43,7 +46,10 @@ class Expirer:
         self._task: asyncio.Task[None] | None = None
 
     def observe(self, change: Change, age: float = 0.0) -> None:
-        """Restart or cancel the countdown for a key changed ``age`` seconds ago. Call this in commit order."""
+        """Restart the time to live of a key that was written ``age`` seconds ago, or forget a key that was deleted.
+
+        Keys without a time to live are ignored. Changes must be passed in the order in which they were committed.
+        """
         if self._ttl is None or not change.key.startswith(self._ttl.prefix):
             return
         self._deadlines.pop(change.key, None)

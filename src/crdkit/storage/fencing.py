@@ -1,4 +1,7 @@
-"""Fencing: a precondition added to every write of a task, so that a former leader cannot write."""
+"""Prevents the controllers of a server that has lost leader election from writing to storage.
+
+Inside a `fence` block, every write carries the precondition that this server still holds the leader key in etcd.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,10 @@ class FenceLost(StorageError):
 
 @contextmanager
 def fence(precondition: Precondition) -> Iterator[None]:
-    """Add ``precondition`` to every write in this context, including those of tasks created in it."""
+    """Make every storage write in this block, or in tasks started from it, conditional on ``precondition``.
+
+    Controllers run under the precondition that this server is still the elected leader.
+    """
     token = _fence.set(precondition)
     try:
         yield
@@ -31,13 +37,13 @@ def fence(precondition: Precondition) -> Iterator[None]:
 
 
 def fenced(preconditions: Sequence[Precondition]) -> Sequence[Precondition]:
-    """Return a write's preconditions plus the leadership precondition set by an enclosing `fence`, if any."""
+    """Return a write's preconditions, adding "this server is still the leader" if called inside a `fence` block."""
     precondition = _fence.get()
     return preconditions if precondition is None else (*preconditions, precondition)
 
 
 def check(conflict: Conflict) -> None:
-    """Raise `FenceLost` if a write failed on the leadership precondition set by an enclosing `fence`."""
+    """Raise `FenceLost` if a write's ``conflict`` means that this server is no longer the elected leader."""
     precondition = _fence.get()
     if precondition is not None and conflict.key == precondition.key:
         raise FenceLost from conflict

@@ -21,7 +21,10 @@ OVERHEAD: Final = 200
 
 
 class History:
-    """Every event after revision ``oldest``, in order."""
+    """The recent storage events in order, complete from just after revision ``oldest``.
+
+    Beyond ``count`` events or ``size`` bytes, the earliest events are dropped and ``oldest`` advances.
+    """
 
     def __init__(self, oldest: Revision, events: Iterable[Event] = (), *, count: int = COUNT, size: int = SIZE) -> None:
         self.oldest = oldest
@@ -50,7 +53,10 @@ class History:
         return later
 
     def changed(self, prefix: str, since: Revision) -> dict[str, Entry | None]:
-        """Map each key under ``prefix`` changed after ``since`` to its entry at that revision. Raises `Compacted`."""
+        """Return the keys under ``prefix`` that changed after revision ``since``, with the entries they had then.
+
+        A key that did not exist then maps to None. Raises `Compacted` if the history does not go back that far.
+        """
         if since < self.oldest:
             raise Compacted(self.oldest)
         previous: dict[str, Entry | None] = {}

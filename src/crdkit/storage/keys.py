@@ -1,4 +1,4 @@
-"""Storage key prefixes."""
+"""Helpers for matching storage keys, such as ``/registry/pods/default/web``, against prefixes."""
 
 from __future__ import annotations
 
@@ -14,14 +14,15 @@ V = TypeVar("V")
 
 
 def prefix_end(prefix: str) -> str:
-    """Return an upper bound for the keys that start with ``prefix``. No key contains the last Unicode code point."""
+    """Return a string that sorts after every storage key starting with ``prefix``, as the end of a range query."""
     return prefix + LAST_CHARACTER
 
 
 class PrefixMap(Generic[V]):
-    """Values registered under key prefixes and looked up by key.
+    """Finds the values, such as watches, that are registered under any prefix of a storage key.
 
-    Prefixes are grouped by directory (up to the last slash), so a lookup only visits the key's parent directories.
+    Prefixes are grouped by directory (the part up to the last slash), so a lookup only visits the key's parent
+    directories.
     """
 
     def __init__(self) -> None:
@@ -47,7 +48,7 @@ class PrefixMap(Generic[V]):
             del self._values[directory]
 
     def matching(self, key: str) -> Sequence[V]:
-        """Return a snapshot of the values whose prefix ``key`` starts with."""
+        """Return the values registered under any prefix of ``key``. Later registrations do not change the result."""
         directory = key[: key.rfind("/") + 1]
         always, sometimes = self._lookups.get(directory) or self._look_up(directory)
         if not sometimes:
@@ -55,7 +56,11 @@ class PrefixMap(Generic[V]):
         return [*always, *[value for value, prefix in sometimes if key.startswith(prefix)]]
 
     def _look_up(self, directory: str) -> tuple[list[V], list[tuple[V, str]]]:
-        """Collect and cache the values registered under a directory and its parents."""
+        """Find and cache the values that may match keys in ``directory``, such as ``/registry/pods/default/``.
+
+        Returns the values whose prefix covers the whole directory, and the other candidates as ``(value, prefix)``
+        pairs that must be checked against each key.
+        """
         candidates: list[tuple[V, str]] = []
         end = 0
         while self._values:

@@ -16,7 +16,10 @@ _held: Final[set[BaseFileLock]] = set()
 
 
 class DirectoryLock:
-    """Held until `release` or until the process exits. The constructor raises `DirectoryInUse` or `OSError`."""
+    """An exclusive lock on a data directory, held from construction until `release` or the end of the process.
+
+    The constructor raises `DirectoryInUse` if the directory is already locked, or `OSError`.
+    """
 
     def __init__(self, directory: Path) -> None:
         self._lock = FileLock(directory / "lock", timeout=0, mode=0o600, thread_local=False)

@@ -1,4 +1,4 @@
-"""An in-memory store, with every guarantee of a driver except durability."""
+"""A storage driver that keeps everything in memory. It behaves like the others, but loses its data on exit."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ _revision = attrgetter("revision")
 
 
 class MemoryDriver(LocalDriver):
-    """A `LocalDriver` that keeps every version of each key since the last compaction."""
+    """An in-memory key-value store that, like etcd, keeps old versions of each key until they are compacted."""
 
     def __init__(
         self,
@@ -131,7 +131,10 @@ class MemoryDriver(LocalDriver):
         return Revision(self._compacted + len(self._log))
 
     def _read_revision(self, at: Revision | None) -> Revision:
-        """Return the revision to read at. Raises `Compacted` or `FutureRevision`."""
+        """Return ``at``, or the latest revision if it is None.
+
+        Raises `Compacted` or `FutureRevision` if out of range.
+        """
         newest = self._newest
         if at is None:
             return newest

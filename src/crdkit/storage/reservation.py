@@ -17,10 +17,11 @@ BLOCK_SIZE: Final = 10_000
 
 
 class RevisionReservation:
-    """Records an upper bound on the revisions in use, a block at a time. The constructor raises `OSError`.
+    """Records on disk how high an in-memory store's revisions may have gone, so that the next run starts above that.
 
-    The bound is the name of an empty file. That makes updates atomic and lets servers share the directory without
-    a lock: the highest name wins.
+    Revisions are reserved in large blocks. The upper bound is the name of an empty file in ``directory``, which
+    makes updates atomic and lets servers share the directory without a lock: the highest name wins. The constructor
+    raises `OSError`.
     """
 
     def __init__(self, directory: Path) -> None:
@@ -31,7 +32,7 @@ class RevisionReservation:
         self._reserve(self.start)
 
     def cover(self, revision: Revision) -> None:
-        """Reserve another block of revision numbers if ``revision`` has reached the recorded upper bound."""
+        """Ensure that the next server run starts above ``revision``, by raising the bound on disk if needed."""
         if revision < self._bound:
             return
         try:

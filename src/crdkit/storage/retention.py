@@ -34,7 +34,7 @@ DEFAULT_RETENTION: Final = Retention()
 
 
 class CompactionSchedule:
-    """Samples the store's revision over time to find the revisions that are past their retention."""
+    """Decides which revisions are old enough to compact, by noting the store's revision from time to time."""
 
     def __init__(
         self, retention: Retention = DEFAULT_RETENTION, *, clock: Callable[[], float] = time.monotonic
@@ -45,11 +45,14 @@ class CompactionSchedule:
 
     @property
     def due(self) -> bool:
-        """Whether `mark` has not been called in the last `INTERVAL` seconds."""
+        """Whether it is time for another compaction: none was considered in the last `INTERVAL` seconds."""
         return not self._marks or self._clock() >= self._marks[-1][0] + INTERVAL
 
     def mark(self, newest: Revision) -> Revision:
-        """Record the current revision and return the revision to compact up to, or 0."""
+        """Note that the store is now at revision ``newest``, and return the revision before which to discard history.
+
+        The result is 0 if nothing is old enough yet.
+        """
         now = self._clock()
         self._marks.append((now, newest))
         while len(self._marks) > 1 and self._marks[1][0] <= now - self._retention.age:

@@ -1,4 +1,4 @@
-"""Coalescing of concurrent requests for a shared store's current revision."""
+"""Lets concurrent API requests share one query for etcd's current revision."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ from crdkit.storage.types import Revision
 
 
 class RevisionPoller:
-    """Keeps one request in flight. Callers that arrive after it was sent share the next one."""
+    """Asks etcd for its current revision on behalf of many callers, with at most one query in flight.
+
+    A query that has already been sent might miss a newer write, so callers that arrive later share the next one.
+    """
 
     def __init__(self, revision: Callable[[], Awaitable[Revision]]) -> None:
         self._revision = revision

@@ -1,4 +1,7 @@
-"""Entries sorted by key and split into chunks, so that a write only affects one chunk."""
+"""The watch cache's sorted index of stored objects, which serves list requests.
+
+It is split into small chunks, so that a write changes one chunk and the JSON cached for the others stays valid.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ _key_of: Final = attrgetter("key")
 
 
 class Chunk:
-    """A short sequence of consecutive entries."""
+    """A few dozen stored objects with consecutive keys, and data cached for them, such as their JSON for lists."""
 
     __slots__ = ("derived", "entries")
 
@@ -30,16 +33,16 @@ class Chunk:
         """A cache for values computed from these entries. It is replaced whenever an entry changes."""
 
     def invalidate(self) -> str:
-        """Discard the values cached in ``derived``, and return the key of the chunk's last entry.
+        """Discard the data cached for this chunk because one of its entries changed, and return its last key.
 
-        The dictionary is replaced, not cleared, since a reader of the old entries may still add to it.
+        The cache dictionary is replaced, not cleared, since a list of the old entries may still be adding to it.
         """
         self.derived = {}
         return self.entries[-1].key
 
 
 class ChunkSlice(NamedTuple):
-    """A range of a chunk, valid until the next write."""
+    """The stored objects ``chunk.entries[begin:end]``, without a copy. It is valid only until the next write."""
 
     chunk: Chunk
     begin: int
@@ -52,7 +55,7 @@ class ChunkSlice(NamedTuple):
 
 
 class SortedChunks:
-    """Entries with unique keys in code point order, which equals etcd's UTF-8 byte order."""
+    """Storage entries sorted by key, in the same order as in etcd, and kept in small chunks to make writes cheap."""
 
     def __init__(self, entries: Iterable[Entry] = ()) -> None:
         ordered = sorted(entries, key=_key_of)
@@ -95,7 +98,10 @@ class SortedChunks:
             del self._chunks[index], self._last_keys[index]
 
     def slices(self, prefix: str, after: str = "", limit: int = 0) -> tuple[list[ChunkSlice], int]:
-        """Return up to ``limit`` entries (0 for all) under ``prefix`` after key ``after``, and how many remain."""
+        """Select up to ``limit`` entries (0 for all) whose keys start with ``prefix`` and sort after ``after``.
+
+        Returns them as slices of consecutive chunks, together with the number of entries that the limit left out.
+        """
         first, start = self._locate(after, past=True) if after >= prefix else self._locate(prefix)
         last, stop = self._locate(prefix_end(prefix))
         parts: list[ChunkSlice] = []
@@ -119,7 +125,10 @@ class SortedChunks:
         return sum([len(chunk.entries) for chunk in self._chunks[first:last]]) + stop
 
     def _locate(self, key: str, *, past: bool = False) -> tuple[int, int]:
-        """Return the chunk and position of the first entry at or after ``key``; with ``past``, strictly after."""
+        """Return ``(chunk index, position in the chunk)`` of the first entry whose key is ``key`` or sorts after it.
+
+        With ``past``, an entry with exactly that key is skipped.
+        """
         bisect = bisect_right if past else bisect_left
         index = bisect(self._last_keys, key)
         return index, bisect(self._chunks[index].entries, key, key=_key_of) if index < len(self._chunks) else 0

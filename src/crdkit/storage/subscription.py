@@ -30,9 +30,9 @@ BATCH: Final = BufferLimit(200, 256 * 1024)
 
 
 class Subscription:
-    """The events under a prefix for one watcher. ``async for`` yields non-empty batches.
+    """One watcher's queue of the changes to keys under a prefix. ``async for`` yields them in non-empty batches.
 
-    A watcher that falls too far behind gets `WatchOverflow`. After `close`, iteration ends once the buffer is empty.
+    A watcher that falls too far behind gets `WatchOverflow`. After `close`, iteration ends once the queue is empty.
     """
 
     def __init__(self, watchers: Watchers, prefix: str, backlog: list[Event], limit: BufferLimit) -> None:
@@ -68,9 +68,10 @@ class Subscription:
         return not self._pending and not self._overflowed
 
     async def next(self, *, within: float | None = None) -> list[Event] | None:
-        """Wait for the next batch. Return an empty one after ``within`` seconds, or None once closed.
+        """Wait for events and return them in a batch.
 
-        Cancelling the call loses no events. Raises `WatchOverflow`.
+        Returns an empty list if none arrive in ``within`` seconds, and None once the subscription is closed and
+        drained. Raises `WatchOverflow` if the watcher fell too far behind. Cancelling the call loses no events.
         """
         if not self._pending and not self._closed and not self._overflowed:
             await self._wait(within)
@@ -127,7 +128,7 @@ class Subscription:
             self._watchers.wake(self)
 
     def wake(self) -> None:
-        """Wake the watcher if it has events or has overflowed."""
+        """Resume the task waiting in `next` if there are events to read, or a buffer overflow to report."""
         if self._pending or self._overflowed:
             self._end_wait()
 
@@ -137,7 +138,7 @@ class Subscription:
 
 
 class Watchers:
-    """All subscriptions of one cache."""
+    """The open watches of the watch cache. Delivers each storage event to those whose key prefix matches."""
 
     def __init__(self) -> None:
         self._scheduler = WakeScheduler()
@@ -147,7 +148,11 @@ class Watchers:
     def join(
         self, prefix: str, *, backlog: Sequence[Event] = (), limit: BufferLimit = DEFAULT_BUFFER_LIMIT
     ) -> Subscription:
-        """Open a subscription that starts with the events of ``backlog`` under ``prefix``."""
+        """Subscribe to the changes of keys under ``prefix``.
+
+        ``backlog`` has past events, of which those under the prefix are delivered first. ``limit`` bounds how far
+        the watcher may fall behind.
+        """
         subscription = Subscription(self, prefix, [event for event in backlog if event.key.startswith(prefix)], limit)
         self._by_prefix.add(prefix, subscription)
         if self._closed:
@@ -159,7 +164,7 @@ class Watchers:
         self._by_prefix.discard(prefix, subscription)
 
     def wake(self, subscription: Subscription) -> None:
-        """Schedule a subscription to be woken."""
+        """Arrange for the task waiting on a subscription to resume. Under load, this is delayed to batch events."""
         self._scheduler.wake(subscription)
 
     def publish(self, event: Event) -> None:

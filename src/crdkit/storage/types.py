@@ -37,7 +37,7 @@ class Entry:
 
 @record
 class Change:
-    """A commit reported by a driver. ``value`` is None for a deletion."""
+    """A committed write or deletion of one key, as a storage driver reports it. ``value`` is None for a deletion."""
 
     key: str
     value: bytes | None
@@ -46,7 +46,10 @@ class Change:
 
 @record
 class ChangeBatch:
-    """Every change since the previous batch, up to ``revision``. Empty if only unrelated keys changed."""
+    """The changes that a watch on etcd delivered together, which bring the reader up to ``revision``.
+
+    ``changes`` is empty if only keys that this server ignores were written.
+    """
 
     changes: list[Change]
     revision: Revision
@@ -54,7 +57,7 @@ class ChangeBatch:
 
 @record
 class Event:
-    """A commit reported by the cache. ``previous`` is the entry it replaced, or None for a creation."""
+    """A write or deletion of one key, as watchers see it. ``previous`` is the old entry, or None for a creation."""
 
     kind: EventKind
     key: str
@@ -66,7 +69,7 @@ class Event:
 
 @record
 class Precondition:
-    """Requires ``key`` to be at ``revision``, which may be `ABSENT`, when a write commits."""
+    """A condition on a write: another ``key`` must still be at ``revision``, or not exist if that is `ABSENT`."""
 
     key: str
     revision: Revision
@@ -74,7 +77,7 @@ class Precondition:
 
 @record
 class Page:
-    """Entries in key order, as of ``revision``."""
+    """The result of listing a key prefix: stored entries in key order, as they were at ``revision``."""
 
     entries: list[Entry]
     revision: Revision
@@ -84,7 +87,11 @@ class Page:
 
 
 class Conflict(Exception):
-    """A write had no effect because ``key``, its own or a precondition's, is not at the expected revision."""
+    """A compare-and-swap write was rejected because ``key`` is not at the expected revision.
+
+    ``key`` is the written key or one named in a precondition. ``current`` is its entry, or None if it does not
+    exist.
+    """
 
     def __init__(self, key: str, current: Entry | None) -> None:
         super().__init__(f"{key} is at revision {current.revision}" if current else f"{key} does not exist")
@@ -134,17 +141,24 @@ class Driver(Protocol):
     def put(
         self, key: str, value: bytes, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Awaitable[Revision]:
-        """Write a value. Raises `Conflict` unless the key is at ``expected`` and all preconditions hold."""
+        """Store a value and return the new revision.
+
+        Raises `Conflict` unless the key is at revision ``expected`` (0 to create) and all preconditions hold.
+        """
 
     def delete(
         self, key: str, *, expected: Revision, preconditions: Sequence[Precondition] = ()
     ) -> Awaitable[Revision]:
-        """Delete a key. Raises `Conflict` unless it is at ``expected`` and all preconditions hold."""
+        """Delete a key and return the new revision.
+
+        Raises `Conflict` unless the key is at revision ``expected`` and all preconditions hold.
+        """
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
-        """Return a revision and every event after it, limited to ``count`` events and about ``size`` bytes.
+        """Return the latest changes as ``(revision, all events after it)``, so that watches can resume after a restart.
 
-        A driver may return the current revision and no events.
+        The result is limited to ``count`` events and about ``size`` bytes. A driver that cannot load its history may
+        return the current revision and no events.
         """
 
     async def revision(self) -> Revision:
@@ -159,7 +173,7 @@ class Driver(Protocol):
 
 @runtime_checkable
 class LocalDriver(Driver, Protocol):
-    """A store that only this process writes to, so it can report changes directly."""
+    """A store that only this process writes to (memory or SQLite), so it reports changes through a simple callback."""
 
     def set_listener(self, listener: Callable[[Change], object]) -> None:
         """Set the function called for each change, in order and before the write returns. It must not raise."""
@@ -167,7 +181,7 @@ class LocalDriver(Driver, Protocol):
 
 @runtime_checkable
 class SharedDriver(Driver, Protocol):
-    """A store that other servers also write to. Their transactions may change several keys in one revision."""
+    """A store that other servers also write to (etcd). Their transactions may change several keys in one revision."""
 
     unreadable: dict[str, str]
     """Keys that reads and `follow` omit because their values cannot be decoded, each with an error message."""

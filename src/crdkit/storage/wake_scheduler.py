@@ -20,7 +20,10 @@ class Waiter(Protocol):
 
 
 class WakeScheduler:
-    """Wakes watchers in rounds and measures how long each round takes."""
+    """Wakes all watchers that have new events together, then pauses briefly so that other requests can run.
+
+    The pause is proportional to the time that the watchers took, so under load they get events in larger batches.
+    """
 
     def __init__(self) -> None:
         self._due: dict[Waiter, None] = {}
@@ -28,7 +31,7 @@ class WakeScheduler:
         self._not_before = 0.0
 
     def wake(self, waiter: Waiter) -> None:
-        """Wake a watcher in the next round."""
+        """Schedule a watcher to resume, together with the others that have new events."""
         self._due[waiter] = None
         if not self._waking:
             self._schedule()

@@ -98,7 +98,10 @@ def _matches_wildcard(name: str, patterns: Sequence[str]) -> bool:
 
 
 def _issuer_error(certificate: x509.Certificate, ca_bundle: bytes) -> str:
-    """Describe an untrusted issuer, pointing out a CA of the same name: usually one that was regenerated."""
+    """Return Go's "certificate signed by unknown authority" message for a webhook's certificate.
+
+    If the bundle has a CA with the issuer's name, usually because the CA was regenerated, the message mentions it.
+    """
     if not ca_bundle:
         return _UNKNOWN_AUTHORITY
     for ca in x509.load_pem_x509_certificates(ca_bundle):

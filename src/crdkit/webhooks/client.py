@@ -1,4 +1,4 @@
-"""The webhook caller of a running server, with the timeouts, redirects and retries of Kubernetes' Go client."""
+"""Calls admission and conversion webhooks over HTTPS, with the timeouts, redirects and retries of client-go."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _REDIRECTS: Final = (301, 302, 303, 307, 308)
 
 
 class HttpCaller:
-    """A `Caller` that uses HTTPS. Call `close` on the event loop that used it."""
+    """Calls webhooks over HTTPS with pooled connections. Call `close` on the event loop that made the calls.
+
+    ``services`` gives the addresses of webhooks that are configured with a Service instead of a URL.
+    """
 
     def __init__(self, services: ServiceResolver | None = None) -> None:
         self._services = services or ServiceResolver()
@@ -77,7 +80,10 @@ async def _follow_redirects(
 
 
 def _retry_delay(response: WebhookResponse) -> int | None:
-    """Return the Retry-After seconds of a 429 or 5xx response, if they fit in an int64."""
+    """Return the seconds to wait before calling a webhook again, or None if the call should not be retried.
+
+    Only a 429 or 5xx response with a numeric Retry-After header is retried.
+    """
     seconds = response.retry_after
     is_retryable = response.status == 429 or response.status >= 500
     return int(seconds) if is_retryable and seconds.isdecimal() and len(seconds) <= 18 else None

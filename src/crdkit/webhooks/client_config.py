@@ -15,7 +15,7 @@ DEFAULT_PORT: Final = 443
 
 @record
 class Service:
-    """A reference to a Service. There is no cluster network, so a `ServiceResolver` supplies its address."""
+    """The Service in a webhook's clientConfig. crdkit has no cluster network, so users must map it to an address."""
 
     namespace: str
     name: str
@@ -53,5 +53,8 @@ class ClientConfig:
 
 
 def _clean_path(path: str) -> str:
-    """Remove empty and dot segments and any trailing slash. envtest registers paths such as ``//mutate``."""
+    """Normalize a webhook's URL path by resolving ``.`` and ``..`` and removing repeated and trailing slashes.
+
+    This is needed for controller-runtime's envtest, which registers paths such as ``//mutate``.
+    """
     return posixpath.normpath("/" + path.lstrip("/"))

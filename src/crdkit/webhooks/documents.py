@@ -29,11 +29,11 @@ _OPTIONS: Final = frozenset(
 
 
 class DocumentError(ValueError):
-    """A body is undecodable or of the wrong kind. The message matches kube-apiserver's."""
+    """A webhook's response body cannot be decoded or has the wrong kind. The message matches kube-apiserver's."""
 
 
 class Document(NamedTuple):
-    """A decoded body. ``raw`` holds its JSON bytes, converted from YAML if necessary."""
+    """The decoded body of a webhook response. ``raw`` is the body as JSON bytes, converted from YAML if necessary."""
 
     value: JsonObject
     api_version: str
@@ -89,9 +89,10 @@ def check_kind(
     known_kinds: frozenset[tuple[str, str]],
     kube: KubeVersion,
 ) -> None:
-    """Raise `DocumentError` if a document declares another type. It may omit its apiVersion and kind.
+    """Raise `DocumentError` if a webhook's response has another group, version or kind than the given ones.
 
-    ``known_kinds`` holds the (apiVersion, kind) pairs registered in the group, which get a different message.
+    An omitted apiVersion or kind is accepted. ``known_kinds`` lists the ``(apiVersion, kind)`` pairs of the API
+    group; kube-apiserver reports those as unconvertible instead of unknown.
     """
     expected = f"{group}/{version}"
     actual_version, actual_kind = _api_version(document, expected), document.kind or kind
@@ -129,12 +130,15 @@ def _describe_version(api_version: str) -> str:
 
 
 def select_review_version(accepted: Sequence[str]) -> str | None:
-    """Return the first supported review version that a webhook accepts, or None."""
+    """Return the first of a webhook's admission or conversion review versions that we support, or None."""
     return next((version for version in accepted if version in REVIEW_VERSIONS), None)
 
 
 def type_meta_error(document: Document, api_version: str, kind: str) -> str:
-    """Return an error message unless a review states exactly this apiVersion and kind, as v1 reviews must."""
+    """Return an error message if a webhook's response lacks exactly this apiVersion and kind, or else "".
+
+    A v1 AdmissionReview or ConversionReview must state both, whereas v1beta1 may omit them.
+    """
     if (document.api_version, document.kind) == (api_version, kind):
         return ""
     group, _, version = document.api_version.rpartition("/")

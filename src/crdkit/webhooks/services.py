@@ -10,12 +10,12 @@ from crdkit.webhooks.client_config import Service
 
 
 class ServiceError(ValueError):
-    """A service mapping is malformed."""
+    """A ``--service-resolver`` value is not of the form ``name.namespace=host:port``."""
 
 
 @record
 class ServiceResolver:
-    """Maps ``name.namespace`` to ``host:port``."""
+    """Maps the Services that webhooks refer to, written as ``name.namespace``, to a reachable ``host:port``."""
 
     addresses: Mapping[str, str] = field(default_factory=dict)
 

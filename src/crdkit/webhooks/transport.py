@@ -1,4 +1,4 @@
-"""Single HTTP requests to webhooks over aiohttp's connection pool, with bounded responses."""
+"""Sends individual HTTP requests to webhooks with aiohttp, pooling connections and limiting response sizes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
-"""Path elements: a field (``f:spec``), a map list item (``k:{"port":80}``), a set item (``v:"a"``) or an index.
+"""Path elements: the keys in the ``fieldsV1`` tree of a managedFields entry, each one step of a field path.
 
-An element is its FieldsV1 string in canonical form: no whitespace, sorted keys, and numbers formatted as in Go. Equal
-elements are therefore equal strings, and a stored set needs no parsing.
+An element names a field (``f:spec``), a list item by its keys (``k:{"port":80}``), an item of a set (``v:"a"``) or
+an index (``i:0``). Elements are kept as strings in one canonical spelling, with no whitespace, sorted keys and Go's
+number format, so they can be compared without parsing.
 """
 
 from __future__ import annotations
@@ -24,16 +25,19 @@ _ESCAPE: Final = re.compile(r"\\.")
 
 
 class InvalidElement(ValueError):
-    """A string is not a valid path element."""
+    """A key in the ``fieldsV1`` of a managedFields entry is malformed. Valid ones look like ``f:spec``."""
 
 
 def value(item: Json) -> Element:
-    """Return the element for an item of a set."""
+    """Return the FieldsV1 key, such as ``v:"a"``, for an item of a list with ``x-kubernetes-list-type: set``."""
     return _VALUE + _encode(item)
 
 
 def keyed(keys: Iterable[tuple[str, Json]]) -> Element:
-    """Return the element for an item of a map list, given its key names and values sorted by name."""
+    """Return the FieldsV1 key, such as ``k:{"port":80}``, for an item of a list with ``x-kubernetes-list-type: map``.
+
+    ``keys`` has the item's key fields as ``(name, value)`` pairs, sorted by name.
+    """
     return "k:{" + ",".join([f"{_encode_string(name)}:{_encode(key)}" for name, key in keys]) + "}"
 
 
@@ -48,12 +52,18 @@ def _encode(item: Json) -> str:
 
 @cache_short_strings
 def _encode_string(string: str) -> str:
-    """Encode a string as jsoniter does, which has no short escapes for backspace and form feed."""
+    """Encode a string as JSON for a FieldsV1 key, exactly as kube-apiserver does.
+
+    Its JSON library, jsoniter, writes backspace and form feed as Unicode escapes instead of the usual short ones.
+    """
     return _ESCAPE.sub(lambda match: _LONG_ESCAPES.get(match[0], match[0]), fmt.json_string(string))
 
 
 def canonical(element: str) -> Element | None:
-    """Return the canonical form of an element from a client, or None for an unknown prefix. Raises `InvalidElement`."""
+    """Normalize a FieldsV1 key from a client: for example, ``k:{"b": 1, "a": 2}`` becomes ``k:{"a":2,"b":1}``.
+
+    Returns None if the prefix is not ``f:``, ``k:``, ``v:`` or ``i:``. Raises `InvalidElement` if it is malformed.
+    """
     prefix, content = element[:2], element[2:]
     if not prefix.isascii() or prefix[1:] != ":":
         raise InvalidElement(f"missing colon: {element}")
@@ -84,12 +94,12 @@ def _decode_keys(content: str) -> list[tuple[str, Json]]:
 
 
 def _as_float(item: Json) -> Json:
-    """Convert an integer to a float, as kube-apiserver does when it parses an element."""
+    """Convert an integer to a float, as kube-apiserver does in a FieldsV1 key. Other values are returned unchanged."""
     return float(item) if type(item) is int else item
 
 
 def sort_key(element: Element) -> tuple[int, object]:
-    """Return a key that sorts fields, map list items, set items and indexes in that order, each by content."""
+    """Return a sort key that orders FieldsV1 keys by prefix (``f:``, ``k:``, ``v:``, ``i:``), then by content."""
     prefix, content = element[:2], element[2:]
     return _PREFIXES.index(prefix), content if prefix == _FIELD else _value_sort_key(_decode(content))
 
@@ -109,7 +119,7 @@ def _value_sort_key(item: Json) -> tuple[int, object]:
 
 
 def format_element(element: Element) -> str:
-    """Format an element for an error message: ``.spec``, ``[name="a",port=80]``, ``[="x"]`` or ``[0]``."""
+    """Format a FieldsV1 key for an error message: ``f:spec`` as ``.spec``, ``k:{"port":80}`` as ``[port=80]``."""
     prefix, content = element[:2], element[2:]
     if prefix == _KEY:
         return format_keys(_decode_keys(content))
@@ -119,12 +129,12 @@ def format_element(element: Element) -> str:
 
 
 def format_keys(keys: Iterable[tuple[str, Json]]) -> str:
-    """Format the keys of a map list item for an error message."""
+    """Format the key fields that identify a list item for an error message, such as ``[name="a",port=80]``."""
     return "[" + ",".join(f"{name}={format_value(item)}" for name, item in keys) + "]"
 
 
 def format_value(item: Json) -> str:
-    """Format a set item or a key's value for an error message."""
+    """Format a value as server-side apply errors show it inside a field path, such as the ``"a"`` in ``[name="a"]``."""
     if item is None:
         return "null"
     if isinstance(item, NonJsonValue):

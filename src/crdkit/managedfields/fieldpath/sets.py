@@ -22,7 +22,7 @@ EMPTY: Final[FieldSet] = {}
 
 
 def from_paths(*paths: Sequence[Element]) -> FieldSet:
-    """Return the set that contains the given paths."""
+    """Build a set of fields, as a FieldsV1 tree, from paths such as ``("f:spec", "f:replicas")``."""
     fields = EMPTY
     for path in paths:
         node = LEAF
@@ -33,12 +33,18 @@ def from_paths(*paths: Sequence[Element]) -> FieldSet:
 
 
 def is_member(node: FieldSet) -> bool:
-    """Return whether the path leading to a node is itself in the set."""
+    """Return whether a node of a FieldsV1 tree stands for a field in the set, rather than only a parent of some.
+
+    Such a node is either empty or has the key ``"."``.
+    """
     return not node or SELF in node
 
 
 def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
-    """Return a node with these children, or None if it has none and is not a member."""
+    """Build a node of a FieldsV1 tree from its child nodes.
+
+    ``member`` says that the node's own field is in the set too. Returns None if it is not and there are no children.
+    """
     if not children:
         return LEAF if member else None
     return {SELF: LEAF, **children} if member else children
@@ -126,7 +132,10 @@ def has(fields: FieldSet, path: Sequence[Element]) -> bool:
 
 
 def paths(fields: FieldSet, prefix: Path = ()) -> Iterator[Path]:
-    """Yield the paths of a set in the order of conflict messages: at each level, members and then descendants."""
+    """Yield every field path in a FieldsV1 tree, each starting with ``prefix``, in the order of conflict messages.
+
+    At each level, the fields of that level come before any fields nested in them.
+    """
     children = sorted(_children(fields), key=elements.sort_key)
     yield from ((*prefix, element) for element in children if is_member(fields[element]))
     for element in children:
@@ -139,7 +148,10 @@ def format_path(path: Path) -> str:
 
 
 def ordered(fields: FieldSet, previous: FieldSet = EMPTY) -> FieldSet:
-    """Return the set with its keys sorted for serialization, reusing nodes shared with the sorted set ``previous``."""
+    """Return a FieldsV1 tree with the keys of every node sorted, as they must be in managedFields.
+
+    ``previous`` is an earlier, sorted version of the tree. Subtrees shared with it are not sorted again.
+    """
     if fields is previous:
         return fields
     result: FieldSet = {}
@@ -150,7 +162,10 @@ def ordered(fields: FieldSet, previous: FieldSet = EMPTY) -> FieldSet:
 
 
 def decode(fields: Json) -> FieldSet:
-    """Parse a set from a client, skipping element types that a later release may add. Raises `InvalidElement`."""
+    """Validate and normalize the ``fieldsV1`` of a managedFields entry from a client. Raises `InvalidElement`.
+
+    Keys with an unknown prefix are dropped, since a later Kubernetes version may have added them.
+    """
     return _children(_decode_node(fields))
 
 
@@ -166,6 +181,6 @@ def _decode_node(fields: Json) -> FieldSet:
 
 
 def _union_all(nodes: list[FieldSet]) -> FieldSet:
-    """Merge nodes by halves; merging them one by one would take quadratic time."""
+    """Return the union of FieldsV1 subtrees. Each half is merged first, since one by one would take quadratic time."""
     middle = len(nodes) // 2
     return _union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]

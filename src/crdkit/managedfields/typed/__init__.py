@@ -1,1 +1,1 @@
-"""Operations on values that have a merge schema: validate, compare, merge, remove, and list their fields."""
+"""The schema-aware operations behind server-side apply: validate, compare and merge objects, and remove fields."""

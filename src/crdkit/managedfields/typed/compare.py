@@ -1,4 +1,4 @@
-"""The difference between two values of a type, as sets of fields."""
+"""Finds the fields that were removed, modified and added between two versions of an object, for managedFields."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _MODIFIED: Final = (None, LEAF, None)
 
 
 class Comparison(NamedTuple):
-    """The fields that were removed, modified and added."""
+    """The fields that were removed, modified and added between two versions of an object, each as a FieldsV1 tree."""
 
     removed: FieldSet
     modified: FieldSet
@@ -28,7 +28,7 @@ class Comparison(NamedTuple):
 
     @property
     def is_same(self) -> bool:
-        """Whether no field differs. Associative lists may still differ in order."""
+        """Whether no field differs. The items of lists with list type ``map`` or ``set`` may still differ in order."""
         return not any(self)
 
     @property
@@ -38,7 +38,7 @@ class Comparison(NamedTuple):
 
 
 def compare(type_: Type, old: Json, new: Json) -> Comparison:
-    """Compare two values that have been validated against the type."""
+    """Return the fields removed, modified and added from ``old`` to ``new``. Both must match the schema ``type_``."""
     removed, modified, added = _compare(type_, old, new)
     return Comparison(removed or {}, modified or {}, added or {})
 
@@ -58,7 +58,11 @@ def _compare(type_: Type, old: Json, new: Json) -> _Nodes:
 
 
 def _compare_as(atom: Atom, old: Json, new: Json) -> _Nodes:
-    """Compare two values as maps, lists or scalars. A value of another kind counts as empty."""
+    """Compare two values as the map, list or scalar that the schema ``atom`` describes.
+
+    Returns FieldsV1 subtrees of the ``(removed, modified, added)`` fields, each None if there are none. Where a map
+    or list is expected, a value of another type counts as an empty one.
+    """
     if isinstance(atom, MapType) and not atom.atomic:
         maps = old if type(old) is dict else {}, new if type(new) is dict else {}
         if any(maps):
@@ -93,7 +97,10 @@ def _compare_lists(list_: ListType, old: list[Json], new: list[Json]) -> _Nodes:
 
 
 def _parent_nodes(changes: dict[Element, _Nodes]) -> _Nodes:
-    """Build the (removed, modified, added) field sets of a map or list from those of its children."""
+    """Combine the changes to the children of a map or list into its own ``(removed, modified, added)`` field sets.
+
+    ``changes`` has such a triple for each child, by FieldsV1 key. In a triple, None means no fields.
+    """
     if not changes:
         return _UNCHANGED
     removed, modified, added = {}, {}, {}
@@ -115,7 +122,10 @@ def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]
 
 
 def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
-    """Compare the old and the new list items that share a key. Duplicates count as a single atomic value."""
+    """Return the ``(removed, modified, added)`` fields between the old and new list items that have one key.
+
+    Each side normally has one item or none. Several items with the same key are treated as one atomic value.
+    """
     if len(old) == len(new) == 1:
         return _compare(type_, old[0], new[0])
     if len(old) > 1 and len(new) > 1:

@@ -1,4 +1,4 @@
-"""The identity of items in associative lists: the value in a set, the keys in a map list."""
+"""Identifies list items for server-side apply: by value in a ``set`` list, and by key fields in a ``map`` list."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from crdkit.meta.types import Json
 
 
 class InvalidListItem(ValueError):
-    """An item of an associative list has no valid key."""
+    """Server-side apply cannot identify an item of a ``map`` or ``set`` list, for example because a key is missing."""
 
 
 def item_element(list_: ListType, item: Json) -> Element:
-    """Return the path element that identifies an item. Raises `InvalidListItem`."""
+    """Return the FieldsV1 key of a list item, such as ``k:{"name":"web"}`` or ``v:"a"``. Raises `InvalidListItem`."""
     if list_.keys:
         return elements.keyed(item_keys(list_, item))
     if isinstance(item, dict):
@@ -27,7 +27,10 @@ def item_element(list_: ListType, item: Json) -> Element:
 
 
 def item_keys(list_: ListType, item: Json) -> list[tuple[str, Json]]:
-    """Return the key names and values of a map list item, defaulted and sorted by name. Raises `InvalidListItem`."""
+    """Return a list item's ``x-kubernetes-list-map-keys`` fields as ``(name, value)`` pairs, sorted by name.
+
+    An omitted key takes its schema default. Raises `InvalidListItem` if the item cannot be identified.
+    """
     if item is None:
         raise InvalidListItem("associative list with keys may not have a null element")
     if not isinstance(item, dict):

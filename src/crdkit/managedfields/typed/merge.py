@@ -12,9 +12,10 @@ from crdkit.meta.values import same_fingerprint
 
 
 def merge(type_: Type, live: Json, applied: Json) -> Json:
-    """Merge two validated values, preferring ``applied``. The result shares parts with both.
+    """Merge a server-side ``applied`` value into the stored value ``live``. Both must match the schema ``type_``.
 
-    Null does not replace a non-empty granular map or list; pruning removes its contents later.
+    Scalars and atomic maps and lists are replaced. Other maps and lists are merged item by item, so applying null
+    keeps their contents; removing fields is a later step. The result shares nested values with both inputs.
     """
     atom = type_.atom(applied)
     if live and isinstance(atom, MapType) and not atom.atomic and type(live) is dict:
@@ -40,7 +41,10 @@ def _merge_maps(map_: MapType, live: JsonObject, applied: JsonObject) -> JsonObj
 
 
 def _merge_lists(list_: ListType, live: list[Json], applied: list[Json]) -> list[Json]:
-    """Merge two associative lists. Applied items keep their order; the others stay beside their live neighbours."""
+    """Merge an applied list into the stored one, matching items by their key fields or, in a set, by value.
+
+    Applied items appear in the applied order. Items that are only in ``live`` stay next to their old neighbours.
+    """
     live_items = [(item_element(list_, item), item) for item in live]
     originals: dict[Element, Json] = {}
     for key, item in live_items:

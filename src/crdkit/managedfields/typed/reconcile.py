@@ -1,4 +1,4 @@
-"""Adjusting field sets that were recorded under an earlier schema."""
+"""Adjusts managedFields after a schema change, such as a CRD update, has made a map or list atomic."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ from crdkit.managedfields.typed.schema import DEDUCED, Type
 
 
 def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
-    """Replace paths inside a map or list that has become atomic with the path of the map or list itself.
+    """Adjust the ``fields`` that a manager owns to the current schema ``type_``.
 
-    Returns ``fields`` itself if nothing changes. A field that has become granular stays owned as a whole.
+    If a map or list has become atomic, owning anything inside it becomes owning all of it. The opposite change needs
+    no adjustment. Returns ``fields`` itself if nothing changes.
     """
     changed: FieldSet = {}
     map_, items = type_.map, type_.list.items if type_.list else None

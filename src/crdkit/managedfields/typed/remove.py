@@ -1,4 +1,4 @@
-"""Removing a set of fields from a value."""
+"""Removes fields from an object, as server-side apply does when a manager stops applying them."""
 
 from __future__ import annotations
 
@@ -11,9 +11,10 @@ from crdkit.meta.version import KubeVersion
 
 
 def remove(type_: Type, value: Json, fields: FieldSet, kube: KubeVersion) -> Json:
-    """Return a validated value without the given fields, sharing the unchanged parts.
+    """Return a copy of ``value``, which must match the schema ``type_``, without the fields in a FieldsV1 tree.
 
-    An emptied map or list becomes null, unless the release has `Feature.APPLY_KEEPS_EMPTY_CONTAINERS`.
+    Unchanged parts are shared with the original. In most Kubernetes versions, a map or list that ends up empty
+    becomes null.
     """
     atom = type_.atom(value)
     remaining: Json
@@ -47,7 +48,10 @@ def _remove_from_list(list_: ListType, value: list[Json], fields: FieldSet, kube
 
 
 def with_named_fields(type_: Type, fields: FieldSet) -> FieldSet:
-    """Return the set extended by every declared field that is an ancestor of one of its members."""
+    """Return a set of fields with their parent fields added: ``.spec.replicas`` brings in ``.spec``.
+
+    Only parents that the schema ``type_`` declares as properties are added, not map entries or list items.
+    """
     result = dict(fields)
     for element, node in fields.items():
         if node and type_.map and element.startswith("f:"):

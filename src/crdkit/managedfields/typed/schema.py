@@ -1,4 +1,7 @@
-"""Merge schemas: which maps and lists are atomic, and which keys identify the items of the other lists."""
+"""The schemas that server-side apply works with, which this package calls merge schemas.
+
+They give the type of each field, which maps and lists are atomic, and which keys identify the items of other lists.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from crdkit.meta.types import Json
 
 
 class Scalar(enum.Enum):
-    """A scalar type and the Python classes of its values. Null is valid for every type."""
+    """The scalar types that server-side apply distinguishes, each with the Python classes that it accepts."""
 
     NUMERIC = (int, float)
     STRING = (str,)
@@ -21,7 +24,11 @@ class Scalar(enum.Enum):
 
 @dataclass(slots=True, eq=False)
 class MapType:
-    """A struct or map. ``values`` is the type of undeclared fields, or None if they are not allowed."""
+    """The server-side apply schema of a JSON object.
+
+    ``fields`` has the types of the declared properties. ``values`` is the type of any others, or None if they are
+    not allowed. An ``atomic`` object is replaced and owned as a whole.
+    """
 
     fields: dict[str, Type] = field(default_factory=dict)
     defaults: dict[str, Json] = field(default_factory=dict)
@@ -31,7 +38,11 @@ class MapType:
 
 @dataclass(slots=True, eq=False)
 class ListType:
-    """A list. Unless it is atomic, it is a map list if it has ``keys`` and a set of scalars otherwise."""
+    """The server-side apply schema of a list.
+
+    An ``atomic`` list is replaced and owned as a whole. Otherwise items are merged individually, identified by the
+    fields in ``keys`` (list type ``map``) or, without keys, by their value (list type ``set``).
+    """
 
     items: Type
     keys: tuple[str, ...] = ()
@@ -45,7 +56,10 @@ Atom: TypeAlias = MapType | ListType | Scalar
 
 @dataclass(eq=False)
 class Type:
-    """A type that allows a scalar, a list, a map or several of these. It may be recursive and is fixed once built."""
+    """The server-side apply schema of a value: a scalar, a list, a map or, for untyped fields, any of the three.
+
+    A type may refer to itself. It must not be changed once it is in use.
+    """
 
     scalar: Scalar | None = None
     list: ListType | None = None

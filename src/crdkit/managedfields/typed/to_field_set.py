@@ -15,9 +15,10 @@ _NULL_ITEM: Final = "k:{}"
 
 
 def to_field_set(type_: Type, value: Json) -> FieldSet:
-    """Return the fields of a validated value.
+    """Return the fields that a manager owns by applying ``value``, as a FieldsV1 tree.
 
-    Leaves, empty maps, list items and undeclared fields are members. A declared granular map or list is not.
+    These are scalars, atomic values, empty maps, list items and map entries. A declared property that only contains
+    other fields, such as ``spec``, is not itself owned. ``value`` must match the schema ``type_``.
     """
     atom = type_.atom(value)
     if not value or isinstance(atom, Scalar) or atom.atomic:
@@ -42,7 +43,10 @@ def _map_fields(map_: MapType, value: JsonObject) -> FieldSet:
 
 
 def _list_fields(list_: ListType, value: list[Json]) -> FieldSet:
-    """Return the fields of a list. Items with duplicate keys, which only live objects have, count as one leaf."""
+    """Return the FieldsV1 tree for the items of a ``map`` or ``set`` list.
+
+    Items with the same key, which only stored objects can have, become one entry without children.
+    """
     fields: FieldSet = {}
     for item in value:
         element = _NULL_ITEM if item is None else item_element(list_, item)

@@ -1,4 +1,7 @@
-"""Validation of a value against a merge schema. It checks types and list keys, not formats or bounds."""
+"""Checks that server-side apply can process an object: its types, field names and list keys must fit the schema.
+
+Other constraints, such as formats and bounds, are left to ordinary validation.
+"""
 
 from __future__ import annotations
 
@@ -23,20 +26,26 @@ class Mismatch(NamedTuple):
 
 
 class ValidationErrors(ValueError):
-    """A value does not match its merge schema."""
+    """An object has wrong types, unknown fields or invalid list keys, so server-side apply cannot process it."""
 
     def __init__(self, errors: list[Mismatch]) -> None:
         super().__init__(str(errors[0]) if len(errors) == 1 else "\n  ".join(["errors:", *map(str, errors)]))
 
 
 def validate(type_: Type, value: Json, *, duplicates: bool) -> None:
-    """Raise `ValidationErrors` unless the value matches the type. ``duplicates`` allows repeated list keys."""
+    """Raise `ValidationErrors` if a value's types, field names or list keys do not fit the schema ``type_``.
+
+    ``duplicates`` allows several items of a list to have the same key.
+    """
     if errors := find_errors(type_, value, duplicates):
         raise ValidationErrors(errors)
 
 
 def find_errors(type_: Type, value: Json, duplicates: bool) -> list[Mismatch]:
-    """Return every mismatch between a value and a type. ``duplicates`` allows repeated list keys."""
+    """Return the places where a value's types, field names or list keys do not fit the schema ``type_``.
+
+    ``duplicates`` allows several items of a list to have the same key.
+    """
     kind = type(value)
     if kind is dict and type_.map:
         return _map_errors(type_.map, value, duplicates)

@@ -69,7 +69,7 @@ class OutOfRange(Exception):
 
 
 class Response(NamedTuple):
-    """The encoded response to a unary call."""
+    """The protobuf bytes that etcd returned for a request, and whether it took more than one attempt to get them."""
 
     body: bytes
     first: bool
@@ -77,7 +77,7 @@ class Response(NamedTuple):
 
 
 class Client:
-    """Holds a channel to each member and uses one until it fails."""
+    """A gRPC client for an etcd cluster. It sends all calls to one member, and moves to the next if that fails."""
 
     def __init__(self, settings: EtcdSettings) -> None:
         self._settings = settings
@@ -93,7 +93,10 @@ class Client:
         self._names = ", ".join(endpoint.target for endpoint in settings.endpoints)
 
     async def call(self, method: str, request: bytes, *, seconds: float = CALL_TIMEOUT) -> Response:
-        """Make a unary call, retrying for up to ``seconds``. Raises `OutOfRange` or `StorageError`."""
+        """Send a protobuf request to the gRPC ``method`` of etcd, retrying on transient errors for up to ``seconds``.
+
+        Raises `OutOfRange` for a compacted or future revision, and `StorageError` for other failures.
+        """
         loop = asyncio.get_running_loop()
         deadline = loop.time() + seconds
         first = True
@@ -159,7 +162,10 @@ class Client:
                 call.cancel()
 
     async def _unless_closed(self, operation: Coroutine[Any, Any, T]) -> T:
-        """Await a stream operation, or raise `StorageClosed`. Cancelling a new gRPC stream may not wake its reader."""
+        """Await a read or write on a gRPC stream, but raise `StorageClosed` as soon as this client is closed.
+
+        Cancelling the stream is not enough: if it has only just been opened, gRPC may never wake up its reader.
+        """
         task = asyncio.ensure_future(operation)
         try:
             await asyncio.wait((task, self._closing), return_when=asyncio.FIRST_COMPLETED)
@@ -199,7 +205,11 @@ class Client:
         return (("token", self._token),)
 
     def _prepare_retry(self, error: grpc.aio.AioRpcError, member: int) -> bool:
-        """Switch member or drop the token as the error requires, and return whether a retry may succeed."""
+        """Return whether a failed etcd call is worth retrying, and if so, prepare for the next attempt.
+
+        An expired auth token is discarded. If the cluster member with index ``member``, which got the call, is
+        unreachable or overloaded, the client moves on to the next one.
+        """
         if _AUTH_EXPIRED in (error.details() or ""):
             self.forget_token()
             return True

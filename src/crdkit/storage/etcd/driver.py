@@ -62,9 +62,10 @@ _SCRATCH_KEY: Final = b"/crdkit/first"
 
 
 class EtcdDriver(SharedDriver):
-    """A `SharedDriver` backed by etcd. Create one with `open`.
+    """Stores objects in etcd, where other API servers may write too. Create one with `open`.
 
-    Callers' keys start with ``key_root``, which is replaced by the settings' root in etcd.
+    Callers use keys such as ``/registry/pods/default/web``. In etcd, ``/registry`` is replaced with the configured
+    prefix, `EtcdSettings.root`.
     """
 
     def __init__(
@@ -90,7 +91,12 @@ class EtcdDriver(SharedDriver):
         retention: Retention = DEFAULT_RETENTION,
         clock: Callable[[], float] = time.monotonic,
     ) -> EtcdDriver:
-        """Connect and check etcd's version and our permissions. Raises `StorageError`."""
+        """Connect to etcd and check its version and our permissions. Raises `StorageError`.
+
+        ``decoder`` converts values that kube-apiserver wrote, such as protobuf, to JSON. ``ttl`` makes some keys
+        expire, and ``retention`` says how much history compaction keeps. ``key_root`` starts every key that callers
+        use.
+        """
         keyspace = Keyspace(settings.root, key_root, decoder)
         driver = cls(settings, keyspace, CompactionSchedule(retention, clock=clock), ttl)
         try:
@@ -125,7 +131,10 @@ class EtcdDriver(SharedDriver):
                 return
 
     async def _advance_revision(self, newest: Revision) -> None:
-        """Advance a new etcd to `INITIAL_REVISION`."""
+        """Make dummy writes until a fresh etcd, now at revision ``newest``, reaches `INITIAL_REVISION`.
+
+        The history is then compacted, so that ``resourceVersion=1`` is too old, as it is on a real cluster.
+        """
         if newest >= INITIAL_REVISION:
             return
         bump = messages.txn((), messages.put(_SCRATCH_KEY, b""))
@@ -258,7 +267,10 @@ class EtcdDriver(SharedDriver):
             raise FutureRevision(await self.revision()) from error
 
     async def _oldest(self) -> Revision:
-        """Return the compacted revision, which etcd only reports in a failed watch."""
+        """Return the oldest revision that etcd still has. Call this only if etcd has been compacted.
+
+        etcd has no query for it, but reports it when it rejects a watch from revision 1.
+        """
         async with contextlib.aclosing(
             self.client.watch(messages.watch(Range(self._keyspace.prefix), start=1))
         ) as responses:
@@ -349,6 +361,6 @@ class EtcdDriver(SharedDriver):
     # Compaction
 
     async def compact_expired(self) -> None:
-        """Compact the history that is past its retention."""
+        """Make etcd discard the revisions that are older than the retention settings allow."""
         if (before := self._schedule.mark(await self.revision())) > 0:
             await self.compact(before)

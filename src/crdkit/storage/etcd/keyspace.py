@@ -12,7 +12,10 @@ logger = logging.getLogger(__name__)
 
 
 class ValueDecoder(Protocol):
-    """Selects and decodes the values in an etcd that other API servers may write to."""
+    """Decides which etcd keys this server reads, and converts their values to JSON.
+
+    This is needed when sharing etcd with kube-apiserver, which stores protobuf and kinds that crdkit does not serve.
+    """
 
     def handles(self, key: str) -> bool:
         """Return whether a key can belong to a served resource.
@@ -25,7 +28,11 @@ class ValueDecoder(Protocol):
 
 
 class Keyspace:
-    """Maps keys under ``etcd_root`` to keys under ``key_root``. Without a decoder, all values pass through."""
+    """Translates between etcd's keys and values and the server's.
+
+    Keys start with ``etcd_root`` in etcd and with ``key_root``, normally ``/registry``, in the server. ``decoder``,
+    if given, hides the keys of unserved resources and converts values to JSON.
+    """
 
     def __init__(self, etcd_root: str, key_root: str, decoder: ValueDecoder | None) -> None:
         self._etcd_root = etcd_root.rstrip("/").encode()
@@ -35,12 +42,16 @@ class Keyspace:
         """An error message for each key whose current value cannot be decoded."""
 
     def etcd_key(self, key: str) -> bytes:
-        """Return the etcd form of a key or key prefix."""
+        """Return a key like ``/registry/nodes/a`` with ``/registry`` replaced by the configured etcd prefix."""
         relative = key[len(self._key_root) :]
         return self._etcd_root + relative.encode() if relative else self.prefix
 
     def skip(self, last: bytes) -> bytes:
-        """Return the etcd key to continue a scan after, skipping the rest of an ignored directory."""
+        """Return the etcd key after which a paged scan continues, given the ``last`` key of the previous page.
+
+        This is usually ``last`` itself. If that belongs to a resource that is not served, the scan may jump over the
+        other keys that differ only after the last slash.
+        """
         if self._key(last) is not None:
             return last
         directory = last[: last.rfind(b"/") + 1]
@@ -48,9 +59,10 @@ class Keyspace:
         return directory + b"\xff" if directory.count(b"/", len(self.prefix)) > 1 else last
 
     def entry(self, pair: KeyValue, *, is_current: bool = False) -> Entry | None:
-        """Convert an etcd key-value pair to an entry, or return None if it is ignored or cannot be decoded.
+        """Convert an etcd key-value pair to a storage entry with a JSON value.
 
-        With ``is_current`` (the pair is not from history), a decoding error is recorded in `unreadable`.
+        Returns None if the resource is not served or the value cannot be decoded. Pass ``is_current`` if this is the
+        key's latest value; a decoding error is then logged and kept in `unreadable`, to be reported to clients.
         """
         key = self._key(pair.key)
         if key is None:
@@ -65,9 +77,10 @@ class Keyspace:
         return Entry(key, value, Revision(pair.revision))
 
     def change(self, event: WatchEvent, *, is_current: bool = False) -> Change | None:
-        """Convert an etcd watch event to a change, or return None if it is ignored or cannot be decoded.
+        """Convert an etcd watch event to the write or deletion that the watch cache must apply.
 
-        With ``is_current`` (the event is not from history), the key's error in `unreadable` is set or cleared.
+        Returns None if the resource is not served or the value cannot be decoded. Pass ``is_current`` for a live
+        event, as opposed to replayed history, to update `unreadable`, the record of keys that fail to decode.
         """
         key = self._key(event.entry.key)
         if key is None:
@@ -80,7 +93,10 @@ class Keyspace:
         return None if entry is None else Change(key, entry.value, entry.revision)
 
     def event(self, event: WatchEvent) -> Event | None:
-        """Decode a past watch event together with the entry that it replaced."""
+        """Convert an event from etcd's history to a storage event, which includes the value that it replaced.
+
+        Returns None if the resource is not served or the new value cannot be decoded.
+        """
         change = self.change(event)
         if change is None:
             return None

@@ -1,4 +1,7 @@
-"""Leader election: the leader is the server that holds a key attached to a live lease."""
+"""Elects which of the servers that share an etcd runs the controllers.
+
+The leader is the server that created a well-known key. The key has an etcd lease, so it expires if the leader dies.
+"""
 
 from __future__ import annotations
 
@@ -28,9 +31,11 @@ RETRY_INTERVAL: Final = 2.0
 
 
 class LeaderElector:
-    """Campaigns for leadership; calls ``begin`` on winning, and ``end`` on losing it or stopping.
+    """Competes for leadership through etcd. Calls ``begin`` on winning, and ``end`` on losing it or stopping.
 
-    ``begin`` receives a precondition that holds only while this server leads, for use as a fence.
+    ``begin`` receives a write precondition that holds only while this server leads. Adding it to writes prevents a
+    former leader from changing anything. ``seconds`` is the lease duration; ``renewal`` and ``retry`` are the
+    seconds between lease renewals and between attempts to become leader.
     """
 
     def __init__(
@@ -68,7 +73,7 @@ class LeaderElector:
             await asyncio.sleep(self._retry)
 
     async def _campaign(self) -> None:
-        """Claim the key if it is free, and lead for as long as the lease lasts."""
+        """Become the leader if there is none, by creating the leader key in etcd, and lead until the lease is lost."""
         if await self._driver.get(KEY) is not None:
             return
         client = self._driver.client

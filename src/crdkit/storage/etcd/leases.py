@@ -16,7 +16,10 @@ _MAX_KEYS: Final = 1_000
 
 
 class LeasePool:
-    """Shares a lease between writes that are close in time, as kube-apiserver does, since leases are expensive."""
+    """Provides the etcd leases that make keys, such as those of Events, expire.
+
+    Leases are expensive, so writes that are close in time share one, as in kube-apiserver.
+    """
 
     def __init__(self, client: Client, ttl: TimeToLive | None) -> None:
         self._client, self._ttl = client, ttl
@@ -25,7 +28,10 @@ class LeasePool:
         self._keys = 0
 
     async def lease_for(self, key: str) -> int:
-        """Return a lease that lasts at least the key's time to live, or `NO_LEASE`. Raises `StorageError`."""
+        """Return the ID of the etcd lease to write ``key`` with, or `NO_LEASE` if the key should never expire.
+
+        The lease lasts at least as long as the key's time to live. Raises `StorageError`.
+        """
         if self._ttl is None or not key.startswith(self._ttl.prefix):
             return NO_LEASE
         now = time.monotonic()

@@ -36,7 +36,7 @@ def _prefix_end(prefix: bytes) -> bytes:
 
 @record(frozen=False)
 class KeyValue:
-    """A stored pair with its creation and modification revisions."""
+    """An etcd key and its value, with the revisions at which it was created and last modified."""
 
     key: bytes = b""
     value: bytes = b""
@@ -46,7 +46,7 @@ class KeyValue:
 
 @record(frozen=False)
 class RangeResponse:
-    """One page of a range. ``count`` is the size of the whole range, ignoring the limit."""
+    """etcd's response to a read of a key range. ``count`` is the number of keys in the range, ignoring any limit."""
 
     revision: int = 0
     entries: list[KeyValue] = field(default_factory=list)
@@ -65,7 +65,7 @@ class TxnResponse:
 
 @record(frozen=False)
 class WatchEvent:
-    """A put or delete. ``previous`` is only set if the watch requested it."""
+    """A put or delete reported by an etcd watch. ``previous`` is the replaced value, if the watch asked for it."""
 
     entry: KeyValue
     deleted: bool
@@ -74,7 +74,10 @@ class WatchEvent:
 
 @record(frozen=False)
 class WatchResponse:
-    """A message on a watch stream. ``compacted`` is the compacted revision if that ended the watch."""
+    """One message on an etcd watch stream.
+
+    If etcd ended the watch because its start revision is gone, ``compacted`` is the oldest revision still available.
+    """
 
     revision: int = 0
     created: bool = False
@@ -96,23 +99,29 @@ class LeaseResponse:
 
 
 def range_(keys: Range, *, revision: int = 0, limit: int = 0) -> bytes:
-    """Encode a RangeRequest. Zero means the current revision or no limit."""
+    """Encode an etcd RangeRequest that reads ``keys``. ``revision`` 0 means the latest, and ``limit`` 0 means all."""
     numbers = _number(3, limit) + _number(4, revision)
     return _bytes(1, keys.start) + _bytes(2, keys.end) + numbers
 
 
 def put(key: bytes, value: bytes, *, lease: int = 0) -> bytes:
-    """Encode a put operation for `txn`."""
+    """Encode a put as an operation for an etcd transaction (see `txn`).
+
+    ``lease`` 0 means that the key never expires.
+    """
     return _message(2, _bytes(1, key) + _message(2, value) + _number(3, lease))
 
 
 def delete(key: bytes) -> bytes:
-    """Encode a delete operation for `txn`."""
+    """Encode the deletion of a key as an operation for an etcd transaction (see `txn`)."""
     return _message(3, _bytes(1, key))
 
 
 def txn(compared: Sequence[tuple[bytes, int]], operation: bytes) -> bytes:
-    """Encode a TxnRequest that runs ``operation`` if each key is at its revision, and otherwise reads those keys."""
+    """Encode an etcd transaction that runs ``operation``, an encoded put or delete, as a compare-and-swap.
+
+    ``compared`` has ``(key, expected revision)`` pairs. If any differs, the transaction reads those keys instead.
+    """
     conditions = (
         _message(1, _number(2, _MOD_REVISION) + _bytes(3, key) + _explicit_number(6, revision))
         for key, revision in compared
@@ -127,7 +136,7 @@ def compact(revision: int) -> bytes:
 
 
 def watch(keys: Range, *, start: int, previous: bool = False) -> bytes:
-    """Encode a request to watch from revision ``start``, optionally with each event's previous pair."""
+    """Encode an etcd request to watch ``keys`` from revision ``start``. ``previous`` adds old values to the events."""
     return _message(1, _bytes(1, keys.start) + _bytes(2, keys.end) + _number(3, start) + _number(6, previous))
 
 

@@ -41,7 +41,7 @@ class Endpoint:
 
 @record(kw_only=True)
 class EtcdSettings:
-    """How to connect to etcd. ``root`` replaces `ROOT` in stored keys."""
+    """How to connect to etcd. ``root`` is the prefix of all keys there, like kube-apiserver's ``--etcd-prefix``."""
 
     endpoints: tuple[Endpoint, ...]
     root: str = ROOT

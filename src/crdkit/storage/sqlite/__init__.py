@@ -1,4 +1,4 @@
-"""A durable store in one SQLite file, with a row per revision and group commit."""
+"""A durable store in one SQLite file. Each write adds a row, and concurrent writes share a transaction."""
 
 from crdkit.storage.sqlite.driver import SqliteDriver
 

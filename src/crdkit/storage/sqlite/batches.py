@@ -1,4 +1,7 @@
-"""Group commit: several writes in one transaction, each checked as if the earlier ones had committed."""
+"""Groups concurrent writes into one SQLite transaction, so that they share one flush to disk.
+
+Each write's expected revision is checked as if the earlier writes in the batch had already committed.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ class Write:
 
 @dataclass(slots=True, eq=False)
 class _Rejection:
-    """A write that failed a comparison, with the compared key and its actual revision."""
+    """A write that lost its compare-and-swap because ``key`` was at revision ``actual``, not the expected one."""
 
     future: asyncio.Future[Revision]
     key: str
@@ -37,9 +40,9 @@ class _Rejection:
 
 
 class Batch:
-    """The writes of one transaction that follows ``revision``.
+    """Writes that will be committed in one SQLite transaction, with the revisions that follow ``revision``.
 
-    ``revisions`` maps each key to its current revision and is updated in place as writes are added.
+    ``revisions`` is the driver's map from each key to its current revision. Adding a write updates it in place.
     """
 
     def __init__(self, revisions: dict[str, Revision], revision: Revision) -> None:
@@ -55,11 +58,11 @@ class Batch:
 
     @property
     def full(self) -> bool:
-        """Whether the batch has reached its limits."""
+        """Whether the batch holds as many writes or bytes as one transaction may."""
         return self._size > SIZE or len(self._accepted) + len(self._rejections) >= COUNT
 
     def add(self, write: Write) -> None:
-        """Add a write to the transaction, or record its conflict."""
+        """Add a write to the transaction if its expected revisions match, or else set it aside as a conflict."""
         key, value, revisions = write.key, write.value, self._revisions
         actual = revisions.get(key, ABSENT)
         if actual != write.expected:
@@ -82,11 +85,17 @@ class Batch:
             self._size += len(value)
 
     def conflicting_revisions(self) -> list[Revision]:
-        """Return the revisions whose values must be read from the file to report conflicts."""
+        """Return the revisions of the already stored values that rejected writes in this batch conflicted with.
+
+        The caller must read those values from the database, because a `Conflict` error includes the current value.
+        """
         return [rejection.actual for rejection in self._rejections if ABSENT < rejection.actual <= self._revision]
 
     def resolve(self, values: Mapping[Revision, bytes]) -> None:
-        """Resolve every write after the commit. ``values`` holds the values of `conflicting_revisions`."""
+        """After the commit, complete each write's future with its new revision or with a `Conflict` error.
+
+        ``values`` has the stored values to include in those errors, for the revisions from `conflicting_revisions`.
+        """
         for future, revision in self._accepted:
             if not future.done():
                 future.set_result(revision)
@@ -103,7 +112,10 @@ class Batch:
         return Entry(rejection.key, value, actual)
 
     def fail(self, error: Exception) -> None:
-        """Roll back ``revisions`` and fail every write. Conflicts fail too, since this batch may have caused them."""
+        """After a failed commit, undo the batch's changes to the key revisions and fail every write with ``error``.
+
+        Writes that conflicted get ``error`` too, since the write that they conflicted with may now be undone.
+        """
         for _, key, actual, *_ in reversed(self.rows):
             if actual == ABSENT:
                 self._revisions.pop(key, None)

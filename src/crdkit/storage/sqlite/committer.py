@@ -22,7 +22,7 @@ from crdkit.storage.types import Revision
 
 @dataclass(slots=True, eq=False)
 class Job:
-    """A function to run on the write connection between two batches."""
+    """A maintenance task, such as compaction, to run on the SQLite write connection between two transactions."""
 
     work: Callable[[sqlite3.Connection], object]
     future: asyncio.Future[object]
@@ -35,7 +35,10 @@ DoneCallback = Callable[[Batch | Job, object], None]
 
 
 class Committer:
-    """Owns the write connection while its thread runs."""
+    """A thread that runs write transactions and maintenance jobs on the SQLite connection, one at a time.
+
+    It reports each result by calling ``done`` in that thread. Nothing else may use the connection meanwhile.
+    """
 
     def __init__(self, connection: sqlite3.Connection, path: Path, done: DoneCallback) -> None:
         self._connection = connection
@@ -50,7 +53,7 @@ class Committer:
         self._thread.start()
 
     def submit(self, item: Batch | Job) -> None:
-        """Queue a batch or job."""
+        """Queue a batch of writes or a maintenance job for the commit thread."""
         self._queue.put(item)
 
     def join(self) -> None:

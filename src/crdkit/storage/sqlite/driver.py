@@ -59,9 +59,9 @@ CHECK_AFTER: Final = 2.0
 
 
 class SqliteDriver(LocalDriver):
-    """A `LocalDriver` backed by one SQLite file. Create one with `open`.
+    """A key-value store with etcd-like revisions in one SQLite file, for one process. Create one with `open`.
 
-    A write returns after the write-ahead log has been flushed to disk. History survives restarts.
+    By default, a write returns only after it has been flushed to disk. History survives restarts.
     """
 
     def __init__(
@@ -234,7 +234,11 @@ class SqliteDriver(LocalDriver):
             self._loop.call_soon(self._gather, time.monotonic() + GATHER_SECONDS)
 
     def _gather(self, deadline: float) -> None:
-        """Let the requests that have already arrived join the batch: a commit costs as much CPU as a request."""
+        """Delay a commit until no new write has arrived for a few event loop iterations, or until ``deadline``.
+
+        This lets concurrent requests share a transaction, which matters because a commit costs as much CPU as a
+        request.
+        """
         self._quiet_iterations += 1
         if self._quiet_iterations < GATHER_ITERATIONS and time.monotonic() < deadline:
             self._loop.call_soon(self._gather, deadline)
@@ -242,9 +246,9 @@ class SqliteDriver(LocalDriver):
             self._submit_next()
 
     def _submit_next(self) -> None:
-        """Submit the next job, or as many waiting writes as fit in a batch.
+        """Hand the commit thread its next task: a maintenance job, or as many waiting writes as fit in a transaction.
 
-        Only one batch is in flight, so each write is checked against the outcome of the previous batch.
+        Only one transaction is in flight, so writes are always checked against the outcome of the previous one.
         """
         if isinstance(first := self._waiting[0], Job):
             self._waiting.popleft()
@@ -263,7 +267,7 @@ class SqliteDriver(LocalDriver):
             self._loop.call_soon_threadsafe(self._deliver, done, result)
 
     def _deliver(self, done: Batch | Job, result: object) -> None:
-        """Handle the result of a batch or job on the event loop."""
+        """Pass the outcome of a transaction or maintenance job to the tasks awaiting it, and schedule the next one."""
         self._committing = False
         if isinstance(done, Job):
             _resolve(done.future, result)
@@ -275,7 +279,7 @@ class SqliteDriver(LocalDriver):
         self._schedule_next()
 
     def _publish(self, batch: Batch) -> None:
-        """Report committed changes to the listener, and start a checkpoint if one is due."""
+        """Report committed writes to the watch cache, and checkpoint SQLite's write-ahead log if it has grown large."""
         self._initial_state = None
         for change in batch.changes:
             self._revision = change.revision
@@ -288,7 +292,10 @@ class SqliteDriver(LocalDriver):
             self._checkpointing = asyncio.create_task(self._checkpoint(), name="storage checkpoint")
 
     async def _checkpoint(self) -> None:
-        """Checkpoint most of the log concurrently with writes, then pause them to finish and restart it."""
+        """Copy SQLite's write-ahead log into the database file, so that the log does not grow without bound.
+
+        Most of it is copied while writes continue. They are paused only to copy the rest and reset the log.
+        """
         try:
             await self._loop.run_in_executor(self._checkpointer, self._copy_log, "PASSIVE")
             await self._job(lambda _: self._copy_log("RESTART"))
@@ -320,7 +327,7 @@ class SqliteDriver(LocalDriver):
             logger.warning("the integrity check could not run: %s", error)
 
     async def compact_expired(self) -> None:
-        """Compact the history that is past its retention."""
+        """Delete the old versions of objects that the retention settings no longer require."""
         await self.compact(self._schedule.mark(self._revision))
 
 

@@ -13,7 +13,7 @@ from crdkit.storage.sqlite.connections import connect, translated
 
 
 class IntegrityCheck:
-    """Reads the whole file in the thread that calls `run`."""
+    """Runs SQLite's ``quick_check`` on a database file in a way that another thread can interrupt."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

@@ -83,9 +83,9 @@ def migrate(connection: sqlite3.Connection) -> int:
 
 
 def _initial_checksum(key: bytes, value: bytes, deleted: bool) -> int | None:
-    """Return the checksum for a row that has none yet.
+    """Compute a row's checksum while upgrading a database from the format that had no checksums.
 
-    Return None, which marks the row as corrupt, if it holds neither a deletion nor a Kubernetes object.
+    Returns None, which marks the row as corrupt, if it holds neither a deletion nor a Kubernetes object.
     """
     try:
         key.decode()
@@ -113,7 +113,10 @@ def _verified(key: bytes, value: bytes, checksum: int | None, revision: Revision
 
 
 def make_row(revision: Revision, key: str, previous: Revision, value: bytes | None) -> Row:
-    """Return the row for a write made now. ``value`` is None for a deletion."""
+    """Return the database row for a write made now.
+
+    ``previous`` is the key's revision before the write, or 0 for a new key. ``value`` is None for a deletion.
+    """
     return revision, key, previous, value is None, value or b"", _checksum(key.encode(), value or b""), time.time()
 
 
@@ -124,7 +127,7 @@ def insert(connection: sqlite3.Connection, rows: Sequence[Row]) -> None:
 
 
 def newest(connection: sqlite3.Connection) -> Revision:
-    """Return the current revision. Its row may be gone, if it was a deletion that has been compacted."""
+    """Return the store's current revision, even if compaction has removed the row of the last write."""
     return Revision(
         _number(
             connection, "SELECT max(c.revision, coalesce((SELECT max(revision) FROM entries), 0)) FROM compaction AS c"
@@ -138,13 +141,16 @@ def compacted(connection: sqlite3.Connection) -> Revision:
 
 
 def ages(connection: sqlite3.Connection, prefix: str) -> dict[Revision, float]:
-    """Return the seconds since each revision under ``prefix`` was written."""
+    """Return the age in seconds of each row whose key starts with ``prefix``, by the row's revision."""
     query = "SELECT revision, max(? - coalesce(written, 0), 0) FROM entries WHERE key >= ? AND key < ?"
     return dict(connection.execute(query, (time.time(), prefix, prefix_end(prefix))))
 
 
 def salvage(connection: sqlite3.Connection) -> tuple[list[Entry], list[Entry]]:
-    """Return the intact and the corrupt current entries, without relying on keys or their index."""
+    """Read the latest version of every object from a damaged database, and return ``(intact, corrupt)`` entries.
+
+    Checksums tell them apart. The query does not select by key or use the key index, which may be damaged too.
+    """
     intact: list[Entry] = []
     corrupt: list[Entry] = []
     for key, value, checksum, revision in connection.execute(
@@ -166,7 +172,7 @@ def entry_at(connection: sqlite3.Connection, revision: Revision) -> Entry:
 
 
 def get(connection: sqlite3.Connection, key: str, at: Revision | None) -> Entry | None:
-    """Implement `Driver.get`."""
+    """Return the entry that a key had at revision ``at`` (None for the latest), or None if it did not exist."""
     row = connection.execute(
         "SELECT revision, deleted FROM entries WHERE key = ? AND revision <= ? ORDER BY revision DESC LIMIT 1",
         (key, _read_revision(connection, at)),
@@ -175,7 +181,10 @@ def get(connection: sqlite3.Connection, key: str, at: Revision | None) -> Entry 
 
 
 def read(connection: sqlite3.Connection, prefix: str, at: Revision | None, after: str, limit: int) -> Page:
-    """Implement `Driver.read`. Raises `Corrupted` if a value fails its checksum."""
+    """Return up to ``limit`` entries (0 for all) whose keys start with ``prefix`` and sort after ``after``.
+
+    They are read at revision ``at``, or the latest if it is None. Raises `Corrupted` if a value fails its checksum.
+    """
     revision = _read_revision(connection, at)
     bounds = (prefix, after, prefix_end(prefix), revision)
     with _gc_paused():
@@ -202,7 +211,10 @@ def _count(connection: sqlite3.Connection, bounds: tuple[str, str, str, Revision
 
 
 def recent(connection: sqlite3.Connection, count: int, size: int) -> tuple[Revision, list[Event]]:
-    """Implement `Driver.recent`. The history stops short of any corrupt row."""
+    """Return the latest changes, up to ``count`` events and ``size`` bytes, as ``(revision, all events after it)``.
+
+    If a row is corrupt, only the events after it are returned.
+    """
     last = newest(connection)
     oldest = Revision(max(last - count, compacted(connection)))
     query = "SELECT revision, previous, deleted FROM entries WHERE revision > ? ORDER BY revision DESC"
@@ -256,7 +268,7 @@ def quick_check(connection: sqlite3.Connection) -> str | None:
 
 
 def _read_revision(connection: sqlite3.Connection, at: Revision | None) -> Revision:
-    """Return the revision to read at. Raises `Compacted` or `FutureRevision`."""
+    """Return ``at``, or the latest revision if it is None. Raises `Compacted` or `FutureRevision` if out of range."""
     last = newest(connection)
     if at is None:
         return last

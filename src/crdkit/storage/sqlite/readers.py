@@ -1,4 +1,4 @@
-"""A thread pool for snapshot reads."""
+"""A thread pool that runs SQLite queries off the event loop, each against a consistent snapshot."""
 
 from __future__ import annotations
 
