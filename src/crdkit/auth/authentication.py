@@ -40,16 +40,16 @@ class Authenticator:
         A warning for the client is appended to ``warnings`` if the header is ignored because of an extra space.
         Raises `StatusError` (401) for an invalid token.
         """
-        scheme, *rest = authorization.strip().split(" ", 2)
-        if not rest or scheme.lower() != "bearer":
+        words = authorization.strip().split(" ", 2)
+        if len(words) < 2 or words[0].lower() != "bearer":
             return ANONYMOUS
-        if not rest[0]:
+        if not (token := words[1]):
             warnings.append(
                 "the provided Authorization header contains extra space before the bearer token, and is ignored"
             )
             return ANONYMOUS
         try:
-            return self.review(rest[0]).user
+            return self._users.get(self._digest(token)) or self._review_service_account(token, self.audiences).user
         except InvalidToken as error:
             raise StatusError(failure(401, "Unauthorized", "Unauthorized")) from error
 
@@ -63,12 +63,15 @@ class Authenticator:
             matching = [audience for audience in self.audiences if not audiences or audience in audiences]
             if matching or not audiences:
                 return Authenticated(user, matching)
+        return self._review_service_account(token, audiences or self.audiences)
+
+    def _review_service_account(self, token: str, audiences: Sequence[str]) -> Authenticated:
         if self.service_accounts is None:
             raise InvalidToken
-        return self.service_accounts.authenticate(token, audiences or self.audiences)
+        return self.service_accounts.authenticate(token, audiences)
 
     def _digest(self, token: str) -> bytes:
-        return blake2b(token.encode("utf-8", "surrogateescape"), key=self._key, digest_size=32).digest()
+        return blake2b(self._key + token.encode("utf-8", "surrogateescape")).digest()
 
 
 def read_token_file(path: Path) -> dict[str, User]:

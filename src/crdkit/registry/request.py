@@ -61,15 +61,15 @@ class Request:
     namespace: str = ""
     name: str = ""
     query: Query = field(default_factory=Query)
-    content_type: str = ""
-    body: bytes = b""
     user: User = ANONYMOUS
     user_agent: str = ""
-    response_format: ResponseFormat = OBJECT_FORMAT
     warnings: list[str] = field(default_factory=list)
     """Collects the warnings for the client, which error responses carry too."""
     annotations: dict[str, str] = field(default_factory=dict)
     """Collects the audit annotations that admission adds."""
+    content_type: str = ""
+    body: bytes = b""
+    response_format: ResponseFormat = OBJECT_FORMAT
 
 
 @record(frozen=False)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, Protocol, TypeAlias
 
@@ -183,14 +182,16 @@ class Registry:
         """
         earlier_warnings = len(request.warnings)
         for _ in range(_MAX_ATTEMPTS):
-            del request.warnings[earlier_warnings:]
-            with contextlib.suppress(ResourceChanged):
+            try:
                 endpoint = self._route(request)
                 response = await self._dispatch(endpoint, request)
-                wrote_crd = endpoint.resource is self.crd_resource and request.verb not in ("get", "list", "watch")
-                if wrote_crd and self._crd_controllers is not None:
-                    await self._crd_controllers.sync()
-                return response
+            except ResourceChanged:
+                del request.warnings[earlier_warnings:]
+                continue
+            wrote_crd = endpoint.resource is self.crd_resource and request.verb not in ("get", "list", "watch")
+            if wrote_crd and self._crd_controllers is not None:
+                await self._crd_controllers.sync()
+            return response
         message = "the resource's CRD or namespace keeps changing; please try again"
         raise StatusError(failure(503, "ServiceUnavailable", message))
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, MutableMapping
+from collections.abc import Awaitable, Callable, Iterable, MutableMapping
 from typing import Any, Final
 from urllib.parse import quote
 
-from crdkit.meta.status import bad_request
 from crdkit.server.endpoints import target
 from crdkit.server.endpoints.messages import TEXT, Handler, Headers, HttpRequest, HttpResponse
 from crdkit.server.endpoints.watch_stream import WatchStream
@@ -38,7 +37,7 @@ async def serve(handler: Handler, scope: Scope, receive: Receive, send: Send) ->
             body.end()
         await _send_watch(response, body, receive, send)
         return
-    await send(_response_start(response, ("Content-Length", str(len(body)))))
+    await send(_response_start(response, len(body)))
     if not isinstance(body, bytes) or len(body) > WRITE_BYTES:
         await _send_chunks([body] if isinstance(body, bytes) else body, send)
         body = b""
@@ -52,30 +51,25 @@ def _request(scope: Scope, receive: Receive) -> HttpRequest:
         target.decode_path(scope.get("raw_path") or quote(scope["path"]).encode()),
         target.parse_query(scope["query_string"]),
         Headers(scope["headers"]),
-        _receive_body(receive),
-        client_address=client[0] if client else "",
-        client_certificate=state.get("client_certificate"),
-        abort_connection=state.get("abort"),
+        receive,
+        client[0] if client else "",
+        state.get("client_certificate"),
+        state.get("abort"),
     )
 
 
-async def _receive_body(receive: Receive) -> AsyncIterator[bytes]:
-    while (message := await receive())["type"] == "http.request":
-        yield message.get("body", b"")
-        if not message.get("more_body"):
-            return
-    raise bad_request("the client disconnected before the end of the request body")
-
-
-def _response_start(response: HttpResponse, *extra_headers: tuple[str, str]) -> Message:
-    headers = (
-        ("Cache-Control", response.cache_control),
-        ("Content-Type", response.content_type),
-        *response.headers,
-        *extra_headers,
-    )
-    encoded = [(name.lower().encode(), value.encode("utf-8", "replace")) for name, value in headers if value]
-    return {"type": "http.response.start", "status": response.code, "headers": encoded}
+def _response_start(response: HttpResponse, content_length: int | None = None) -> Message:
+    headers = []
+    if response.cache_control:
+        headers.append((b"cache-control", response.cache_control.encode()))
+    if response.content_type:
+        headers.append((b"content-type", response.content_type.encode()))
+    for name, value in response.headers:
+        if value:
+            headers.append((name.encode().lower(), value.encode("utf-8", "replace")))
+    if content_length is not None:
+        headers.append((b"content-length", b"%d" % content_length))
+    return {"type": "http.response.start", "status": response.code, "headers": headers}
 
 
 async def _send_chunks(chunks: Iterable[bytes], send: Send) -> None:
@@ -95,7 +89,10 @@ async def _send_watch(response: HttpResponse, stream: WatchStream, receive: Rece
     try:
         await send(_response_start(response))
         async for events in stream:
-            await _send_chunks([events], send)
+            if len(events) < WRITE_BYTES:
+                await send({"type": "http.response.body", "body": events, "more_body": True})
+            else:
+                await _send_chunks([events], send)
         await send({"type": "http.response.body", "body": b""})
     finally:
         monitor.cancel()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from http import HTTPStatus
 
 from crdkit.meta.status import StatusError
 from crdkit.registry.request import Request, WatchResponse
@@ -50,11 +49,12 @@ class Dispatcher:
         else:
             media = self._negotiate(request, api_request, payload)
             api_request.response_format = media.response_format
-            await self._read_body(request, api_request)
+            if api_request.verb not in ("get", "list", "watch"):
+                await self._read_body(request, api_request)
         result = await self._registry.handle(api_request)
         if isinstance(result, WatchResponse):
             return self._start_watch(result, media)
-        if result.code == HTTPStatus.NO_CONTENT:
+        if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
 
@@ -76,11 +76,9 @@ class Dispatcher:
             raise
 
     async def _read_body(self, request: HttpRequest, api_request: Request) -> None:
-        """Set the content type and body of ``api_request``, if its verb takes a body."""
+        """Set the content type and body of ``api_request``. A deletion need not have a body."""
         verb = api_request.verb
-        if verb in ("get", "list", "watch") or (
-            verb in ("delete", "deletecollection") and not await request.read_body()
-        ):
+        if verb in ("delete", "deletecollection") and not await request.read_body():
             return
         content_type = request.headers.get(b"content-type")
         if verb == "patch":
@@ -109,12 +107,12 @@ def _api_request(request: HttpRequest) -> Request:
         info.group,
         info.version,
         info.resource,
-        subresource=info.subresource,
-        namespace=info.namespace,
-        name=info.name if info.named_in_path else "",
-        query=request.query,
-        user=request.user,
-        user_agent=request.headers.get(b"user-agent"),
-        warnings=request.warnings,
-        annotations=request.audit_annotations,
+        info.subresource,
+        info.namespace,
+        info.name if info.named_in_path else "",
+        request.query,
+        request.user,
+        request.headers.get(b"user-agent"),
+        request.warnings,
+        request.audit_annotations,
     )

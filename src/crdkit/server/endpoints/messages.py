@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
 
 from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
-from crdkit.meta.status import StatusError, failure
+from crdkit.meta.status import StatusError, bad_request, failure
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.encoding.chunked_body import ChunkedBody
@@ -38,17 +38,17 @@ class Headers:
     def get(self, name: bytes) -> str:
         """Return the first value of a header, or an empty string."""
         value = self._first.get(name)
-        return _decode(value) if value else ""
+        return value.decode("utf-8", "surrogateescape").strip(" \t") if value else ""
 
     def with_prefix(self, prefix: bytes) -> list[tuple[str, str]]:
         """Return the headers whose names start with ``prefix``, in the order they were sent."""
         if prefix not in b" ".join(self._first):
             return []
-        return [(name.decode("latin-1"), _decode(value)) for name, value in self._fields if name.startswith(prefix)]
-
-
-def _decode(value: bytes) -> str:
-    return value.decode("utf-8", "surrogateescape").strip(" \t")
+        return [
+            (name.decode("latin-1"), value.decode("utf-8", "surrogateescape").strip(" \t"))
+            for name, value in self._fields
+            if name.startswith(prefix)
+        ]
 
 
 @record(frozen=False)
@@ -59,8 +59,8 @@ class HttpRequest:
     path: str
     query: Query
     headers: Headers
-    body: bytes | AsyncIterator[bytes] = b""
-    """The body, or its chunks if it has not been read yet; use `read_body`."""
+    body: bytes | Callable[[], Awaitable[Mapping[str, Any]]] = b""
+    """The body, or ASGI's ``receive`` function if it has not been read yet; use `read_body`."""
     client_address: str = ""
     client_certificate: tuple[Mapping[str, Any], bytes] | None = None
     """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
@@ -86,11 +86,13 @@ class HttpRequest:
     async def read_body(self) -> bytes:
         """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""
         if not isinstance(self.body, bytes):
-            received = bytearray()
-            async for chunk in self.body:
-                received += chunk
-                if len(received) > MAX_BODY_BYTES:
-                    break
+            received, more = bytearray(), True
+            while more and len(received) <= MAX_BODY_BYTES:
+                event = await self.body()
+                if event["type"] != "http.request":
+                    raise bad_request("the client disconnected before the end of the request body")
+                received += event.get("body", b"")
+                more = event.get("more_body", False)
             self.body = bytes(received)
         if len(self.body) > MAX_BODY_BYTES:
             message = f"Request entity too large: limit is {MAX_BODY_BYTES}"

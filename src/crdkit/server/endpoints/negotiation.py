@@ -58,7 +58,7 @@ class Media(NamedTuple):
     pretty: bool = False
 
 
-class Payload(enum.Enum):
+class Payload(enum.IntEnum):
     """Whether a response holds custom resources, built-in objects or a Status. Each supports different encodings."""
 
     CUSTOM = enum.auto()

@@ -43,7 +43,7 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
     """
     segments = path.strip("/").split("/")
     if segments[0] == "apis" and len(segments) > 3:
-        _, group, version, *segments = segments
+        group, version, segments = segments[1], segments[2], segments[3:]
     elif segments[0] == "api" and len(segments) > 2:
         group, version, segments = "", segments[1], segments[2:]
     else:

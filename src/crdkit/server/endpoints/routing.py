@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.status import GroupResource, PlainTextError, StatusError, bad_request, failure, not_found
+from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.server.endpoints import negotiation
@@ -42,7 +42,8 @@ class Router:
 
         Raises `StatusError` or `PlainTextError`.
         """
-        if self._is_builtin(request.path):
+        info = request.info
+        if (not info.group or info.group in self._builtin_groups) and self._is_builtin(info.path):
             self._route_builtin(request)
             return Payload.BUILTIN
         self._route_custom(request)
@@ -95,11 +96,10 @@ class Router:
             raise self.not_found(info.path)
         if warning := resource.main.strategy.deprecation_warning():
             request.warnings.append(warning)
-        group_resource = GroupResource(info.group, info.resource)
         if resource.endpoint(info.subresource) is None:
-            raise not_found(group_resource, info.name)
+            raise not_found(resource.info.group_resource, info.name)
         if info.verb not in (_SUBRESOURCE_VERBS if info.subresource else _RESOURCE_VERBS):
-            message = f'{info.verb} is not supported on resources of kind "{group_resource}"'
+            message = f'{info.verb} is not supported on resources of kind "{resource.info.group_resource}"'
             raise StatusError(failure(405, "MethodNotAllowed", message, {"group": info.group, "kind": info.resource}))
         if info.verb == "patch":
             negotiation.check_patch_type(request.headers.get(b"content-type"))

@@ -7,7 +7,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from crdkit.gocompat.lru import cache_short_strings
-from crdkit.registry.request import Query
+from crdkit.registry.request import NO_QUERY, Query
 
 _INVALID_ESCAPE: Final = re.compile(r"%(?![0-9A-Fa-f]{2})")
 
@@ -34,7 +34,7 @@ def decode_path(raw: bytes) -> str:
 
 def parse_query(raw: bytes) -> Query:
     """Parse a query string, skipping parameters that contain a semicolon or an invalid escape."""
-    return _parse_query(raw.decode("utf-8", "replace"))
+    return _parse_query(raw.decode("utf-8", "replace")) if raw else NO_QUERY
 
 
 @cache_short_strings

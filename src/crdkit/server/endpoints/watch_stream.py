@@ -26,7 +26,8 @@ class WatchStream:
         self._reader: asyncio.Task[object] | None = None
         self.ended = False
         self._last_event = b""
-        self._timer = asyncio.get_running_loop().call_later(timeout, self.end)
+        self._loop = asyncio.get_running_loop()
+        self._timer = self._loop.call_later(timeout, self.end)
         open_streams.add(self)
 
     def end(self, last_event: bytes = b"") -> None:
@@ -45,9 +46,10 @@ class WatchStream:
     async def __anext__(self) -> bytes:
         if self.ended:
             return await self._finish()
-        self._reader = asyncio.current_task()
+        self._reader = asyncio.current_task(self._loop)
         try:
-            return await self._encode(await anext(self._events))
+            lines = await anext(self._events)
+            return await self._transcode(lines) if self._transcode else lines
         except asyncio.CancelledError:
             if self.ended and self._reader is not None and self._reader.uncancel() == 0:
                 return await self._finish()
@@ -59,10 +61,7 @@ class WatchStream:
         event, self._last_event = self._last_event, b""
         if not event:
             raise StopAsyncIteration
-        return await self._encode(event)
-
-    async def _encode(self, lines: bytes) -> bytes:
-        return await self._transcode(lines) if self._transcode else lines
+        return await self._transcode(event) if self._transcode else event
 
     async def aclose(self) -> None:
         """Release the watch's subscription to storage."""

@@ -49,8 +49,12 @@ class _ResponseWriter:
     def __init__(self, transport: asyncio.Transport) -> None:
         self._transport = transport
         self._head: bytes | None = None
-        self.is_closing = transport.is_closing
-        self.close = transport.close
+
+    def is_closing(self) -> bool:
+        return self._transport.is_closing()
+
+    def close(self) -> None:
+        self._transport.close()
 
     def write(self, data: bytes) -> None:
         if self._head is None and b"\r\ncontent-length: " in data:
@@ -81,6 +85,7 @@ class HttpProtocol(HttpToolsProtocol):
         self._replaying = False
         self._keep_alive = True
         self._unknown_method = ""
+        self._encodings: list[bytes] = []
         self._field_bytes = 0
         self._budget = MAX_HEADER_BYTES
         """How many more bytes other than body content the client may send. Enforced after each read."""
@@ -191,12 +196,12 @@ class HttpProtocol(HttpToolsProtocol):
         if len(self._pending) >= MAX_PIPELINED_REQUESTS or not self._keep_alive:
             raise _ProtocolError(HTTPStatus.BAD_REQUEST)
         super().on_message_begin()
-        self._in_headers = True
+        self._in_headers, self._encodings = True, []
         self.last_active = monotonic()
 
     @override
     def on_url(self, url: bytes) -> None:
-        super().on_url(url)
+        self.url += url
         if len(self.url) > MAX_URL_BYTES:
             raise _ProtocolError(HTTPStatus.REQUEST_URI_TOO_LONG)
 
@@ -206,15 +211,20 @@ class HttpProtocol(HttpToolsProtocol):
         limit = MAX_HEADER_BYTES if self._in_headers else MAX_TRAILER_BYTES
         if self._field_bytes > limit or len(self.headers) >= MAX_HEADER_FIELDS:
             raise _ProtocolError(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
-        if self._in_headers:  # trailers are dropped, so they cannot add credentials that a proxy did not see
-            super().on_header(name, value)
+        if not self._in_headers:  # trailers are dropped, so they cannot add credentials that a proxy did not see
+            return
+        name, value = name.lower(), value.rstrip(b" \t")
+        self.headers.append((name, value))
+        if name == b"expect":
+            self.expect_100_continue |= value.lower() == b"100-continue"
+        elif name == b"transfer-encoding":
+            self._encodings.append(value.strip().lower())
 
     @override
     def on_headers_complete(self) -> None:
         if self._replaying:
             return
-        encodings = [value.strip().lower() for name, value in self.headers if name == b"transfer-encoding"]
-        if encodings and encodings != [b"chunked"]:
+        if self._encodings and self._encodings != [b"chunked"]:
             raise _ProtocolError(HTTPStatus.NOT_IMPLEMENTED)
         super().on_headers_complete()
         if self._unknown_method:
@@ -242,7 +252,7 @@ class HttpProtocol(HttpToolsProtocol):
         self._in_body = False
         self._budget, self._field_bytes = MAX_HEADER_BYTES, 0
         self.cycle.keep_alive = self._keep_alive
-        if not self.busy:
+        if not self._pending:
             self._release_request()
             if not self._keep_alive:
                 self.shutdown()
@@ -255,7 +265,7 @@ class HttpProtocol(HttpToolsProtocol):
         elif not self.transport.is_closing():
             self.flow.resume_reading()  # `timed_out` replaces uvicorn's keep-alive timer, which any stray byte cancels
         self.last_active = monotonic()
-        if not (self.busy or self._in_headers or self._in_body):
+        if not (self._pending or self._in_headers or self._in_body):
             self._release_request()
 
     def _reject(self, status: HTTPStatus) -> None:

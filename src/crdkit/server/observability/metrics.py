@@ -37,6 +37,10 @@ class RequestLabels(NamedTuple):
     code: int = 0
 
 
+_LabelValues = tuple[str, str, str, str, str, str, str, int]
+"""The fields of `RequestLabels` as an ordinary tuple, which is much cheaper to create."""
+
+
 class Metrics:
     """Collects request latency histograms.
 
@@ -46,31 +50,29 @@ class Metrics:
 
     def __init__(self, is_served: Callable[[str, str, str], bool]) -> None:
         self._is_served = is_served
-        self._series: dict[RequestLabels, Histogram] = {}
+        self._series: dict[_LabelValues, Histogram] = {}
         self._series_created = 0
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
         """Count a request and its latency."""
         labels = self._labels(request, response.code)
-        if labels not in self._series:
-            self._add_series(labels)
-        self._series[labels].observe(seconds)
+        (self._series.get(labels) or self._add_series(labels)).observe(seconds)
 
     def series(self) -> Mapping[RequestLabels, Histogram]:
         """Return the latency histogram for each combination of labels.
 
         The mapping is a copy; the histograms are not.
         """
-        return dict(self._series)
+        return {RequestLabels(*labels): histogram for labels, histogram in self._series.copy().items()}
 
-    def _labels(self, request: HttpRequest, code: int) -> RequestLabels:
+    def _labels(self, request: HttpRequest, code: int) -> _LabelValues:
         info, verb = request.info, request.info.verb
         if request.routed:
             if verb == "patch" and request.headers.get(b"content-type").startswith("application/apply-patch"):
                 verb = "apply"
             scope = "resource" if info.name else "namespace" if info.namespace else "cluster"
             dry_run = "All" if "dryRun" in request.query else ""
-            return RequestLabels(verb, info.group, info.version, info.resource, info.subresource, scope, dry_run, code)
+            return verb, info.group, info.version, info.resource, info.subresource, scope, dry_run, code
         if not info.is_resource:
             path = info.path if info.path in _PATHS else ""
             return RequestLabels(verb if verb in _METHODS else "other", subresource=path, code=code)
@@ -78,12 +80,13 @@ class Metrics:
             return RequestLabels(verb, info.group, info.version, info.resource, code=code)
         return RequestLabels(verb, code=code)
 
-    def _add_series(self, labels: RequestLabels) -> None:
+    def _add_series(self, labels: _LabelValues) -> Histogram:
         self._series_created += 1
         if self._series_created % SWEEP_EVERY == 0:
-            for old in list(self._series):
+            for old in self.series():
                 if old.resource and not self._is_served(old.group, old.version, old.resource):
                     del self._series[old]
         if len(self._series) >= MAX_SERIES:
             del self._series[next(iter(self._series))]
         self._series[labels] = Histogram(BUCKETS)
+        return self._series[labels]
