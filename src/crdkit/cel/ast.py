@@ -1,4 +1,4 @@
-"""The abstract syntax tree. Each node has a unique ``id`` and an ``offset`` in the source, in code points."""
+"""The syntax tree of a CEL expression. Each node has a unique ``id`` and a character ``offset`` in the source."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from crdkit.cel.errors import TooComplex
 from crdkit.cel.values import Value
 
 ACCUMULATOR: Final = "@result"
-"""The name of the accumulator in comprehensions that macros generate. It is not a valid identifier."""
+"""The name of the hidden variable in which a macro such as ``all`` or ``map`` builds its result."""
 
 
 @dataclass(slots=True, eq=False)
@@ -24,7 +24,7 @@ class Literal:
 
 @dataclass(slots=True, eq=False)
 class Ident:
-    """An identifier, including its leading dot if it has one."""
+    """A variable or type name in a CEL expression. ``name`` keeps the leading dot of an absolute name like ``.x``."""
 
     id: int
     offset: int
@@ -44,7 +44,7 @@ class Select:
 
 @dataclass(slots=True, eq=False)
 class Call:
-    """A call of a function or operator; a member call also has a target."""
+    """A call of a CEL function or operator, such as ``size(x)`` or ``a + b``. In ``x.size()``, ``x`` is the target."""
 
     id: int
     offset: int
@@ -53,7 +53,7 @@ class Call:
     arguments: list[Node]
 
     def operands(self) -> list[Node]:
-        """Return the target, if any, followed by the arguments."""
+        """Return all inputs of the call: ``[x, a, b]`` for both ``x.f(a, b)`` and ``f(x, a, b)``."""
         return self.arguments if self.target is None else [self.target, *self.arguments]
 
 
@@ -107,10 +107,10 @@ class ObjectLiteral:
 
 @dataclass(slots=True, eq=False)
 class Comprehension:
-    """The loop that a macro expands to.
+    """The loop that a CEL macro such as ``list.all(x, x > 0)`` expands to.
 
-    The accumulator starts as ``init`` and is replaced by ``step`` for each element of ``range`` while ``condition``
-    holds. The value of the comprehension is ``result``.
+    A variable named by ``accumulator`` starts as ``init``. For each element of ``range``, while ``condition`` holds,
+    it is set to ``step``. The loop's value is then given by the expression ``result``.
     """
 
     id: int
@@ -126,7 +126,7 @@ class Comprehension:
     result: Node
 
     def is_binding(self) -> bool:
-        """Return whether this comprehension never loops and only binds a variable for use in its result."""
+        """Return whether this loop runs zero times and only defines a local variable, as in the ``optMap`` macro."""
         return (
             isinstance(self.range, ListLiteral)
             and not self.range.elements
@@ -147,7 +147,10 @@ Node: TypeAlias = Literal | Ident | Select | Call | ListLiteral | MapLiteral | O
 
 
 class IdGenerator:
-    """Assigns node IDs. The limit stops ``optMap`` chains, which double in size with each call."""
+    """Hands out unique IDs for syntax tree nodes, at most ``max_nodes``.
+
+    The limit is needed because each ``optMap`` macro in a chain doubles the size of the tree.
+    """
 
     def __init__(self, max_nodes: int) -> None:
         self._max_nodes = max_nodes
@@ -193,7 +196,10 @@ def walk(node: Node) -> Iterator[Node]:
 
 
 def free_identifiers(node: Node, bound: frozenset[str] = frozenset()) -> Iterator[Ident]:
-    """Yield the identifiers that no enclosing comprehension binds."""
+    """Yield the identifiers in an expression that are not its own loop variables and are not in ``bound``.
+
+    In ``self.all(x, x > 0)``, that is ``self`` but not ``x``.
+    """
     if isinstance(node, Ident):
         if node.name not in bound:
             yield node

@@ -33,7 +33,10 @@ COMPARABLE: Final = _NUMBERS | _NON_NUMERIC_SCALARS
 
 
 def equal(left: Value, right: Value) -> bool:
-    """Return whether two values are equal. Raises `EvaluationError` if a library type rejects the other operand."""
+    """Return whether two values are equal under CEL's ``==``.
+
+    Some Kubernetes types, such as quantities, raise `EvaluationError` when compared with another type.
+    """
     kind, right_kind = left.__class__, right.__class__
     if kind in _NON_NUMERIC_SCALARS:
         return bool(kind is right_kind and left == right)
@@ -60,7 +63,7 @@ def _numbers_equal(left: Value, right: Value) -> bool:
 
 
 def _elements_equal(left: Value, right: Value) -> bool:
-    """Compare two container elements; cel-go does not count a failed comparison as a difference."""
+    """Return whether two elements of lists or maps are equal. As in cel-go, a comparison error counts as equal."""
     try:
         return equal(left, right)
     except EvaluationError:
@@ -110,7 +113,7 @@ def compare(left: Value, right: Value) -> int:
 
 
 def compare_or_tie(left: Value, right: Value) -> int:
-    """Compare two values, returning 0 if they cannot be ordered."""
+    """Return -1, 0 or 1 as ``left`` is less than, equal to or greater than ``right``; 0 if they cannot be ordered."""
     try:
         return compare(left, right)
     except EvaluationError:
@@ -118,7 +121,7 @@ def compare_or_tie(left: Value, right: Value) -> int:
 
 
 def equal_or_false(left: Value, right: Value) -> bool:
-    """Return whether two values are equal, treating a failed comparison as a difference."""
+    """Return whether two CEL values are equal, or False if comparing them is an error."""
     try:
         return equal(left, right)
     except EvaluationError:

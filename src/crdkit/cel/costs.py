@@ -1,7 +1,7 @@
-"""Cost rules for function calls: the static cost estimate and the actual cost at run time.
+"""Formulas for the cost of CEL function calls, both as estimated at compile time and as counted at run time.
 
-Costs and sizes are unsigned 64-bit integers that saturate at `MAX_COST`. See
-https://kubernetes.io/docs/reference/using-api/cel/#resource-constraints.
+Kubernetes uses these abstract units to limit the work of an expression. Costs and sizes are capped at `MAX_COST`.
+See https://kubernetes.io/docs/reference/using-api/cel/#resource-constraints.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def string_cost(size: int) -> int:
 
 
 def regex_cost(size: int) -> int:
-    """Return the cost factor for a regular expression of ``size`` characters."""
+    """Return the multiplier that a regular expression of ``size`` characters applies to the CEL cost of a match."""
     return scale(size, PATTERN_FACTOR)
 
 
@@ -79,19 +79,19 @@ ONE: Final = Interval(1, 1)
 
 
 class Operand(Protocol):
-    """A call argument as seen by the cost estimator. The target of a member call is its first argument."""
+    """What is known about an argument of a CEL call when its cost is estimated. In ``x.f(y)``, ``x`` is the first."""
 
     @property
     def size(self) -> Interval:
-        """The estimated size, or `UNKNOWN`."""
+        """The argument's minimum and maximum length, or the widest possible range if that is unknown."""
 
     @property
     def computed(self) -> Interval | None:
-        """The estimated size, or None if it is unknown."""
+        """The argument's minimum and maximum length, or None if that is unknown."""
 
     @property
     def type(self) -> Type:
-        """The checked type."""
+        """The argument's CEL type, as determined by the type checker."""
 
     @property
     def literal(self) -> Any:
@@ -99,7 +99,7 @@ class Operand(Protocol):
 
     @property
     def element(self) -> Interval | None:
-        """The estimated size of a list's elements; None if the type has no parameters."""
+        """The minimum and maximum length of a list argument's elements, or None if the argument is not a container."""
 
 
 CallSite = Sequence[Operand]
@@ -109,7 +109,7 @@ Actual = Callable[[Sequence[Value], Value], int]
 
 @record
 class Cost:
-    """The cost rule of an overload."""
+    """How the cost of calling a CEL function is computed: ``estimate`` at compile time, ``actual`` at run time."""
 
     estimate: Estimate
     actual: Actual
@@ -117,7 +117,7 @@ class Cost:
     fixed: int | None = None
     """The cost, if it is constant."""
     dynamic: bool = True
-    """Whether the rule also applies when ``dyn`` arguments leave the overload open; otherwise such a call costs 1."""
+    """Whether the formula also applies if the overload is chosen only at run time. If not, such a call costs 1."""
     inline: str | None = None
     """``actual`` as a Python expression over the argument sizes ``{0}`` and ``{1}``, for generated code."""
     uses_result: bool = False
@@ -125,12 +125,16 @@ class Cost:
 
 
 def fixed(cost: int) -> Cost:
-    """Return a cost rule that does not depend on the arguments."""
+    """Return the cost formula for a CEL function whose calls always cost the same."""
     return Cost(lambda _: Interval.exactly(cost), lambda _arguments, _result: cost, fixed=cost)
 
 
 def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:
-    """Return a cost rule computed from the sizes of all arguments; ``rule`` must be monotonic in each."""
+    """Return the cost formula for a CEL function whose cost depends on the lengths of its arguments.
+
+    ``rule`` takes one length per argument and must not decrease as they grow. ``inline`` is the same formula as
+    Python source, for generated code. Without ``dynamic``, a call whose overload is chosen only at run time costs 1.
+    """
 
     def estimate(site: CallSite) -> Interval:
         sizes = [operand.size for operand in site]
@@ -145,7 +149,10 @@ def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | No
 
 
 def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = True) -> Cost:
-    """Return the cost rule for traversing the argument at ``position`` once."""
+    """Return the cost formula for a CEL function that scans the argument at ``position``: its length times ``factor``.
+
+    Without ``dynamic``, a call whose overload is chosen only at run time costs 1.
+    """
 
     def estimate(site: CallSite) -> Interval:
         return site[position].size.scaled(factor)
@@ -158,7 +165,7 @@ def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = T
 
 
 def same_size(position: int) -> Estimate:
-    """Return a size estimator for a result that is as large as the argument at ``position``."""
+    """Return a function that tells the cost estimator that a call's result is as long as argument ``position``."""
     return lambda site: site[position].size
 
 

@@ -29,7 +29,11 @@ Signature = tuple[Type, ...]
 
 @record(frozen=False)
 class Overload:
-    """One signature of a function. The target of a member call is its first argument."""
+    """One signature of a CEL function, with its cost and implementation.
+
+    ``member`` means that it is called like a method, ``x.f(y)``. The type of ``x`` then comes first in
+    ``arguments``.
+    """
 
     arguments: Signature
     result: Type
@@ -46,14 +50,14 @@ class Overload:
 
 @record(frozen=False)
 class Function:
-    """The overloads that share a name, and how calls of them are checked and planned."""
+    """A CEL function: its name, all its overloads, and options that affect how calls of it are compiled."""
 
     name: str
     overloads: list[Overload] = field(default_factory=list)
     dispatch: Implementation | None = None
     """A single implementation for all overloads, which checks the types of its arguments itself."""
     foldable: bool = False
-    """Whether a call with one constant argument is evaluated when planning."""
+    """Whether a call with one constant argument, such as ``int('1')``, is evaluated once, ahead of time."""
     precompile: Callable[[str], Implementation] | None = None
     """Returns a specialized implementation if the second argument is a constant regular expression."""
     validate: Callable[[Call, Mapping[int, Type]], Iterator[tuple[Node, str]]] | None = None
@@ -82,7 +86,7 @@ class Function:
 
 
 class Library:
-    """A set of functions, macros and type names that are enabled together."""
+    """A set of CEL functions, macros and type names that are enabled together, such as Kubernetes' URL library."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -99,13 +103,20 @@ class Library:
     def function(
         self, name: str, arguments: Signature, result: Type, *, cost: Cost = CONSTANT, size: Estimate | None = None
     ) -> Callable[[F], F]:
-        """Return a decorator that registers an overload of a global function."""
+        """Return a decorator that registers a Python function as a CEL function, called as ``name(x, y)``.
+
+        ``size`` estimates the length of the result, for cost estimation.
+        """
         return self._register(name, Overload(arguments, result, cost=cost, size=size))
 
     def member(
         self, name: str, arguments: Signature, result: Type, *, cost: Cost = CONSTANT, size: Estimate | None = None
     ) -> Callable[[F], F]:
-        """Return a decorator that registers an overload of a member function."""
+        """Return a decorator that registers a Python function as a CEL method, called as ``x.name(y)``.
+
+        ``arguments`` starts with the type of ``x``. ``size`` estimates the length of the result, for cost
+        estimation.
+        """
         return self._register(name, Overload(arguments, result, member=True, cost=cost, size=size))
 
     def _register(self, name: str, overload: Overload) -> Callable[[F], F]:
@@ -117,7 +128,10 @@ class Library:
         return register
 
     def operator(self, name: str, *overloads: Overload) -> Callable[[F], F]:
-        """Return a decorator that registers one implementation for all overloads; it must check its arguments."""
+        """Return a decorator that registers one Python function for all overloads of a CEL function or operator.
+
+        The Python function must check the types of its arguments itself.
+        """
 
         def register(impl: F) -> F:
             self.declare(name, *overloads).dispatch = impl

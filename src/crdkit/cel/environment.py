@@ -64,7 +64,10 @@ class Expression:
         return estimate(self.checked, self.functions, sizes)
 
     def program(self) -> Program:
-        """Plan the expression for evaluation. Raises `ProgramError` if a constant subexpression fails."""
+        """Prepare the expression for evaluation.
+
+        Raises `ProgramError` if a constant part fails, as ``int('x')`` does.
+        """
         return Program(plan(self.checked, self.functions), self._generate)
 
     def _generate(self) -> Evaluate | None:
@@ -72,7 +75,7 @@ class Expression:
 
 
 class Environment:
-    """The functions, macros and types of the standard library and the given libraries."""
+    """Compiles CEL expressions that may use the standard functions and those of the given ``libraries``."""
 
     def __init__(self, libraries: Iterable[Library]) -> None:
         self._functions: dict[str, Function] = {}
@@ -89,7 +92,10 @@ class Environment:
         self._types |= {type_.name: type_ for type_ in library.types}
 
     def compile(self, source: str, variables: Mapping[str, Type], provider: TypeProvider | None = None) -> Expression:
-        """Parse and type-check an expression with the given variables. Raises `CompileError`."""
+        """Parse and type-check a CEL expression. Raises `CompileError`.
+
+        ``variables`` gives the type of each variable, and ``provider`` the fields of the object types among them.
+        """
         parsed = parse(source, self._macros)
         try:
             checked = check(parsed, Declarations(self._functions, self._types, variables, provider or NoTypes()))
@@ -103,10 +109,10 @@ class Environment:
 
 @functools.cache
 def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
-    """Return the environment for a Kubernetes version.
+    """Return a CEL compiler with the function libraries that a Kubernetes version offers.
 
-    New expressions may only use libraries that the previous version had, so that a cluster can be rolled back.
-    ``stored`` expressions may use all of them.
+    New expressions may use only libraries that the previous version had, so that a cluster can be rolled back. Set
+    ``stored`` for expressions that are already in the cluster, which may use all of them.
     """
     known = version if stored else version.previous
     return _environment(tuple(libraries(known, version)))
@@ -114,5 +120,5 @@ def environment(version: KubeVersion, *, stored: bool = False) -> Environment:
 
 @functools.cache
 def _environment(libraries: tuple[Library, ...]) -> Environment:
-    """Return a shared environment for a set of libraries."""
+    """Return a CEL compiler for the given function libraries, cached so that Kubernetes versions can share it."""
     return Environment(libraries)

@@ -15,19 +15,22 @@ class CompileError(CelError):
 
 
 class TooComplex(CelError):
-    """An expression exceeds a limit of the parser or checker. It is reported as an issue without a location."""
+    """Raised when a CEL expression is too large or too deeply nested to parse or type-check."""
 
 
 class ProgramError(CelError):
-    """A checked expression cannot be planned because a constant part of it fails, as in ``int('x')``."""
+    """Raised before evaluation when a constant part of a CEL expression is bound to fail, as in ``int('x')``."""
 
 
 class EvaluationError(CelError):
-    """A CEL error value. ``&&`` and ``||`` ignore it if the other operand decides the result."""
+    """A run-time error in a CEL expression, such as a missing key or a division by zero.
+
+    ``&&`` and ``||`` ignore it if their other operand decides the result.
+    """
 
 
 class Panic(CelError):
-    """An operation that makes cel-go panic. It always ends the evaluation."""
+    """Raised where cel-go would panic and report an "internal error". ``&&`` and ``||`` cannot suppress it."""
 
     def __init__(self, message: str) -> None:
         super().__init__(f"internal error: {message}")

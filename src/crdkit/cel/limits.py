@@ -1,7 +1,8 @@
-"""CPU time and memory limits for one evaluation.
+"""CPU time and memory limits for evaluating one CEL expression.
 
-The cost model must match Kubernetes, and it undercharges some operations: concatenating lists costs 1, and ``replace``
-ignores the size of its result. These limits stop an expression that exploits this as if it had exceeded its cost limit.
+Kubernetes' cost limit alone is not enough, because some operations are counted too cheaply: concatenating lists
+costs 1, and ``replace`` ignores the size of its result. An expression that exploits this is stopped with a cost
+limit error.
 """
 
 from __future__ import annotations
@@ -29,7 +30,10 @@ T = TypeVar("T")
 
 
 class _Budget:
-    """The time and memory left for an evaluation. The CPU clock is slow to read, so it starts at the first check."""
+    """The CPU time and memory that one CEL evaluation may use. ``inline`` selects the lower event loop limits.
+
+    The CPU clock is slow to read, so timing starts only at the first check, which most evaluations never reach.
+    """
 
     __slots__ = ("bytes", "next_check", "seconds", "started")
 
@@ -56,7 +60,7 @@ class InlineTimer:
         self._budget = _Budget(inline=True)
 
     def check(self) -> None:
-        """Raise `BudgetExceeded` if there is no time left for another evaluation."""
+        """Raise `BudgetExceeded` if CEL evaluation has blocked the event loop too long and should move to a thread."""
         if monotonic() >= self._budget.next_check and self._budget.is_out_of_time():
             raise BudgetExceeded
 
@@ -65,10 +69,10 @@ _budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=No
 
 
 def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
-    """Call ``evaluate`` under the time and memory limits.
+    """Call ``evaluate(*arguments)`` under the CPU time and memory limits for one CEL expression.
 
-    A cost limit below `PER_CALL_LIMIT` marks an attempt on the event loop, which the caller repeats in a worker thread
-    if it exceeds a limit. Such an attempt gets much less time and memory.
+    A ``cost_limit`` below Kubernetes' own (1,000,000) selects much lower limits. Callers use that for a first
+    attempt on the event loop, and repeat the evaluation in a worker thread if it raises `CostLimitExceeded`.
     """
     token = _budget.set(_Budget(cost_limit < PER_CALL_LIMIT))
     try:
@@ -85,7 +89,10 @@ def check_time() -> None:
 
 
 def reserve(size: int) -> None:
-    """Account for about ``size`` bytes before allocating them. Raises `CostLimitExceeded` if too few are left."""
+    """Count ``size`` bytes against the running CEL evaluation's memory limit, before allocating them.
+
+    Raises `CostLimitExceeded` if the limit is exceeded.
+    """
     if (budget := _budget.get()) is not None:
         budget.bytes -= size
         if budget.bytes < 0:

@@ -1,6 +1,7 @@
-"""Macros: calls that the parser expands into other expressions, mostly comprehensions.
+"""CEL's macros, such as ``has``, ``all`` and ``map``: calls that the parser rewrites, mostly into loops.
 
-An expansion may reuse its argument nodes. New nodes get the source offset of the macro call.
+The rewritten tree may reuse the argument nodes. New nodes get the source offset of the macro call. See "Macros" in
+the CEL language definition.
 """
 
 from __future__ import annotations
@@ -43,7 +44,7 @@ class MacroError(Exception):
 
 @record
 class NodeFactory:
-    """Creates the nodes of a macro expansion."""
+    """Creates the syntax tree nodes that replace a macro call. Each gets a new ID and the call's source ``offset``."""
 
     ids: IdGenerator
     offset: int
@@ -57,7 +58,7 @@ class NodeFactory:
         return Ident(self.ids.next(), self.offset, name)
 
     def accumulator(self) -> Ident:
-        """Create a reference to the accumulator."""
+        """Create a reference to the hidden variable in which a macro's loop builds its result."""
         return self.ident(ACCUMULATOR)
 
     def list(self, *elements: Node) -> ListLiteral:
@@ -73,13 +74,17 @@ class NodeFactory:
         return Call(self.ids.next(), self.offset, function, None, [*arguments])
 
     def member(self, function: str, target: Node, *arguments: Node) -> Call:
-        """Create a call of a member function."""
+        """Create the syntax node for ``target.function(arguments)``."""
         return Call(self.ids.next(), self.offset, function, target, [*arguments])
 
     def comprehension(
         self, iter_range: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node
     ) -> Comprehension:
-        """Create a comprehension that uses the standard accumulator."""
+        """Create a loop over ``iter_range`` with the one or two loop variables in ``names``.
+
+        A hidden variable starts as ``init`` and is set to ``step`` for each element while ``condition`` holds.
+        ``result`` computes the loop's value from it.
+        """
         return Comprehension(
             self.ids.next(), self.offset, iter_range, names[0], names[1], ACCUMULATOR, init, condition, step, result
         )
@@ -103,7 +108,10 @@ Expand = Callable[[NodeFactory, Node, Sequence[Node]], Node]
 
 @record
 class Macro:
-    """A macro, identified by its name, its argument count and whether it is called on a target."""
+    """A CEL macro: its name, its number of arguments and the function that rewrites calls of it.
+
+    ``member`` is true for method-style macros such as ``list.all(x, p)``, and false for ``has(a.b)``.
+    """
 
     name: str
     arguments: int

@@ -1,4 +1,4 @@
-"""A planned expression, evaluated by the interpreter or by generated code."""
+"""Evaluation of a compiled CEL expression: interpreted at first, then as generated Python code if it is used often."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ class Program:
         self._cost_until_codegen = codegen.threshold(_CODEGEN_COST)
 
     def evaluate(self, activation: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
-        """Return the expression's value and actual cost, given the values of its variables.
+        """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
 
-        Raises `EvaluationError`, `Panic` or `CostLimitExceeded`, with the cost so far in ``cost``. See `run_limited`
-        for the meaning of a lower ``limit``.
+        Raises `EvaluationError`, `Panic`, or `CostLimitExceeded` if the cost passes ``limit``. A ``limit`` below the
+        default also tightens the CPU time and memory limits, for a first attempt on the event loop.
         """
         if self._cost_until_codegen <= 0 and (generate := self._generate) is not None:
             self._generated, self._generate = generate(), None

@@ -56,7 +56,7 @@ class Source:
         return self.text[start:] if end < 0 else self.text[start:end]
 
     def report(self, issues: list[Issue]) -> str:
-        """Format issues in source order. Issues beyond `MAX_ERRORS` are only counted."""
+        """Format compile errors as one message, each with its source line and a caret. Only the first 100 are shown."""
         kept = sorted(issues[:MAX_ERRORS], key=lambda issue: self.position(issue.offset))
         messages = [self._format(issue) for issue in kept]
         if len(issues) > MAX_ERRORS:

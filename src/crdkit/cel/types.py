@@ -43,7 +43,7 @@ class Kind(Enum):
 
 @record
 class Type:
-    """A CEL type. ``name`` is its run-time name; ``str()`` is the form used in compile errors."""
+    """A CEL type, such as ``int`` or ``list(string)``. ``str()`` gives the spelling used in compile errors."""
 
     kind: Kind
     name: str
@@ -97,7 +97,7 @@ def map_of(key: Type, value: Type) -> Type:
 
 
 def type_of_type(type_: Type) -> Type:
-    """Return ``type(type_)``, the type of an identifier that names a type."""
+    """Return the CEL type of a type name used as a value: the expression ``int`` has the type ``type(int)``."""
     return Type(Kind.TYPE, "type", (type_,))
 
 
@@ -112,7 +112,7 @@ def opaque(name: str, *parameters: Type) -> Type:
 
 
 def object_type(name: str) -> Type:
-    """Return an object type, whose fields a `TypeProvider` declares."""
+    """Return the CEL type of objects with named fields. It holds only the type's name; fields are looked up by it."""
     return Type(Kind.OBJECT, name)
 
 
@@ -132,7 +132,7 @@ def is_optional(type_: Type) -> bool:
 
 
 class TypeProvider(Protocol):
-    """Declares the object types that an expression may use."""
+    """Tells the CEL type checker which object types exist and what fields they have, for example from a schema."""
 
     def find_type(self, name: str) -> Type | None:
         """Return the type with the given name, or None."""
@@ -143,14 +143,14 @@ class TypeProvider(Protocol):
 
 @runtime_checkable
 class MessageProvider(TypeProvider, Protocol):
-    """A type provider that also constructs objects from literals such as ``Object{spec: ...}``."""
+    """Describes CEL object types, and also creates objects from literals such as ``Object{spec: ...}``."""
 
     def make(self, type_name: str, fields: Mapping[str, Any]) -> Any:
         """Create an object with the given fields. Raises `EvaluationError`."""
 
 
 class NoTypes(TypeProvider):
-    """A type provider without any object types."""
+    """The default lookup of CEL object types, for expressions that use none. It finds nothing."""
 
     @override
     def find_type(self, name: str) -> Type | None:

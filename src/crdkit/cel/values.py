@@ -58,7 +58,7 @@ class Optional:
         self.value = value
 
     def unwrap(self) -> Value:
-        """Return the value, or raise it if it is an `EvaluationError`."""
+        """Return the content of this CEL optional. If the content is an `EvaluationError`, raise it instead."""
         if self.value.__class__ is EvaluationError:
             raise self.value
         return self.value
@@ -69,7 +69,7 @@ NONE: Final = Optional(None)
 
 
 class Opaque(ABC):
-    """A value of a type that a library defines."""
+    """The base class of CEL values whose type a Kubernetes library adds, such as a URL, an IP address or a quantity."""
 
     __slots__ = ()
     cel_type: ClassVar[Type]
@@ -79,12 +79,15 @@ class Opaque(ABC):
         """Return whether ``self == other``. May raise `EvaluationError` if ``other`` has another type."""
 
     def size(self) -> int:
-        """Return the size that cost rules use for this value."""
+        """Return the length that this value counts as when the cost of a CEL call is computed."""
         return 1
 
 
 class ListValue(ABC):
-    """A list with its own semantics that converts its elements on access, which may raise `EvaluationError`."""
+    """The base class of CEL lists backed by other data, such as a JSON array in a custom resource.
+
+    Elements are converted to CEL values on access, which raises `EvaluationError` if one has the wrong type.
+    """
 
     __slots__ = ()
 
@@ -98,7 +101,10 @@ class ListValue(ABC):
     def __iter__(self) -> Iterator[Value]: ...
 
     def each(self) -> Iterator[Value]:
-        """Yield the elements, with an `EvaluationError` in place of each one that cannot be converted."""
+        """Yield the elements as CEL values.
+
+        If one has the wrong type, yield its `EvaluationError` instead of raising.
+        """
         for index in range(len(self)):
             try:
                 yield self[index]
@@ -119,13 +125,13 @@ class ListValue(ABC):
 
 
 class MutableList(list[Value]):
-    """The accumulator of a comprehension that builds a list; ``+`` extends it in place."""
+    """The list being built by a CEL macro such as ``map`` or ``filter``. CEL's ``+`` extends it in place."""
 
     __slots__ = ()
 
 
 class MapValue(ABC):
-    """A map that is not represented as a ``dict`` with string keys."""
+    """The base class of CEL maps that a plain ``dict`` cannot represent, such as those with non-string keys."""
 
     __slots__ = ()
 
@@ -200,7 +206,7 @@ class GenericMap(MapValue):
 
 
 class MutableMap(GenericMap):
-    """The accumulator of a comprehension that builds a map."""
+    """The map being built by CEL's ``transformMap`` or ``transformMapEntry`` macro."""
 
     __slots__ = ()
 
@@ -210,7 +216,7 @@ class MutableMap(GenericMap):
 
 
 def _hash_key(key: Value) -> tuple[type, Value]:
-    """Return the dictionary key for a map key; lists and maps are compared by identity."""
+    """Return a Python dict key for a CEL map key, in which ``1``, ``1u`` and ``true`` stay distinct."""
     return key.__class__, id(key) if isinstance(key, (*LISTS, *MAPS)) else key
 
 
@@ -245,7 +251,10 @@ def type_of(value: Value) -> Type:
 
 
 def unknown_operator(name: str, operand: Value) -> EvaluationError:
-    """Return the error for an unsupported operator; cel-go omits its name for types with member functions."""
+    """Return the "no such overload" error for applying the operator ``name`` to an operand of the wrong type.
+
+    As in cel-go, the message omits the operator if the operand is a string, a timestamp or a duration.
+    """
     return no_such_overload() if isinstance(operand, _RECEIVER_TYPES) else EvaluationError(f"no such overload: {name}")
 
 
@@ -255,7 +264,7 @@ def overload_mismatch(name: str, arguments: Sequence[Value]) -> EvaluationError:
 
 
 def size_of(value: Value) -> int:
-    """Return the size that cost rules use: the length of a string, bytes, list or map, and 1 for a scalar."""
+    """Return a value's size for computing CEL costs: the length of a string, bytes, list or map, or 1 for a scalar."""
     if hasattr(value, "__len__"):
         return len(value)
     if isinstance(value, Optional) and value is not NONE:
@@ -279,7 +288,7 @@ def find_or_error(container: Value, key: Value) -> Value:
 
 
 def elements_or_errors(values: Value) -> Iterable[Value]:
-    """Return the elements of any list, with an `EvaluationError` in place of each one that cannot be converted."""
+    """Iterate over a CEL list without raising: an element that does not match its schema appears as an error object."""
     return values.each() if isinstance(values, ListValue) else values
 
 

@@ -1,4 +1,4 @@
-"""The protobuf well-known types, whose literals evaluate to CEL values: ``google.protobuf.Int32Value{value: 1}``."""
+"""Support for protobuf's standard types in CEL, where ``google.protobuf.Int32Value{value: 1}`` evaluates to ``1``."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ from crdkit.meta.records import record
 
 @record
 class Message:
-    """A well-known message: its CEL type, its fields, and the function that converts them to a value."""
+    """A standard protobuf type that CEL expressions can construct, such as ``google.protobuf.Duration``.
+
+    ``make`` turns the given field values into a CEL value of type ``type``.
+    """
 
     type: Type
     fields: Mapping[str, Type]

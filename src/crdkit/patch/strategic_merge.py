@@ -190,7 +190,7 @@ def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) ->
 
 
 def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
-    """Map each list item's merge key value, or the item itself if it is a scalar, to the index where it first occurs."""
+    """Map each list item's merge key value, or the item itself if it is a scalar, to its first index."""
     return {_identity(items[index], key): index for index in reversed(range(len(items)))}
 
 

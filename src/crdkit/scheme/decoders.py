@@ -147,7 +147,7 @@ class MapDecoder(Decoder):
 
 
 class _FieldPlan(NamedTuple):
-    """Precomputed details for decoding one struct field, such as its output position and whether to drop it if empty."""
+    """Cached details for decoding one struct field, such as its output position and whether to drop it if empty."""
 
     position: int
     passthrough: type | None

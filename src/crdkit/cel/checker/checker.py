@@ -48,14 +48,17 @@ OPTIONAL_SELECT: Final = "_?._"
 
 @record(frozen=False)
 class Checked:
-    """A checked expression: its syntax tree, and the types and candidate overloads by node ID."""
+    """The result of type-checking a CEL expression: its syntax tree and any errors (``issues``).
+
+    ``types`` holds each node's type and ``overloads`` the signatures that each call may use, both by node ID.
+    """
 
     root: Node
     types: dict[int, Type]
     overloads: dict[int, list[Overload]] = field(default_factory=dict)
     issues: list[Issue] = field(default_factory=list)
     make: Callable[[str, Mapping[str, Value]], Value] | None = None
-    """Constructs objects of the provider's types, if the provider supports that."""
+    """Creates the value of an object literal such as ``Object{spec: ...}``, or None if those are not supported."""
 
     def type(self, node: Node) -> Type:
         """Return the type of a node."""
@@ -107,7 +110,7 @@ class _Checker:
         return Checked(root, types, self._overloads, self._issues, make)
 
     def _check(self, node: Node) -> Node:
-        """Record the type of a node and return the node that replaces it."""
+        """Type-check a syntax node and return it, or a single identifier if it was a dotted name like ``net.IP``."""
         match node:
             case Ident():
                 return self._ident(node)
@@ -405,7 +408,10 @@ def _qualifiers(node: Node) -> list[str] | None:
 
 
 def _instantiate(type_: Type, fresh: Mapping[str, Type]) -> Type:
-    """Replace the type parameters of a signature with fresh ones, by name."""
+    """Replace each type parameter, like the ``T`` in ``list(T)``, with its entry in ``fresh``.
+
+    This gives every call of a generic function its own type variables.
+    """
     if not type_.parameters:
         return fresh[type_.name] if type_.kind is Kind.PARAMETER else type_
     return Type(type_.kind, type_.name, tuple(_instantiate(parameter, fresh) for parameter in type_.parameters))

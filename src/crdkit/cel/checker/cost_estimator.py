@@ -1,8 +1,8 @@
-"""Static cost estimation: the minimum and maximum cost of a checked expression.
+"""Estimates the minimum and maximum cost of a CEL expression without evaluating it.
 
-The cost of a call depends on the sizes of its operands. The size of a node is the first of these that is known: the
-size computed for it, the size of a literal, the hint for its path (such as ``self.list.@items.name``), 1 for a scalar,
-and the size of the comprehension variable that it names.
+The cost of a call depends on the sizes of its arguments, so the estimator also tracks how long each string, list and
+map can be. It takes sizes from literals, from the functions that produce a value, and from the schema's limits.
+Those are looked up by a path such as ``self.list.@items.name``, where ``@items`` stands for any list element.
 """
 
 from __future__ import annotations
@@ -39,10 +39,10 @@ Path = tuple[str, ...]
 
 
 class SizeHints(Protocol):
-    """A source of size bounds for variables and their fields, such as a schema."""
+    """Tells the CEL cost estimator how long strings, lists and maps can be, for example from a schema's maxItems."""
 
     def size_of(self, path: Path) -> Interval | None:
-        """Return the size bounds for a path that starts with a variable name, or None if they are unknown."""
+        """Return the minimum and maximum length of the value at a path like ``("self", "ports")``; None if unknown."""
 
 
 def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHints | None) -> Interval:
@@ -52,7 +52,7 @@ def estimate(checked: Checked, functions: Mapping[str, Function], hints: SizeHin
 
 @record
 class _EntrySizes:
-    """The estimated sizes of a container's keys and values."""
+    """The estimated minimum and maximum lengths of the keys and the values inside a CEL list or map."""
 
     kind: Kind
     key: Interval
@@ -64,7 +64,7 @@ class _EntrySizes:
 
 @record
 class _Local:
-    """The path and estimated sizes of a comprehension variable."""
+    """What the cost estimator knows about a loop variable: its size, and its origin, such as ``self.ports.@items``."""
 
     path: Path
     size: Interval | None
@@ -73,7 +73,7 @@ class _Local:
 
 @record
 class _Argument:
-    """A call argument as presented to cost rules."""
+    """An argument of a CEL call with its type and estimated size, from which the call's cost is estimated."""
 
     hints: SizeHints | None
     node: Node
@@ -176,7 +176,11 @@ class _Estimator:
         return total
 
     def index_size(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
-        """Return the estimated size of ``a[b]`` and record its path for size hints; return ``size`` for other calls."""
+        """Return the estimated size of the element that the call ``a[b]`` selects, or None if it is unknown.
+
+        The element's path is recorded, so that its schema limits can be found later. Other calls return ``size`` as
+        is.
+        """
         step = _INDEX_STEPS.get(overload.id)
         if step is None:
             return size
@@ -187,7 +191,10 @@ class _Estimator:
     def overload(
         self, node: Call, overload: Overload, arguments: list[_Argument], costs: list[Interval]
     ) -> tuple[Interval, Interval | None]:
-        """Return the cost of one overload, including its arguments but not its target, and its result size."""
+        """Estimate the cost of a CEL call and the size of its result (None if unknown), assuming one overload.
+
+        The cost includes ``costs``, those of evaluating the arguments, but not that of ``x`` in ``x.f(y)``.
+        """
         if overload.id in ("logical_and", "logical_or"):
             return Interval(costs[0].low, costs[0].plus(costs[1]).high), None
         if overload.id == "conditional":
@@ -246,7 +253,7 @@ class _Estimator:
         return cost.plus(iterations.times(per_iteration))
 
     def record_result_size(self, node: Comprehension, iterations: Interval) -> None:
-        """Record the size of a comprehension's result."""
+        """Record the estimated size of a loop's result. One that builds a list or map adds an entry per iteration."""
         if isinstance(node.init, Literal):
             size = self.known_size(node.init)
             if size is not None:
@@ -258,7 +265,7 @@ class _Estimator:
                 self.entries[node.id] = entries
 
     def variables(self, node: Comprehension) -> dict[str, _Local]:
-        """Return the paths and sizes of a comprehension's iteration variables."""
+        """Return the estimated size and the schema path of each loop variable, such as ``x`` in ``l.all(x, p)``."""
         entries, path = self.known_entries(node.range), self.path(node.range)
         is_list = (self.checked.type(node.range).kind if entries is None else entries.kind) is Kind.LIST
         keys = _Local((*path, "@indices" if is_list else "@keys"), None if entries is None else entries.key)

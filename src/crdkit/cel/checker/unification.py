@@ -1,4 +1,4 @@
-"""Type assignability, and the unification of type parameters."""
+"""Decides whether one CEL type is acceptable where another is expected, and infers the ``T`` in ``list(T)``."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ def is_dyn_or_error(type_: Type) -> bool:
 
 
 def primitives_conflict(left: Sequence[Type], right: Sequence[Type]) -> bool:
-    """Return whether two signatures have different primitive types at some position, which rules out a match."""
+    """Return whether two lists of argument types clearly cannot match, as with ``int`` against ``string``.
+
+    This is a quick way to rule out an overload before the full check.
+    """
     for first, second in zip(left, right, strict=True):
         if first.kind is not second.kind and first.kind in _PRIMITIVES and second.kind in _PRIMITIVES:
             return True
@@ -35,12 +38,15 @@ def primitives_conflict(left: Sequence[Type], right: Sequence[Type]) -> bool:
 
 
 def _unwrap(type_: Type) -> Type:
-    """Return the primitive type of a wrapper type; return any other type unchanged."""
+    """Return the primitive behind a protobuf wrapper type, such as ``int`` for Int64Value; others are unchanged."""
     return type_.parameters[0] if type_.kind is Kind.WRAPPER else type_
 
 
 class Substitutions:
-    """The types bound to type parameters. Raises `TooComplex` after ``max_steps`` steps of work."""
+    """The types inferred so far for type parameters, such as the ``T`` in ``list(T)``, in one CEL expression.
+
+    Raises `TooComplex` after ``max_steps`` steps of work, so that an expression cannot make type checking too slow.
+    """
 
     __slots__ = ("_bindings", "_steps_left", "_undo")
 
@@ -50,7 +56,10 @@ class Substitutions:
         self._steps_left = max_steps
 
     def assign(self, targets: Sequence[Type], types: Sequence[Type]) -> bool:
-        """Return whether each type is assignable to its target, and bind type parameters only if all are."""
+        """Return whether ``types`` and ``targets`` are pairwise compatible.
+
+        If they are, any type parameters inferred on the way are remembered, such as ``T = int``.
+        """
         self._undo = {}
         assignable = self._assignable_all(targets, types)
         if not assignable:
@@ -58,7 +67,10 @@ class Substitutions:
         return assignable
 
     def resolve(self, type_: Type, *, unbound_to_dyn: bool = False) -> Type:
-        """Replace the type parameters in a type with their bindings."""
+        """Fill in the type parameters inferred so far, turning ``list(T)`` into ``list(int)``, for example.
+
+        With ``unbound_to_dyn``, parameters that are still unknown become ``dyn``, CEL's "any" type.
+        """
         self._step()
         if type_.kind is Kind.PARAMETER:
             if (bound := self._bindings.get(type_.name)) is None:
@@ -70,7 +82,10 @@ class Substitutions:
         return Type(type_.kind, type_.name, tuple(parameters))
 
     def _step(self) -> None:
-        """Count a unit of work. A short expression can have a huge type: ``map(x, {x: x})`` doubles it."""
+        """Count one step of type inference, and raise `TooComplex` if there have been too many.
+
+        A short expression can have a huge type, because each ``.map(x, {x: x})`` doubles the type's size.
+        """
         self._steps_left -= 1
         if self._steps_left < 0:
             raise TooComplex

@@ -1,4 +1,7 @@
-"""Validators that run after type checking: homogeneous list and map literals, and literal function arguments."""
+"""Compile-time checks of the literals in a CEL expression.
+
+List and map literals may not mix types, and constant arguments such as regular expressions must be valid.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,7 @@ from crdkit.cel.types import Type
 
 
 def check_literals(checked: Checked, functions: Mapping[str, Function]) -> list[Issue]:
-    """Return the issues with the literals of a well-typed expression."""
+    """Report list and map literals that mix types, and invalid constant arguments, as in ``duration('x')``."""
     validator = _HomogeneityValidator(checked, functions)
     issues = [Issue(node.offset, message) for node, message in _check_arguments(checked, functions)]
     validator.visit(checked.root)

@@ -14,7 +14,7 @@ from crdkit.meta.records import record
 
 
 class Emitter(Protocol):
-    """The part of the generator that emits the body of a loop."""
+    """The methods of the CEL-to-Python translator that are needed to translate a loop such as ``all`` or ``map``."""
 
     writer: CodeWriter
 
@@ -30,7 +30,11 @@ class Emitter(Protocol):
 
 @record
 class _Quantifier:
-    """An ``all`` or ``exists``: the value that ends it, the cost of its loop condition, and its predicate."""
+    """The details of a CEL ``all`` or ``exists`` loop.
+
+    The loop ends once ``predicate`` evaluates to ``short_circuit_on``. Testing for that has the CEL cost
+    ``condition``.
+    """
 
     short_circuit_on: bool
     condition: int
@@ -38,7 +42,10 @@ class _Quantifier:
 
 
 def emit_comprehension(generator: Emitter, node: Comprehension, type_: Type) -> Operand:
-    """Emit the loop for a comprehension. Raises `Unsupported` unless it comes from a known macro."""
+    """Generate a Python loop for a CEL macro such as ``all`` or ``map``, and return the variable with its result.
+
+    Raises `Unsupported` for loops that only the interpreter can run, such as those with two variables.
+    """
     if node.second_variable or node.accumulator != ACCUMULATOR:
         raise Unsupported
     iter_range = generator.node(node.range)
@@ -61,7 +68,7 @@ class _Loop:
     iter_range: Operand
 
     def element(self) -> Operand:
-        """Allocate the iteration variable."""
+        """Create the Python variable that holds the current element in the generated loop."""
         iter_range = self.iter_range
         var = Operand(self.generator.writer.name(), iter_range.type.parameters[0], raw=iter_range.raw)
         if not iter_range.raw and var.type not in SCALARS:
@@ -76,7 +83,12 @@ class _Loop:
             then()
 
     def emit_loop(self, element: Operand, body: Callable[[], None], *, cost: int = 0, until: str = "") -> None:
-        """Emit the loop, charging ``cost`` for each element before testing the exit condition ``until``."""
+        """Generate a Python ``for`` loop with the variable ``element``.
+
+        The callback ``body`` generates its contents.
+
+        Each iteration first adds ``cost`` to the CEL cost, then breaks if the Python expression ``until`` is true.
+        """
         writer = self.generator.writer
         with writer.block(f"for {element.name} in {self.iter_range.name}:"):
             writer.charge(cost)
@@ -90,9 +102,9 @@ class _Loop:
             writer.check_limits()
 
     def quantify(self, quantifier: _Quantifier) -> Operand:
-        """Emit ``all`` or ``exists``.
+        """Generate the Python loop for CEL's ``all`` or ``exists``, and return the variable with its result.
 
-        As in cel-go, the loop condition is charged once more after the result is known.
+        To match cel-go's cost, the loop ends only at the start of the iteration after the result is known.
         """
         writer, generator = self.generator.writer, self.generator
         result, element = writer.let(str(not quantifier.short_circuit_on)), self.element()
@@ -145,7 +157,10 @@ class _Loop:
 
 
 def _appended(step: Node) -> Node:
-    """Return the expression ``element`` from a loop step of the form ``accumulator + [element]``."""
+    """Return the expression whose value a ``map`` or ``filter`` loop appends to its result.
+
+    Raises `Unsupported` unless ``step``, the loop's body, has the form ``result + [expression]``.
+    """
     if isinstance(step, Call) and step.function == "_+_" and isinstance(step.arguments[1], ListLiteral):
         elements = step.arguments[1]
         if len(elements.elements) == 1 and not elements.optional and _is_accumulator(step.arguments[0]):

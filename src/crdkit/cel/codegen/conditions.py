@@ -1,4 +1,4 @@
-"""Generates one function that evaluates several boolean expressions over the same JSON value."""
+"""Translates several boolean CEL expressions, such as the validation rules of one field, into one Python function."""
 
 from __future__ import annotations
 
@@ -41,7 +41,11 @@ class Condition:
 
 @record
 class Variables:
-    """The variable names of the new and old value, and functions that bind them for the interpreter."""
+    """Describes the two variables that validation rules read, usually named ``self`` and ``oldSelf``.
+
+    ``bind`` converts a new and an old JSON value into those variables, for code that falls back to the interpreter.
+    ``bind_optional`` does the same but wraps the old value in a CEL optional.
+    """
 
     new: str
     old: str
@@ -50,15 +54,20 @@ class Variables:
 
 
 def generate_conditions(conditions: Sequence[Condition], variables: Variables, *, limit: int) -> EvaluateConditions:
-    """Generate one Python function that evaluates all conditions; see `EvaluateConditions` for how to call it.
+    """Translate boolean CEL expressions into one Python function, called as ``function(new, old, failed)``.
 
-    If a loop exceeds the cost ``limit``, the function raises and the caller must use the interpreter.
+    It evaluates them on a new and an old JSON value, appends the name of each false one to the list ``failed``, and
+    returns the CEL cost. If it raises, as when a loop exceeds the cost ``limit``, the caller must use the
+    interpreter.
     """
     return _ConditionsGenerator(variables).write(conditions, limit)
 
 
 def _record_failure(failed: list[Any], result: object, name: object) -> None:
-    """Append a condition's ``name`` to ``failed`` if its result is False; raise `Fallback` for any other result."""
+    """Handle a CEL condition that did not evaluate to true in generated code.
+
+    If the result is False, ``name`` is appended to ``failed``. Otherwise `Fallback` hands over to the interpreter.
+    """
     if result is not False:
         raise Fallback
     failed.append(name)

@@ -1,4 +1,4 @@
-"""Generates a Python function from a checked expression."""
+"""Translates a type-checked CEL expression into a Python function with the same result and CEL cost."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from crdkit.cel.types import BOOL, INT, STRING, Kind, Type, TypeProvider
 from crdkit.cel.values import Value
 
 Evaluate = Callable[[Mapping[str, Value], int], tuple[Value, int]]
-"""Takes an activation and a cost limit, and returns the value and the cost. May raise `Fallback`."""
+"""Takes the variables by name and a cost limit, and returns the value and the cost. May raise `Fallback`."""
 
 _INT_RANGE: Final = "-9223372036854775808 <= {0} <= 9223372036854775807"
 _MAX_NODES: Final = 1000
@@ -29,7 +29,7 @@ _INDEXES: Final = frozenset({"index_list", "index_map"})
 
 @runtime_checkable
 class Layout(Protocol):
-    """A type provider that knows how its object types are represented in JSON."""
+    """Maps CEL object types to their JSON form, so that generated code can read JSON without converting it."""
 
     def find_field(self, type_name: str, field: str) -> Type | None:
         """Return the type of an object type's field, or None if there is no such field."""
@@ -38,16 +38,23 @@ class Layout(Protocol):
         """Return the JSON property that holds a field, or None if the type is not backed by JSON."""
 
     def json_of(self, value: Value) -> Any:
-        """Return the JSON that backs a value, or the value itself."""
+        """Return the JSON dict or list that a CEL value wraps. Any other value is returned unchanged."""
 
 
 def layout_of(provider: TypeProvider | None) -> Layout | None:
-    """Return the provider if it is a `Layout`. Unlike ``isinstance``, ``issubclass`` caches the protocol check."""
+    """Return ``provider`` if it can map CEL fields to JSON properties, as code generation requires, or else None.
+
+    This uses ``issubclass`` because ``isinstance`` is slow for protocols.
+    """
     return cast("Layout", provider) if issubclass(type(provider), Layout) else None
 
 
 def generate(checked: Checked, functions: Mapping[str, Function], layout: Layout) -> Evaluate | None:
-    """Return a generated function for an expression that has been planned, or None if it is not supported."""
+    """Translate a type-checked CEL expression into a Python function, or return None if that is not possible.
+
+    The function takes the variables by name and a cost limit, and returns the value and its cost. ``layout`` maps
+    CEL field names to JSON properties.
+    """
     try:
         return Generator(checked, functions, layout).run()
     except Unsupported:
@@ -61,10 +68,10 @@ def check_size(root: Node) -> None:
 
 
 class Generator:
-    """Emits the code for one expression."""
+    """Translates one type-checked CEL expression into Python source code."""
 
     activation = "activation"
-    """The Python variable that holds the activation."""
+    """The name, in generated code, of the mapping from CEL variable names to their values."""
 
     def __init__(
         self, checked: Checked, functions: Mapping[str, Function], layout: Layout, writer: CodeWriter | None = None
@@ -77,10 +84,10 @@ class Generator:
         self.globals: dict[str, Operand] = {}
         """The operands that hold the expression's variables, by name."""
         self.uses_interpreter = False
-        """Whether a subexpression is delegated to the interpreter, which needs the activation."""
+        """Whether the generated code calls the interpreter for some subexpression."""
 
     def run(self) -> Evaluate:
-        """Emit and compile the whole function. Raises `Unsupported`."""
+        """Translate the CEL expression and return it as a Python function. Raises `Unsupported` if that fails."""
         root = self._checked.root
         check_size(root)
         json_of = self.writer.constant(self._layout.json_of)
@@ -113,7 +120,11 @@ class Generator:
         return var
 
     def node(self, node: Node) -> Operand:
-        """Emit a node, delegating it to the interpreter if it is unsupported and uses no comprehension variable."""
+        """Generate Python code for a CEL subexpression, and return the variable that holds its value.
+
+        If it cannot be translated, the code calls the interpreter for it. That requires a scalar result and no use
+        of loop variables; otherwise `Unsupported` is raised.
+        """
         checkpoint, names = self.writer.checkpoint(), {name: len(operands) for name, operands in self._locals.items()}
         try:
             return self._emit(node)
@@ -172,23 +183,23 @@ class Generator:
         return isinstance(node, Call) and len(overloads) == 1 and overloads[0].id in _INDEXES
 
     def _attribute(self, node: Node) -> Operand:
-        """Emit an access such as ``a.b[0]``, adding its base cost to the cost of each field selection and index."""
+        """Generate code for an access such as ``a.b[0]``. Its CEL cost is 1 per step, and usually 1 for ``a``."""
         var = self.resolve(node)
         if not (isinstance(node, Select) and node.test_only) and not self._selects_from_conditional(node):
             self.writer.charge(1)
         return var
 
     def _selects_from_conditional(self, node: Node) -> bool:
-        """Return whether a node has the form ``(c ? a : b).x[0]``, an access that has no base cost."""
+        """Return whether a node has the form ``(c ? a : b).x[0]``, which costs 1 less than other field accesses."""
         while isinstance(node, Select) or (isinstance(node, Call) and self._is_index(node)):
             node = node.operand if isinstance(node, Select) else node.arguments[0]
         overloads = self._checked.overloads.get(node.id, ())
         return len(overloads) == 1 and overloads[0].id == "conditional"
 
     def resolve(self, node: Node) -> Operand:
-        """Emit an access such as ``a.b[0]``, adding only the cost of each field selection and index.
+        """Generate code for an access such as ``a.b[0]``, without the CEL cost of 1 for reading the variable ``a``.
 
-        The base cost of 1 does not apply to an access that is a branch of ``? :`` or is used as an index.
+        cel-go omits that cost in a branch of ``? :`` and inside an index. Returns the variable that holds the value.
         """
         if isinstance(node, Ident):
             stack = self._locals.get(node.name)
@@ -292,7 +303,7 @@ class Generator:
         return Operand(result, self.type(node), raw=raws[0])
 
     def _membership(self, element: Node, container: Node) -> Operand:
-        """Emit ``x in y``. Testing against a constant list is free."""
+        """Generate code for CEL's ``x in y`` with a string ``x``. It has no CEL cost if ``y`` is a constant list."""
         writer, var = self.writer, self.node(element)
         if var.type != STRING:
             raise Unsupported
@@ -366,7 +377,10 @@ class Generator:
 
 
 def _can_inline(overload: Overload, operands: Sequence[Operand]) -> bool:
-    """Return whether an overload's inline source applies; type parameters must all be the same scalar type."""
+    """Return whether a CEL call can be written as a plain Python expression, such as ``a == b``.
+
+    The operands must have the declared types. For a generic function, they must all have the same scalar type.
+    """
     for expected, var in zip(overload.arguments, operands, strict=True):
         if expected.kind is Kind.PARAMETER and (var.type not in SCALARS or var.type != operands[0].type):
             return False

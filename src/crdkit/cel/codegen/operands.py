@@ -1,4 +1,4 @@
-"""The variables of generated code, and the run-time guards on their types."""
+"""Tracks the CEL type of each variable in generated Python code, and generates run-time checks of those types."""
 
 from __future__ import annotations
 
@@ -29,12 +29,15 @@ class Operand:
 
     @property
     def is_value(self) -> bool:
-        """Whether the operand can be passed to a function implementation as it is."""
+        """Whether the variable holds a ready CEL value, as opposed to a JSON list or object that needs converting."""
         return not self.raw or self.type in SCALARS
 
 
 def guard_type(writer: CodeWriter, var: Operand) -> Operand:
-    """Emit a guard that falls back to the interpreter unless the operand has its declared type."""
+    """Generate a check that ``var`` holds its expected type, and return ``var``.
+
+    If the check fails at run time, the generated code gives up and the interpreter evaluates the CEL expression.
+    """
     if var.type.kind not in _JSON_CLASSES:
         raise Unsupported
     writer.fall_back_if(f"{var.name}.__class__ is not {_JSON_CLASSES[var.type.kind]}")

@@ -1,4 +1,4 @@
-"""Builds and compiles the source of one generated function."""
+"""Assembles and compiles the Python source that is generated for a CEL expression."""
 
 from __future__ import annotations
 
@@ -40,7 +40,10 @@ class Checkpoint:
 
 
 class CodeWriter:
-    """The source of a function that accumulates ``cost`` and takes a cost ``limit``."""
+    """Builds the Python source of a function that evaluates CEL, line by line.
+
+    The function sums the CEL cost in a local variable ``cost``, and compares it with its parameter ``limit``.
+    """
 
     def __init__(self) -> None:
         self.lines: list[str] = []
@@ -71,34 +74,40 @@ class CodeWriter:
         return name
 
     def constant(self, value: Any) -> str:
-        """Return a global name for a constant. This is the only way that user input enters generated code."""
+        """Make a value available to the generated code as a global variable, and return the variable's name.
+
+        All user input is passed this way and never appears in the source, which rules out code injection.
+        """
         name = f"C{len(self.globals)}"
         self.globals[name] = value
         return name
 
     def call_interpreter(self, evaluate: object, activation: str) -> str:
-        """Emit a call of an interpreted subexpression, charge for it, and return the variable with its value."""
+        """Generate a call of ``evaluate``, the interpreter for a CEL subexpression, and add its cost to the total.
+
+        ``activation`` names the Python variable with the CEL variables. Returns the name of the result variable.
+        """
         value, cost = self.name(), self.name()
         self.line(f"{value}, {cost} = {self.constant(evaluate)}({activation}, limit - cost)")
         self.line(f"cost += {cost}")
         return value
 
     def fall_back_if(self, condition: str) -> None:
-        """Emit code that raises `Fallback` if the Python expression ``condition`` is true."""
+        """Generate a check that hands evaluation over to the interpreter if the Python ``condition`` is true."""
         self.line(f"if {condition}: raise Fallback")
 
     def check_limits(self) -> None:
-        """Emit the cost and time checks that end each loop iteration and precede an expensive call."""
+        """Generate checks that abort evaluation once it exceeds its CEL cost limit or its CPU time limit."""
         self.flush_cost()
         self.line("if cost > limit: raise OverLimit")
         self.line("check_time()")
 
     def charge(self, cost: int) -> None:
-        """Add a constant to the CEL cost that the next `flush_cost` writes into the generated code."""
+        """Add a fixed amount to the CEL cost at this point in the code. Consecutive amounts become one statement."""
         self._cost += cost
 
     def flush_cost(self) -> None:
-        """Emit ``cost += n`` for the `charge` calls since the last flush. Call this before emitting any branch."""
+        """Write the fixed CEL costs collected so far as one ``cost += n`` statement. Call this before any branch."""
         if self._cost:
             self.line(f"cost += {self._cost}")
             self._cost = 0
@@ -119,7 +128,7 @@ class CodeWriter:
         self._indent -= 1
 
     def checkpoint(self) -> Checkpoint:
-        """Return the current position, for `rollback`."""
+        """Return the current position in the generated source, so that `rollback` can discard what follows."""
         return Checkpoint(len(self.lines), self._indent, self._cost)
 
     def rollback(self, checkpoint: Checkpoint) -> None:

@@ -58,7 +58,7 @@ class Clause:
 
 @record
 class MalformedClause:
-    """A clause that could not be parsed; the rest of the format string is ignored."""
+    """An invalid ``%`` placeholder in a format string. ``at_end`` means that the string ends right after the ``%``."""
 
     message: str
     at_end: bool = False
@@ -69,7 +69,7 @@ Render: TypeAlias = Callable[[Clause, int], str]
 
 
 def _segments(template: str) -> Iterator[Segment]:
-    """Yield the clauses of a format string and the literal strings between them."""
+    """Split a format string into literal text and parsed placeholders such as ``%.2f``."""
     position = 0
     while (start := template.find("%", position)) >= 0:
         yield template[position:start]
@@ -114,9 +114,11 @@ def _parse_precision(digits: str) -> tuple[str, int]:
 
 
 def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
-    """Return the rendered format string and its number of clauses. Raises `FormatError`.
+    """Replace each ``%`` placeholder in a format string with ``render(placeholder, argument_index)``.
 
-    For a trailing ``%``, evaluation reports a missing argument first, while the compile-time check reports the syntax.
+    Returns the result and the number of placeholders. Raises `FormatError` if one is malformed or there are more
+    than ``count``. ``evaluating`` is False for the compile-time check, which words the error for a trailing ``%``
+    differently.
     """
     parts: list[str] = []
     index = 0
@@ -191,7 +193,7 @@ def _format_scalar(value: Value) -> str | None:
 
 
 def _format_literal(value: Value) -> str:
-    """Format an element of a list or map in literal syntax."""
+    """Format an element of a list or map for ``%s`` as it would be written in CEL, so strings get quotes."""
     kind = value.__class__
     check_time()
     formatted = _format_scalar(value)
@@ -280,7 +282,7 @@ def _format_fixed(value: Value, clause: Clause) -> str:
 
 
 def _format_scientific(value: Value, clause: Clause) -> str:
-    """Format with six fraction digits; cel-go uses the precision as the minimum width instead."""
+    """Format a number for ``%e``, always with six decimals. As in cel-go, the ``N`` in ``%.Ne`` sets the width."""
     number = _as_double(value, clause)
     width = _DEFAULT_PRECISION if clause.precision is None else clause.precision
     if width > _MAX_PRECISION:

@@ -37,14 +37,17 @@ def _literal_size(literal: Value, default: int) -> int:
 
 
 def _cost_by_result(size: Estimate) -> Cost:
-    """Return the cost rule for a function that is charged by the size of the list that it creates."""
+    """Return the cost formula for a CEL function whose cost grows with the length of the list that it returns.
+
+    ``size`` estimates that length at compile time.
+    """
     return Cost(
         lambda site: _list_cost(1, size(site)), lambda _, result: size_of(result) + _BASE_COST, uses_result=True
     )
 
 
 def _slice_size(site: CallSite) -> Interval:
-    """Estimate the size of a slice; the subtraction wraps around, as in cel-go."""
+    """Estimate the length of ``list.slice(start, end)``. As in cel-go, a negative length wraps to a huge number."""
     size = (_literal_size(site[2].literal, site[0].size.high) - _literal_size(site[1].literal, 0)) & MAX_COST
     return Interval.exactly(size)
 
@@ -78,7 +81,7 @@ def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _panic(string: str) -> Panic:
-    """Return the panic that cel-go raises when it computes the cost of a call whose argument failed."""
+    """Return the "internal error" that cel-go reports if a list function's cost is computed from a wrong type."""
     return Panic(f"interface conversion: {string}")
 
 
@@ -131,7 +134,11 @@ def _squared(position: int) -> Callable[[CallSite], Interval]:
 
 
 def _quadratic_cost(position: int, element: Type | None = None, *, dynamic: bool = True) -> Cost:
-    """Return the cost rule for comparing all pairs of elements of the list at ``position``."""
+    """Return the cost formula for ``sort`` or ``distinct``: about twice the squared length of argument ``position``.
+
+    ``element`` is the list's element type; strings and bytes cost a little more. Without ``dynamic``, a call whose
+    overload is chosen only at run time costs 1.
+    """
     size, factor = _squared(position), 2.1 if element in (STRING, BYTES) else 2.0
 
     def actual(arguments: Sequence[Value], _result: Value) -> int:

@@ -1,4 +1,4 @@
-"""The cost rule that the string and list libraries share for ``indexOf`` and similar functions."""
+"""The CEL cost of functions that scan a whole string or list, such as ``indexOf``."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from crdkit.cel.values import LISTS, MAPS, Value, elements_or_errors, find_or_er
 
 
 def _estimate(site: CallSite) -> Interval:
-    """Estimate the cost of searching a string or list. Each list element costs 1, plus its traversal if a string."""
+    """Estimate the CEL cost of searching a string or list: 0.1 per character and 1 per list element."""
     target = site[0]
     if not target.type.parameters:
         return target.size.scaled(0.1)
@@ -27,7 +27,7 @@ def _actual(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _traversal_cost(value: Value) -> int:
-    """Return the cost of traversing a value. Here kube-apiserver measures strings in bytes and rounds down."""
+    """Return the CEL cost of scanning a value and all that it contains: 1 per 10 string bytes, 1 per other scalar."""
     check_time()
     if value.__class__ is str:
         return int(len(value.encode("utf-8", "surrogatepass")) * 0.1)

@@ -36,7 +36,7 @@ LIBRARY.member("format", (STRING, list_of(DYN)), STRING, cost=traversal(0))(form
 
 
 class _ArgumentTypeError(FormatError):
-    """An argument has a type that its clause does not accept."""
+    """Raised when an argument of CEL's ``format`` does not suit its placeholder, such as a string for ``%d``."""
 
     def __init__(self, node: Node, message: str) -> None:
         super().__init__(message)
@@ -44,7 +44,11 @@ class _ArgumentTypeError(FormatError):
 
 
 def validate_format(call: Call, types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
-    """Validate a call whose format string and argument list are both literals."""
+    """Check a call like ``'%d'.format([x])`` at compile time, and yield the syntax node and message of any error.
+
+    Nothing is checked unless both the format string and the list are literals. ``types`` maps node IDs to their
+    types.
+    """
     if not isinstance(call.target, Literal) or call.target.value.__class__ is not str or len(call.arguments) != 1:
         return
     values = call.arguments[0]
@@ -73,7 +77,10 @@ LIBRARY.declare("format").validate = validate_format
 
 
 def _find_invalid(node: Node, verb: str, types: Mapping[int, Type]) -> Node | None:
-    """Return the node whose type a verb does not accept; ``%s`` also checks inside list and map literals."""
+    """Return the part of a ``format`` argument that the placeholder ``%<verb>`` cannot format, or None if all is well.
+
+    For ``%s``, the contents of list and map literals are checked too.
+    """
     type_ = types[node.id]
     if type_.kind is not Kind.DYN and type_.kind not in _ACCEPTED[verb]:
         return node

@@ -1,4 +1,7 @@
-"""Version 2 of cel-go's string extension. Indexes count code points."""
+"""CEL's extended string functions, such as ``split``, ``replace`` and ``trim`` (version 2 of cel-go's extension).
+
+Indexes count Unicode code points, not bytes.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +62,7 @@ def last_index_of(string: str, part: str) -> int:
 
 @LEGACY_LAST_INDEX_OF.member("lastIndexOf", (STRING, STRING), INT, cost=SEARCH_COST)
 def legacy_last_index_of(string: str, part: str) -> int:
-    """Return the last index of a substring, but fail if the string is empty."""
+    """Implement ``lastIndexOf`` for older Kubernetes versions, where searching in an empty string is an error."""
     if part and not string:
         raise _out_of_range(-1)
     return last_index_of(string, part)
@@ -120,7 +123,7 @@ def _replaced_size(site: CallSite) -> Interval:
 
 
 def _max_replaced_size(string: Interval, old: Interval, new: Interval) -> int:
-    """Return the maximum size after ``replace``. An empty ``old`` matches between all characters."""
+    """Estimate the maximum length of ``string.replace(old, new)`` from the length ranges of the three strings."""
     if not old.low:
         return min(string.high + 1, MAX_COST) * new.high + string.high
     return string.high if new.high <= old.low else _occurrences(string.high, old.low) * new.high

@@ -1,4 +1,5 @@
-"""The interpreter: plans a checked expression as nested closures, resolving names and folding constants once.
+"""The CEL interpreter.
 
-Evaluation tracks the actual cost exactly as cel-go does, including the cost of steps that fail.
+A step called planning first converts a type-checked expression into nested Python closures, looking up names and
+computing constants once. Calling them evaluates the expression and counts its cost exactly as cel-go does.
 """

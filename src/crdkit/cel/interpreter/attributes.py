@@ -1,7 +1,8 @@
-"""Evaluation of attributes: a variable or value followed by field selections and indexes.
+"""Evaluation of field and index accesses such as ``self.ports[0].name``, which cel-go calls attributes.
 
-Each qualifier costs 1 and the attribute itself costs 1, even if they fail. An optional qualifier that finds nothing is
-free and skips the rest. A presence test is charged only for its qualifiers.
+Each step (a "qualifier", like ``.ports`` or ``[0]``) has a CEL cost of 1 even if it fails, and the access as a whole
+costs 1 more, except inside ``has()``. An optional step like ``.?name`` that finds nothing is free and skips the
+rest.
 """
 
 from __future__ import annotations
@@ -26,7 +27,10 @@ from crdkit.cel.values import MISSING, NONE, Optional, Value
 
 
 def variable(slot: int, name: str, initialize: Evaluator | None = None) -> Attribute:
-    """Plan the lookup of the variable in ``slot``. For a loop's accumulator, ``initialize`` sets it on first use."""
+    """Build the interpreter's code for reading a CEL variable. ``slot`` is its index in the list of variable values.
+
+    If the variable is unset, ``initialize`` computes its value. Without ``initialize``, that is an evaluation error.
+    """
 
     def evaluate(frame: Frame) -> Value:
         value = frame.slots[slot]
@@ -42,7 +46,7 @@ def variable(slot: int, name: str, initialize: Evaluator | None = None) -> Attri
 
 
 def qualify(plan: Plan, qualifier: Qualifier) -> Plan:
-    """Return ``plan`` extended by one field selection or index, such as ``a.b`` from ``a``."""
+    """Append a field selection or index to a compiled CEL subexpression, turning ``a`` into ``a.b`` or ``a[0]``."""
     if isinstance(plan, Attribute):
         return Attribute(plan.root, (*plan.qualifiers, qualifier))
     if isinstance(plan, Conditional):
@@ -51,16 +55,17 @@ def qualify(plan: Plan, qualifier: Qualifier) -> Plan:
 
 
 def evaluator(plan: Plan) -> Evaluator:
-    """Return the evaluator for a plan, including all of its costs."""
+    """Turn a compiled CEL subexpression into a function that computes its value and counts its cost."""
     if isinstance(plan, Attribute) and not any(qualifier.test_only for qualifier in plan.qualifiers):
         return with_cost(resolver(plan), 1)
     return resolver(plan)
 
 
 def resolver(plan: Plan, qualifiers: tuple[Qualifier, ...] = ()) -> Evaluator:
-    """Return an evaluator for ``plan`` followed by ``qualifiers``, without the base cost of an access like ``a.b``.
+    """Return a function that evaluates a CEL subexpression and then the field or index accesses in ``qualifiers``.
 
-    The base cost of 1 does not apply to an access that is a branch of ``? :`` or is used as an index.
+    It counts a CEL cost of 1 per access but none for reading the variable, as cel-go does in a branch of ``? :`` and
+    inside an index.
     """
     match plan:
         case Conditional():
@@ -107,7 +112,10 @@ def _qualified(root: Evaluator, qualifiers: tuple[Qualifier, ...]) -> Evaluator:
 
 
 def _select_optional(value: Value, qualifiers: tuple[Qualifier, ...], frame: Frame) -> Value:
-    """Apply field selections and indexes until one finds nothing; return an optional, or a boolean for ``has()``."""
+    """Evaluate the rest of an optional access such as ``value.?a.b``. ``qualifiers`` holds its fields and indexes.
+
+    Returns a CEL optional, which is empty if one of them is missing. Inside ``has()``, returns a boolean instead.
+    """
     for qualifier in qualifiers:
         key = qualifier.key if qualifier.compute_key is None else check_key(qualifier.compute_key(frame))
         value = select_if_present(value, key)

@@ -14,9 +14,10 @@ from crdkit.cel.values import Opaque, Value, find, overload_mismatch, type_of
 
 
 def dispatcher(function: Function, overloads: Sequence[Overload]) -> Implementation:
-    """Return an implementation that selects an overload by the run-time types of its arguments.
+    """Return a Python callable for a CEL function that picks the overload by the run-time types of its arguments.
 
-    If the checker left several ``overloads``, cel-go tries all that take the same number of arguments.
+    ``overloads`` are those that the type checker found possible. If there are several, every overload with that
+    number of arguments is tried, as in cel-go.
     """
     if function.dispatch is not None:
         return function.dispatch
@@ -47,7 +48,11 @@ def _has_type(type_: Type, value: Value) -> bool:
 
 
 def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
-    """Return the cost rule for a call. If the checker left several overloads, the last one decides."""
+    """Return the formula for the run-time cost of a CEL call.
+
+    ``overloads`` are the signatures that the type checker found possible. If there are several, the last one
+    decides.
+    """
     cost = overloads[-1].cost if len(overloads) == 1 or overloads[-1].cost.dynamic else CONSTANT
 
     def by_type(arguments: Sequence[Value], result: Value) -> int:
@@ -59,10 +64,11 @@ def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
 
 
 def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, variadic: bool) -> Evaluator:
-    """Return the evaluator for a call.
+    """Return a function that evaluates the arguments of a CEL call, counts its ``cost`` and calls ``impl``.
 
-    As in cel-go, a binary call evaluates both arguments even if the first fails. Any other or ``variadic`` call stops
-    at the first error, and is charged only if all its arguments were evaluated.
+    To match cel-go's costs, a call with two arguments evaluates both even if the first fails, unless it is
+    ``variadic``. Other calls stop at the first error. The call's own cost counts only if all arguments were
+    evaluated.
     """
     is_binary = len(arguments) == 2 and not variadic
 

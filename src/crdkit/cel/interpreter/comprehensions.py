@@ -1,4 +1,4 @@
-"""Evaluation of comprehensions."""
+"""Runs the loops behind CEL's macros, such as ``all``, ``exists``, ``map`` and ``filter``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,11 @@ from crdkit.meta.records import record
 
 @record
 class Loop:
-    """A planned comprehension: the evaluators of its parts and the slots of its variables."""
+    """The executable form of a CEL loop such as ``list.all(x, x > 0)``.
+
+    The first four fields are functions that evaluate its parts. The others are the indexes at which its running
+    result and its loop variables are stored during evaluation.
+    """
 
     range: Evaluator
     condition: Evaluator
@@ -25,7 +29,10 @@ class Loop:
     second_variable: int | None
 
     def evaluate(self, frame: Frame) -> Value:
-        """Run the loop. An error in a step is stored in the accumulator, where a later step may discard it."""
+        """Run the loop of a CEL macro and return its result.
+
+        An error in one iteration does not end the loop: ``exists`` still succeeds if a later element matches.
+        """
         iter_range, slots, second = self.range(frame), frame.slots, self.second_variable
         slots[self.accumulator] = UNSET
         for item in _elements(iter_range) if second is None else _pairs(iter_range):
@@ -44,7 +51,10 @@ class Loop:
 
 
 def accumulator_initializer(init: Evaluator) -> Evaluator:
-    """Return an evaluator for an accumulator's initial value that lets an empty list or map grow in place."""
+    """Wrap the function that computes a loop's initial result, so that an empty list or map becomes a mutable one.
+
+    Macros such as ``map`` can then append to their result instead of copying it in each iteration.
+    """
 
     def evaluate(frame: Frame) -> Value:
         value = init(frame)

@@ -1,4 +1,4 @@
-"""The planner: turns a checked syntax tree into nested closures."""
+"""Converts a type-checked CEL syntax tree into nested Python closures that evaluate it. This is called planning."""
 
 from __future__ import annotations
 
@@ -24,14 +24,21 @@ from crdkit.meta.records import record
 
 @record
 class Interpretable:
-    """A planned expression: its evaluator, its number of slots, and the slots of its global variables."""
+    """A CEL expression converted to nested Python closures, ready to be evaluated.
+
+    Variable values are kept in a list of ``slot_count`` entries. ``variables`` gives the index of each input
+    variable.
+    """
 
     root: Evaluator
     slot_count: int
     variables: Mapping[str, int]
 
     def evaluate(self, activation: Mapping[str, Value], limit: int) -> tuple[Value, int]:
-        """Return the value and the cost. Raises `CelError` with the cost so far."""
+        """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
+
+        Raises `CelError` if evaluation fails or the cost exceeds ``limit``.
+        """
         frame = Frame([UNSET] * self.slot_count, limit)
         for name, slot in self.variables.items():
             frame.slots[slot] = activation.get(name, UNSET)
@@ -47,7 +54,10 @@ class Interpretable:
 
 
 def plan(checked: Checked, functions: Mapping[str, Function]) -> Interpretable:
-    """Plan a checked expression. Raises `ProgramError` if a constant subexpression fails."""
+    """Convert a type-checked CEL expression into a form that the interpreter can evaluate.
+
+    Constant parts are computed now. Raises `ProgramError` if one fails, as ``int('x')`` does.
+    """
     planner = _Planner(checked, functions)
     try:
         root = planner.evaluator(checked.root)
@@ -172,14 +182,20 @@ class _Planner:
         return Loop(iter_range, condition, step, result, accumulator, first, second).evaluate
 
     def _bind(self, name: str, initialize: Evaluator | None = None) -> int:
-        """Open a scope with a new local variable and return its slot."""
+        """Declare a loop variable, and return the index at which its value is stored during evaluation.
+
+        ``initialize`` computes the value if the variable is read before it is set.
+        """
         self._locals = self._locals | {name: variable(self.slot_count, name, initialize)}
         self.slot_count += 1
         return self.slot_count - 1
 
 
 def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> Plan:
-    """Return a list or map literal as a constant if all its children are constant."""
+    """Compute a list or map literal ahead of time if all its ``children`` are constants.
+
+    Otherwise, return a function that builds it with ``evaluate`` each time and adds ``cost`` to the CEL cost.
+    """
     if not all(isinstance(child, Constant) for child in children):
         return with_cost(evaluate, cost)
     try:

@@ -1,4 +1,4 @@
-"""The intermediate results of planning, and the state of one evaluation."""
+"""The interpreter's data types: compiled CEL subexpressions ("plans"), and the state of a running evaluation."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from crdkit.meta.records import record
 
 
 class Frame:
-    """The state of one evaluation: the variables by slot number, the cost so far and the cost limit.
+    """The state of one running CEL evaluation: its variables, its cost so far and its cost limit.
 
-    A slot holds a value, an `EvaluationError`, or `UNSET`.
+    ``slots`` has one entry per variable, which is a value, an `EvaluationError`, or `UNSET`.
     """
 
     __slots__ = ("cost", "limit", "slots")
@@ -24,7 +24,7 @@ class Frame:
         self.cost = 0
 
     def charge(self, cost: int) -> None:
-        """Add to the cost. Raises `CostLimitExceeded`."""
+        """Add to the running evaluation's CEL cost. Raises `CostLimitExceeded` if the total passes the limit."""
         self.cost += cost
         if self.cost > self.limit:
             raise CostLimitExceeded
@@ -37,14 +37,18 @@ Evaluator = Callable[[Frame], Value]
 
 @record
 class Constant:
-    """A subexpression whose value is known when planning. It costs nothing."""
+    """A CEL subexpression whose value is known before evaluation, so that it has no run-time cost."""
 
     value: Value
 
 
 @record
 class Qualifier:
-    """One field selection or index of an attribute. The key is a constant unless ``compute_key`` is set."""
+    """One step, such as ``.name`` or ``[0]``, of a CEL access like ``self.items[0].name``.
+
+    ``key`` is the field name or index, unless ``compute_key`` evaluates it at run time. ``optional`` marks
+    ``.?name``, and ``test_only`` the last step inside ``has()``.
+    """
 
     key: Value
     compute_key: Evaluator | None = None
@@ -54,7 +58,7 @@ class Qualifier:
 
 @record
 class Attribute:
-    """A variable or computed value with the qualifiers applied to it, such as ``self.items[0].name``."""
+    """A CEL access such as ``self.items[0]``: a value (``root``) and its fields and indexes (``qualifiers``)."""
 
     root: Evaluator
     qualifiers: tuple[Qualifier, ...] = ()
@@ -62,7 +66,7 @@ class Attribute:
 
 @record
 class Conditional:
-    """``condition ? if_true : if_false``, with the qualifiers that apply to whichever branch is taken."""
+    """A CEL ``condition ? if_true : if_false``. ``qualifiers`` are accesses on its result, as in ``(c ? a : b).x``."""
 
     condition: Evaluator
     if_true: Plan
@@ -82,7 +86,7 @@ def value_or_error(evaluate: Evaluator, frame: Frame) -> Value:
 
 
 def with_cost(evaluate: Evaluator, cost: int) -> Evaluator:
-    """Return an evaluator that charges ``cost`` after evaluating, even if that produces an error."""
+    """Wrap an evaluation function so that each call adds ``cost`` to the CEL cost, even if it ends in a CEL error."""
 
     def charged(frame: Frame) -> Value:
         try:

@@ -1,4 +1,4 @@
-"""Calls that do not simply evaluate all their arguments: short-circuit operators, indexing and constant sets."""
+"""CEL operators that cannot run as ordinary function calls, such as ``&&``, ``? :``, indexing and ``orValue``."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _HASHABLE: Final = frozenset({bool, int, Uint, float, str})
 
 
 def _logical(*operands: Plan, short_circuit_on: bool) -> Plan:
-    """Plan ``&&`` or ``||``. An operand that decides the result overrides an error in the other."""
+    """Return a function that evaluates CEL's ``||`` (if ``short_circuit_on`` is True) or ``&&`` (if it is False).
+
+    An operand that decides the result hides an error in the other, so ``1/0 > 0 || true`` is true.
+    """
     evaluators = [evaluator(operand) for operand in operands]
 
     def evaluate(frame: Frame) -> Value:
@@ -39,7 +42,10 @@ def _logical(*operands: Plan, short_circuit_on: bool) -> Plan:
 
 
 def _not_strictly_false(operand: Plan) -> Plan:
-    """Plan the loop condition of ``all`` and ``exists``, which is also true for an error."""
+    """Return a function that decides whether an ``all`` or ``exists`` loop continues: unless ``operand`` is false.
+
+    The loop also continues after an error, because a later element may still decide the result.
+    """
     argument = evaluator(operand)
 
     def evaluate(frame: Frame) -> Value:
@@ -51,14 +57,17 @@ def _not_strictly_false(operand: Plan) -> Plan:
 
 
 def _index(operand: Plan, key: Plan, *, optional: bool) -> Plan:
-    """Plan ``a[b]``, ``a[?b]`` or ``a.?b``."""
+    """Compile the CEL access ``operand[key]``, or with ``optional``, ``operand[?key]`` or ``operand.?key``."""
     if isinstance(key, Constant):
         return qualify(operand, Qualifier(check_key(key.value), optional=optional))
     return qualify(operand, Qualifier(None, resolver(key), optional))
 
 
 def _optional_or(target: Plan, alternative: Plan, *, unwrap: bool) -> Plan:
-    """Plan ``a.or(b)`` or ``a.orValue(b)``, which evaluate ``b`` only if ``a`` is empty."""
+    """Return a function that evaluates CEL's ``target.or(alternative)``, or with ``unwrap``, ``orValue``.
+
+    The alternative is evaluated only if ``target`` is an empty optional.
+    """
     first, second = evaluator(target), evaluator(alternative)
 
     def evaluate(frame: Frame) -> Value:
@@ -87,7 +96,10 @@ SPECIAL_FORMS: Final[dict[str, Callable[..., Plan]]] = {
 
 
 def set_membership(element: Plan, container: Plan) -> Plan | None:
-    """Plan ``x in [constants]`` as a free set lookup, as cel-go does; return None for any other list."""
+    """Compile ``x in [1, 2, 3]`` to a set lookup, which has no CEL cost, as in cel-go.
+
+    Returns None unless the list consists of constant strings, numbers or booleans.
+    """
     if not isinstance(container, Constant) or any(value.__class__ not in _HASHABLE for value in container.value):
         return None
     members = {(value.__class__, value) for value in container.value}

@@ -14,7 +14,10 @@ from crdkit.meta.version import KubeVersion
 
 
 def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library]:
-    """Yield the libraries introduced up to version ``compatibility``, as version ``kube`` implements them."""
+    """Yield the CEL function libraries that existed in the Kubernetes version ``compatibility``.
+
+    They behave as in ``kube``, the server's version, which may be newer.
+    """
     yield from (urls.LIBRARY, urls.parsers(kube), regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY)
     yield from (quantity.LIBRARY, strings.LIBRARY, string_format.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY)
     yield from (named_formats.library(kube), TWO_VARIABLES)

@@ -1,4 +1,4 @@
-"""The values of the IP and CIDR libraries, with the semantics of Go's net/netip."""
+"""The IP address and network values that CEL's ``ip()`` and ``cidr()`` return. They behave like Go's net/netip."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ class AuthorizationResult(NamedTuple):
 
 
 class UserAuthorizer(Protocol):
-    """Authorizes actions for one user."""
+    """Answers the permission checks that CEL expressions make through ``authorizer``, on behalf of one user."""
 
     def check_path(self, verb: str, path: str) -> AuthorizationResult:
         """Authorize a verb on a non-resource path."""
@@ -51,7 +51,7 @@ class UserAuthorizer(Protocol):
 
 
 class _AuthorizationValue(Opaque):
-    """The base class of this library's values, which are equal if their fields are."""
+    """The base class of CEL's ``authorizer`` and the values that its methods return. They are compared by field."""
 
     __slots__ = ()
 
@@ -62,7 +62,7 @@ class _AuthorizationValue(Opaque):
 
 @record
 class Authorizer(_AuthorizationValue):
-    """The value of the ``authorizer`` variable."""
+    """The ``authorizer`` variable in admission CEL expressions, which checks the permissions of a user."""
 
     cel_type: ClassVar[Type] = AUTHORIZER
     user: UserAuthorizer
@@ -70,7 +70,7 @@ class Authorizer(_AuthorizationValue):
 
 @record
 class PathCheck(_AuthorizationValue):
-    """An authorization check for a non-resource path."""
+    """The CEL value of ``authorizer.path('/healthz')``: a permission check that still needs its verb."""
 
     cel_type: ClassVar[Type] = PATH_CHECK
     user: UserAuthorizer
@@ -88,7 +88,7 @@ class GroupCheck(_AuthorizationValue):
 
 @record
 class ResourceCheck(_AuthorizationValue):
-    """An authorization check for a resource."""
+    """The CEL value of ``authorizer.group('').resource('pods')``: a permission check that still needs its verb."""
 
     cel_type: ClassVar[Type] = RESOURCE_CHECK
     user: UserAuthorizer
@@ -103,7 +103,7 @@ class ResourceCheck(_AuthorizationValue):
 
 @record
 class Decision(_AuthorizationValue):
-    """The CEL value that ``check`` returns."""
+    """The outcome of a CEL permission check such as ``authorizer.path('/healthz').check('get')``."""
 
     cel_type: ClassVar[Type] = DECISION
     result: AuthorizationResult
@@ -130,7 +130,7 @@ def _resource(check: GroupCheck, resource: str) -> Value:
 
 
 def _member(name: str, impl: Implementation, *types: Type, cost: Cost = CONSTANT) -> None:
-    """Declare a member function; ``types`` are the argument types followed by the result type."""
+    """Register ``impl`` as the CEL method ``name``. ``types`` lists the receiver, argument and result types."""
     LIBRARY.member(name, types[:-1], types[-1], cost=cost)(impl)
 
 

@@ -47,7 +47,7 @@ def _contains_cost(rule: Callable[[int], int], *, parsed: bool) -> Cost:
 
 @LIBRARY.function("cidr", (STRING,), CIDR, cost=traversal(0))
 def cidr(string: str) -> Network:
-    """Parse a CIDR, keeping its host bits."""
+    """Implement CEL's ``cidr()``: parse a string such as ``10.0.0.1/8`` without clearing its host bits."""
     try:
         return parse_network(string)
     except AddressError as error:
@@ -66,7 +66,7 @@ def is_cidr(string: str) -> bool:
 
 @LIBRARY.member("containsIP", (CIDR, STRING), BOOL, cost=_contains_cost(_comparison, parsed=True))
 def contains_ip_string(network: Network, string: str) -> bool:
-    """Return whether a network contains an address. kube-apiserver hides the parse error for a bad one."""
+    """Return whether a network contains an IP address. As in kube-apiserver, an invalid one is "no such overload"."""
     try:
         return network.contains(parse_address(string))
     except AddressError as error:

@@ -42,7 +42,10 @@ def _sum_from(zero: Value) -> Implementation:
 
 
 def _extremum(name: str, better: Callable[[int], bool]) -> Implementation:
-    """Return the implementation of ``min`` or ``max``, which skips elements that cannot be compared."""
+    """Return the function behind CEL's ``list.min()`` or ``list.max()``.
+
+    ``better`` receives -1, 0 or 1 from comparing an element with the best so far, and says whether it replaces it.
+    """
 
     def impl(values: Value) -> Value:
         elements = _comparable(values)
@@ -54,7 +57,7 @@ def _extremum(name: str, better: Callable[[int], bool]) -> Implementation:
 
 
 def _declare() -> None:
-    """Declare one overload for each element type. At run time, the first element selects the overload."""
+    """Register CEL's ``isSorted``, ``min``, ``max`` and ``sum`` for lists of each element type that supports them."""
     minimum, maximum = _extremum("min", lambda compared: compared < 0), _extremum("max", lambda compared: compared > 0)
     for name, type_ in PRIMITIVES.items():
         values = (list_of(type_),)

@@ -23,7 +23,10 @@ Check = Callable[[str], list[str]]
 
 
 class NamedFormat(Opaque):
-    """A named format. Validation costs as much as a regular expression of ``pattern_size`` characters."""
+    """A string format as a CEL value, such as the result of ``format.dns1123Label()``.
+
+    ``check`` returns a string's errors. Its CEL cost is that of a regular expression of ``pattern_size`` characters.
+    """
 
     __slots__ = ("check", "name", "pattern_size")
     cel_type: ClassVar[Type] = FORMAT
@@ -48,7 +51,7 @@ _MAX_PATTERN_SIZE: Final = 128
 
 
 def _prefix(check: Check) -> Check:
-    """Adapt a name check to name prefixes, which may end in a dash."""
+    """Turn a validator for names into one for prefixes such as ``generateName``, which may end in a dash."""
     return lambda string: check(f"{string[:-2]}a" if len(string) > 1 and string.endswith("-") else string)
 
 
@@ -99,7 +102,7 @@ def _validate(named: NamedFormat, string: str) -> Optional:
 
 @cache
 def library(kube: KubeVersion) -> Library:
-    """Return the format library with the error messages of a Kubernetes version."""
+    """Return CEL's ``format.*`` functions, such as ``format.uuid()``, as a Kubernetes version implements them."""
     formats, result = _formats(kube), Library("kubernetes.format")
     result.equality(FORMAT, Cost(lambda _: Interval(1, _MAX_NAME_SIZE).scaled(0.1), fixed(1).actual))
     cost = Cost(lambda site: site[1].size.scaled(0.1).scaled(_MAX_PATTERN_SIZE * 0.25), _validate_cost)

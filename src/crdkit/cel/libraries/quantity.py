@@ -63,7 +63,8 @@ def is_quantity(string: str) -> bool:
 def compare(left: QuantityValue, right: QuantityValue) -> int:
     """Return -1, 0 or 1 as the quantity ``left`` is less than, equal to or greater than ``right``.
 
-    As in kube-apiserver, if ``right`` has arbitrary precision, ``left`` is switched to that representation in place.
+    This reproduces a side effect in kube-apiserver: if ``right`` is held as a big decimal instead of an int64,
+    ``left`` becomes one too, which affects a later ``isInteger()``.
     """
     left.quantity.is_int64 &= right.quantity.is_int64
     return left.quantity.compare(right.quantity)

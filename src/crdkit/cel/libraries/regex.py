@@ -41,7 +41,7 @@ def find_all(string: str, pattern: str, limit: int = -1) -> list[str]:
 
 
 def precompile_find(pattern: str) -> Implementation:
-    """Return the implementation of ``find`` for a constant pattern."""
+    """Compile a constant regular expression once, and return a version of CEL's ``find`` that uses it."""
     search = Pattern(pattern).find
 
     def impl(string: Value, _pattern: str) -> str:
@@ -56,7 +56,7 @@ LIBRARY.declare("find").precompile = precompile_find
 
 
 def precompile_find_all(pattern: str) -> Implementation:
-    """Return the implementation of ``findAll`` for a constant pattern."""
+    """Compile a constant regular expression once, and return a version of CEL's ``findAll`` that uses it."""
     search = Pattern(pattern).find_all
 
     def impl(string: Value, _pattern: str, limit: Value = -1) -> list[str]:

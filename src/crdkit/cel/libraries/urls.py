@@ -52,7 +52,7 @@ LIBRARY.equality(URL, Cost(_estimate_equality, fixed(1).actual))
 
 @cache
 def parsers(kube: KubeVersion) -> Library:
-    """Return ``url`` and ``isURL`` for a Kubernetes version. They accept an absolute URL or an absolute path."""
+    """Return the CEL functions ``url`` and ``isURL``, whose parsing rules depend on the Kubernetes version."""
     library, strict_port = Library("kubernetes.urls.parsers"), kube.has(Feature.STRICT_URL_PORTS)
 
     @library.function("url", (STRING,), URL, cost=traversal(0), size=same_size(0))
@@ -76,7 +76,7 @@ def parsers(kube: KubeVersion) -> Library:
 
 @LIBRARY.member("getScheme", (URL,), STRING)
 def scheme(value: UrlValue) -> str:
-    """Return the scheme in lower case; it is empty for a path."""
+    """Return a URL's scheme in lower case, such as ``https``, or an empty string if the URL is only a path."""
     return value.url.scheme
 
 

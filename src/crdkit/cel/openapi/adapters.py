@@ -183,7 +183,7 @@ class UnstructuredMap(MapValue, Unstructured):
         return MISSING if raw is MISSING else self.adapt(raw)
 
     def equals(self, other: Value) -> bool | None:
-        """Compare entry by entry. Unlike for CEL's own maps, a failed comparison is an error."""
+        """Return whether two CEL maps have the same entries. Raises `EvaluationError` if they cannot be compared."""
         if not isinstance(other, MAPS):
             raise no_such_overload()
         if len(self.raw) != len(other):
@@ -196,7 +196,7 @@ class UnstructuredMap(MapValue, Unstructured):
 
 
 class _Fields:
-    """The properties of an object schema, with adapters that are created on first use."""
+    """Reads the fields of JSON objects as CEL values, given the ``properties`` of their schema."""
 
     __slots__ = ("_adapters", "_kube", "_schemas", "nulls_differ")
 
@@ -210,7 +210,10 @@ class _Fields:
         return name in self._schemas
 
     def get(self, obj: JsonObject, identifier: str) -> Value:
-        """Return the field of an object that a CEL identifier names, or `MISSING`."""
+        """Return a JSON object's field as a CEL value, or `MISSING` if it is absent, null or not in the schema.
+
+        ``identifier`` is the name as written in CEL, such as ``a__dash__b`` for ``a-b``.
+        """
         name = unescape(identifier) if "__" in identifier else identifier
         if name is None or name not in self._schemas or (raw := obj.get(name)) is None:
             return MISSING

@@ -40,7 +40,11 @@ _STRING_SIZE, _BOOL_SIZE, _NUMBER_SIZE, _CONTAINER_SIZE = 2, 4, 1, 2
 
 @record
 class DeclType:
-    """The CEL type of a schema, its maximum CEL ``size()``, and the minimum size of its JSON in bytes."""
+    """The CEL type derived from a schema, with the size limits that cost estimation needs.
+
+    ``max_elements`` is the maximum length of a string, list or map. ``min_size`` is the minimum size of a value's
+    JSON in bytes. ``fields`` describes an object's fields, and ``element`` a list's items or a map's values.
+    """
 
     type: Type
     max_elements: int = 0
@@ -58,7 +62,10 @@ class DeclType:
             pending += current.fields.values() if current.element is None else [current.element]
 
     def step(self, part: str) -> DeclType | None:
-        """Return the nested type for a field name, ``@items``, ``@keys`` or ``@values``; None if there is none."""
+        """Return the type of the field named ``part``, or None if there is none.
+
+        The special names ``@items``, ``@keys`` and ``@values`` select a list's items and a map's keys and values.
+        """
         if part in ("@items", "@values"):
             return self.element
         if part == "@keys":
@@ -168,19 +175,25 @@ _TYPE_ALIASES: Final = {"timestamp": TIMESTAMP, "duration": DURATION}
 
 
 class DeclTypeProvider:
-    """Provides the object types, JSON layout and size hints of a `DeclType`."""
+    """Answers the CEL compiler's questions about a schema: the types, JSON names and maximum sizes of its fields."""
 
     def __init__(self, root: DeclType) -> None:
         self._root = root
         self._objects = {decl_type.type.name: decl_type for decl_type in root.objects()}
 
     def find_type(self, name: str) -> Type | None:
-        """Return the type with the given name. ``timestamp`` and ``duration`` type-check but cannot be evaluated."""
+        """Return the schema's CEL object type with the given name, or None.
+
+        As in kube-apiserver, the names ``timestamp`` and ``duration`` are found too.
+        """
         found = self._objects.get(name)
         return _TYPE_ALIASES.get(name) if found is None else found.type
 
     def find_field(self, type_name: str, field: str) -> Type | None:
-        """Return the type of a field, or None. Reserved words may be used without escaping."""
+        """Return the CEL type of an object's field, or None if it has no such field.
+
+        A field named like a CEL keyword is found both as ``namespace`` and in its escaped form, ``__namespace__``.
+        """
         found = self._objects.get(type_name)
         if found is None:
             return None
@@ -197,7 +210,7 @@ class DeclTypeProvider:
         return unescape(field if field in found.fields else f"__{field}__")
 
     def json_of(self, value: Value) -> Json:
-        """Return the JSON that backs a value."""
+        """Return the JSON dict or list that a CEL value wraps. Any other value is returned unchanged."""
         return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:

@@ -17,7 +17,7 @@ Adapter = Callable[[Any], Value]
 
 
 class UnstructuredList(ListValue, Unstructured):
-    """An atomic list, whose elements are compared by position."""
+    """A JSON array as an ordinary, ordered CEL list. ``adapt`` converts each element when it is accessed."""
 
     __slots__ = ("adapt",)
     raw: list[Json]
@@ -45,7 +45,10 @@ class UnstructuredList(ListValue, Unstructured):
         return len(self.raw) == len(other) and all(map(equal, self, other))
 
     def contains(self, element: Value) -> bool:
-        """Return whether an element is present. If it is not and a comparison failed, raise the first error."""
+        """Implement CEL's ``element in list``.
+
+        An error in comparing an item is raised only if no other item matches.
+        """
         first_error: EvaluationError | None = None
         for raw in self.raw:
             try:
@@ -96,7 +99,7 @@ def _hash_key(value: Value) -> tuple[type, Value]:
 
 
 class MapList(UnstructuredList):
-    """A list of type ``map``, whose elements are identified by their key fields."""
+    """A CEL list with ``x-kubernetes-list-type: map``. ``==`` and ``+`` match its elements by their key fields."""
 
     __slots__ = ("keys",)
 
@@ -144,7 +147,7 @@ class MapList(UnstructuredList):
 
 
 class _MergedMapList(MapList):
-    """The result of merging map lists; its elements are already CEL values."""
+    """The result of CEL's ``+`` on an ``x-kubernetes-list-type: map`` list. It holds CEL values instead of JSON."""
 
     __slots__ = ()
 

@@ -32,7 +32,7 @@ class PreservedUnknown(Opaque, Unstructured):
 
 
 def underlying_json(value: Value) -> Json:
-    """Return the JSON that backs a value, or the value itself."""
+    """Return the JSON that a CEL value wraps. A value that wraps none, such as a string, is returned unchanged."""
     if isinstance(value, Unstructured):
         return value.raw
     return value

@@ -1,4 +1,4 @@
-"""Creates syntax tree nodes for the parser, expands macros, and collects the errors that are not syntax errors."""
+"""Creates syntax tree nodes for the CEL parser, expands macros, and reports invalid literals and reserved names."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _LITERAL_PARSERS: Final[dict[Kind, Callable[[str], Value]]] = {
 
 
 class Builder:
-    """Creates the nodes of one expression."""
+    """Creates the syntax tree nodes of one CEL expression, at most ``max_nodes``, and collects errors in ``issues``."""
 
     def __init__(self, macros: Macros, max_nodes: int) -> None:
         self.ids = IdGenerator(max_nodes)
@@ -47,13 +47,19 @@ class Builder:
             return self.error(offset, str(error))
 
     def ident(self, start: int, dot: str, name: Token) -> Node:
-        """Create an identifier that begins at ``start``, with a leading ``dot`` that may be empty."""
+        """Create the syntax node for an identifier, or record an error if it is a reserved word.
+
+        ``dot`` is ``"."`` if the name has a leading dot, and otherwise empty. ``start`` is its offset in the source.
+        """
         if name.text in RESERVED:
             return self.error(start, f"reserved identifier: {name.text}")
         return Ident(self.ids.next(), name.offset, dot + name.text)
 
     def call(self, offset: int, function: str, target: Node | None, arguments: list[Node]) -> Node:
-        """Create a call, or its expansion if it matches a macro."""
+        """Create the syntax node for ``function(arguments)`` or ``target.function(arguments)``.
+
+        A call of a macro, such as ``has`` or ``all``, is replaced by the expression that it stands for.
+        """
         macro = self._macros.get((function, len(arguments), target is not None))
         if macro is None:
             return Call(self.ids.next(), offset, function, target, arguments)

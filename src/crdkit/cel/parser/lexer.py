@@ -1,4 +1,4 @@
-"""The lexer. The longest match wins; unrecognized input is reported and skipped."""
+"""Splits a CEL expression into tokens. Characters that form no token are reported and skipped."""
 
 from __future__ import annotations
 
@@ -49,19 +49,19 @@ _ESCAPE_PREFIX: Final = re.compile(r"\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0
 
 @record
 class TokenStream:
-    """The tokens of a source, ending with EOF, and the spans of unrecognized input between them."""
+    """A tokenized CEL expression. ``unrecognized`` holds the start and end offsets of text that forms no token."""
 
     text: str
     tokens: list[Token]
     unrecognized: list[tuple[int, int]]
 
     def issues(self) -> list[Issue]:
-        """Return a syntax error for each unrecognized span."""
+        """Return a syntax error for each piece of the expression that is not a valid token."""
         pieces = ((start, self.text[start:end]) for start, end in self.unrecognized)
         return [Issue(start, f"Syntax error: token recognition error at: '{piece}'") for start, piece in pieces]
 
     def between(self, start: int, end: int) -> str:
-        """Return the source between two offsets, without unrecognized input."""
+        """Return the source text between two offsets for an error message, omitting anything that is not a token."""
         parts = []
         for skipped, following in self.unrecognized:
             if start <= skipped < end:
@@ -100,7 +100,7 @@ def _kind(group: str, text: str) -> Kind:
 
 
 def _error_end(text: str, start: int) -> int:
-    """Return the offset just after the first character that cannot continue a token from ``start``."""
+    """Return where the invalid token at ``start`` ends: just after the first character that makes it invalid."""
     char = text[start]
     if prefix := _PREFIX.get(char):
         found = prefix.match(text, start)

@@ -69,7 +69,10 @@ def parse(expression: str, macros: Macros) -> Parsed:
 
 
 class _Parser(RecoveringParser):
-    """The grammar rules, with cel-go's two depth limits: on the recursion of each rule, and on the tree's height."""
+    """A recursive descent parser for CEL, with a method for each grammar rule.
+
+    Like cel-go, it limits both the nesting of the source and the height of the syntax tree to 250 levels.
+    """
 
     def __init__(self, stream: TokenStream, builder: Builder) -> None:
         super().__init__(stream)
@@ -251,14 +254,17 @@ class _Parser(RecoveringParser):
         return self._builder.literal(offset, self.advance(), sign)
 
     def _type_name(self) -> str:
-        """Consume and return a qualified name if ``{`` follows it; otherwise return an empty string."""
+        """Consume and return the type name of an object literal such as ``Object.spec{...}``, if one starts here."""
         length = 1
         while self.peek(length).kind is Kind.DOT and self.peek(length + 1).kind is Kind.IDENTIFIER:
             length += 2
         return "".join(self.advance().text for _ in range(length)) if self.peek(length).kind is Kind.LBRACE else ""
 
     def _items(self, state: str, first: Kinds, parse_item: Callable[[], T], closing: Kind) -> list[T]:
-        """Parse comma-separated items in brackets. Each starts with one of ``first``; a trailing comma is allowed."""
+        """Parse the comma-separated items of a list, map or object literal, including its brackets.
+
+        ``first`` holds the kinds of token that can start an item. ``state`` labels this place for error recovery.
+        """
         self.advance()
         items, end = [], frozenset({Kind.COMMA, closing})
         self.sync(state, first | end)

@@ -1,4 +1,4 @@
-"""Token kinds, numbered in grammar order because syntax errors list expected tokens in that order."""
+"""The tokens of CEL. Their kinds are declared in the order in which cel-go's syntax errors list them."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 
 class Kind(IntEnum):
-    """The kind of a token. In a set of expected tokens, ``EPSILON`` means that the rule may end."""
+    """The kind of a CEL token. ``EPSILON`` is not a real token: it marks where a grammar rule is allowed to end."""
 
     EPSILON = -2
     EOF = -1
@@ -111,7 +111,7 @@ EXPRESSION: Final = PRIMARY | {Kind.EXCLAM}
 
 
 class Token(NamedTuple):
-    """A token from the source, or one inserted by error recovery."""
+    """A token of a CEL expression, such as a name or an operator, with its character offset in the source."""
 
     kind: Kind
     text: str

@@ -73,7 +73,7 @@ _CONCATENATION: Final[Cost] = by_sizes(
     _overload(UINT, UINT, UINT),
 )
 def add(left: Value, right: Value) -> Value:
-    """Add two numbers or times, or concatenate two strings, bytes or lists."""
+    """Implement CEL's ``+``: add numbers, add a duration to a duration or timestamp, or concatenate two sequences."""
     kind = left.__class__
     if kind is int or kind is Uint:
         if right.__class__ is not kind:
@@ -128,7 +128,7 @@ def _add_times(left: Value, right: Value) -> Value:
     _overload(UINT, UINT, UINT),
 )
 def subtract(left: Value, right: Value) -> Value:
-    """Subtract two numbers or times."""
+    """Implement CEL's ``-`` for numbers, timestamps and durations."""
     kind, same_type = left.__class__, left.__class__ is right.__class__
     if kind is int and same_type:
         return checked_int(left - right)

@@ -53,7 +53,7 @@ LIBRARY.declare("_[_]", Overload((_LIST, INT), _A, id="index_list"), Overload((_
     ),
 )
 def size(value: Value) -> int:
-    """Return the number of code points, bytes, elements or entries."""
+    """Implement CEL's ``size()``: the length of a string (in code points), bytes, list or map."""
     if isinstance(value, _SIZED):
         return len(value)
     raise unknown_operator("size", value)
@@ -61,7 +61,7 @@ def size(value: Value) -> int:
 
 @TWO_VARIABLES.function("cel.@mapInsert", (_MAP, _A, _B), _MAP)
 def insert(target: MutableMap, key: Value, value: Value) -> Value:
-    """Add an entry to the accumulator of ``transformMap``."""
+    """Add an entry to the map that CEL's ``transformMap`` is building, and return it. A duplicate key is an error."""
     if target.find(key) is not MISSING:
         raise EvaluationError(f"insert failed: key {describe_value(key)} already exists")
     reserve(16 * ELEMENT_BYTES)
@@ -71,7 +71,7 @@ def insert(target: MutableMap, key: Value, value: Value) -> Value:
 
 @TWO_VARIABLES.function("cel.@mapInsert", (_MAP, _MAP), _MAP)
 def insert_all(target: MutableMap, entries: Value) -> Value:
-    """Add all entries of a map to the accumulator of ``transformMapEntry``."""
+    """Add several entries to the map that CEL's ``transformMapEntry`` is building, and return that map."""
     for key in entries:
         insert(target, key, find(entries, key))
     return target

@@ -55,7 +55,7 @@ def conversion_error(value: Value, to: Type) -> EvaluationError:
 
 @LIBRARY.function("bool", (STRING,), BOOL)
 def string_to_bool(string: str) -> bool:
-    """Parse the spellings that Go's strconv.ParseBool accepts."""
+    """Implement CEL's ``bool(string)``, which accepts 1, t, T, true, True and TRUE, and likewise for false."""
     if string in _TRUE:
         return True
     if string in _FALSE:
@@ -104,7 +104,7 @@ def _parse_double(string: str) -> float | None:
 
 @LIBRARY.function("int", (DOUBLE,), INT)
 def double_to_int(value: float) -> int:
-    """Truncate toward zero. As in cel-go, the minimum int itself counts as an overflow."""
+    """Implement CEL's ``int(double)``, truncating toward zero. As in cel-go, -2**63 already counts as an overflow."""
     if not float(MIN_INT) < value < float(MAX_INT):
         raise EvaluationError("integer overflow")
     return int(value)

@@ -1,4 +1,4 @@
-"""Logical operators and the conditional. The interpreter implements those that short-circuit."""
+"""Declares CEL's ``!``, ``&&``, ``||`` and ``? :``. All but ``!`` skip operands, so the interpreter implements them."""
 
 from __future__ import annotations
 

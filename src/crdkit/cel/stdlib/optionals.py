@@ -1,4 +1,4 @@
-"""The optional type and its functions."""
+"""CEL's optional values and their functions, such as ``optional.of(x)``, ``hasValue()`` and ``orValue(y)``."""
 
 from __future__ import annotations
 

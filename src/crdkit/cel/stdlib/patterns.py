@@ -8,7 +8,7 @@ from crdkit.gocompat import regexp
 
 
 class Pattern:
-    """A compiled regular expression. The constructor raises `EvaluationError` with Go's message."""
+    """A compiled regular expression for CEL functions. An invalid pattern raises `EvaluationError`."""
 
     __slots__ = ("_regexp",)
 

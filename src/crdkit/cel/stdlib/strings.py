@@ -54,7 +54,7 @@ def matches(string: Value, pattern: Value) -> bool:
 
 
 def precompile_matches(pattern: str) -> Implementation:
-    """Return the implementation of ``matches`` for a constant pattern."""
+    """Compile a constant regular expression once, and return a version of CEL's ``matches`` that uses it."""
     compiled = Pattern(pattern)
 
     def impl(string: Value, _pattern: str) -> bool:
@@ -69,7 +69,11 @@ LIBRARY.declare("matches").precompile = precompile_matches
 
 
 def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
-    """Validate a literal first argument as a pattern. cel-go does so even for ``matches(string, pattern)``."""
+    """Yield a compile error if the literal pattern in ``s.matches('...')`` is not a valid regular expression.
+
+    Like cel-go, this always checks the first argument, even though in ``matches(s, pattern)`` that is not the
+    pattern.
+    """
     argument = call.arguments[0] if call.arguments else None
     if not isinstance(argument, Literal) or argument.value.__class__ is not str:
         return

@@ -126,7 +126,7 @@ class Field:
 
 
 class InlineField(Field):
-    """An embedded Go struct: a nested message in protobuf, whose fields belong directly to the parent object in JSON."""
+    """An embedded Go struct: a nested message in protobuf, whose fields belong to the parent object in JSON."""
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
