@@ -7,16 +7,16 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
+from crdkit.resources.builtin.checks import SPEC, enum_field
 
 _ACTIONS: Final = ("Audit", "Deny", "Warn")
 _NOT_FOUND_ACTIONS: Final = ("Deny", "Allow")
-_SPEC: Final = ROOT / "spec"
 
 
 def default_binding(obj: JsonObject) -> None:
@@ -28,28 +28,26 @@ def default_binding(obj: JsonObject) -> None:
 def validate_validating_binding(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate a ValidatingAdmissionPolicyBinding."""
     yield from _validate_binding(obj["spec"], kube)
-    yield from _validate_actions(obj["spec"].get("validationActions") or [], _SPEC / "validationActions")
+    yield from _validate_actions(obj["spec"].get("validationActions") or [], SPEC / "validationActions")
 
 
 def validate_mutating_binding(obj: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate a MutatingAdmissionPolicyBinding."""
     yield from _validate_binding(obj["spec"], kube)
     if (constraints := obj["spec"].get("matchResources")) is not None:
-        yield from matching.validate_mutating_operations(constraints, _SPEC / "matchResources")
+        yield from matching.validate_mutating_operations(constraints, SPEC / "matchResources")
 
 
 def _validate_binding(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
     policy = spec.get("policyName", "")
     if not policy:
-        yield errors.required(_SPEC / "policyName")
+        yield errors.required(SPEC / "policyName")
     else:
-        yield from (
-            errors.invalid(_SPEC / "policyName", policy, message) for message in names.dns1123_subdomain(policy)
-        )
+        yield from (errors.invalid(SPEC / "policyName", policy, message) for message in names.dns1123_subdomain(policy))
     if (param := spec.get("paramRef")) is not None:
-        yield from _validate_param_ref(param, _SPEC / "paramRef", kube)
+        yield from _validate_param_ref(param, SPEC / "paramRef", kube)
     if (constraints := spec.get("matchResources")) is not None:
-        yield from matching.validate_match_resources(constraints, _SPEC / "matchResources", kube)
+        yield from matching.validate_match_resources(constraints, SPEC / "matchResources", kube)
 
 
 def _validate_param_ref(param: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
@@ -67,13 +65,14 @@ def _validate_param_ref(param: JsonObject, path: FieldPath, kube: KubeVersion) -
     if not action:
         yield errors.required(path / "parameterNotFoundAction")
     else:
-        yield from matching.validate_enum(action, _NOT_FOUND_ACTIONS, path / "parameterNotFoundAction")
+        yield from enum_field(param, path, "parameterNotFoundAction", _NOT_FOUND_ACTIONS)
 
 
 def _validate_actions(actions: list[str], path: FieldPath) -> Iterator[FieldError]:
     seen: set[str] = set()
     for index, action in enumerate(actions):
-        yield from matching.validate_enum(action, _ACTIONS, path.index(index))
+        if action not in _ACTIONS:
+            yield errors.not_supported(path.index(index), action, _ACTIONS)
         if action in seen:
             yield errors.duplicate(path.index(index), action)
         seen.add(action)

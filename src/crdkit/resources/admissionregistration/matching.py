@@ -14,6 +14,7 @@ from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.checks import enum_field
 
 if TYPE_CHECKING:
     from crdkit.admission.cel.compilation import Compiler
@@ -42,12 +43,6 @@ def default_match_resources(criteria: JsonObject) -> None:
     default_rules(criteria.get("excludeResourceRules") or ())
 
 
-def validate_enum(value: str | None, allowed: Sequence[str], path: FieldPath) -> Iterator[FieldError]:
-    """Validate an optional enum value."""
-    if value is not None and value not in allowed:
-        yield errors.not_supported(path, value, allowed)
-
-
 def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
     """Validate a RuleWithOperations. A wildcard may not be combined with the values that it covers."""
     operations: list[str] = rule.get("operations") or []
@@ -55,7 +50,8 @@ def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
         yield errors.required(path / "operations")
     yield from _validate_wildcard(operations, path / "operations", "operations", partial(typed_list, "OperationType"))
     for index, operation in enumerate(operations):
-        yield from validate_enum(operation, OPERATIONS, (path / "operations").index(index))
+        if operation not in OPERATIONS:
+            yield errors.not_supported((path / "operations").index(index), operation, OPERATIONS)
     groups, versions = rule.get("apiGroups") or [], rule.get("apiVersions") or []
     if not groups:
         yield errors.required(path / "apiGroups")
@@ -67,7 +63,7 @@ def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
         errors.required((path / "apiVersions").index(index)) for index, version in enumerate(versions) if not version
     )
     yield from _validate_resource_patterns(rule.get("resources") or [], path / "resources")
-    yield from validate_enum(rule.get("scope"), SCOPES, path / "scope")
+    yield from enum_field(rule, path, "scope", SCOPES)
 
 
 def typed_list(go_type: str, values: list[str]) -> fmt.Typed:
@@ -118,7 +114,7 @@ def _validate_resource_patterns(resources: list[str], path: FieldPath) -> Iterat
 
 def validate_match_resources(criteria: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate a policy's matchConstraints or a binding's matchResources."""
-    yield from validate_enum(criteria["matchPolicy"], MATCH_POLICIES, path / "matchPolicy")
+    yield from enum_field(criteria, path, "matchPolicy", MATCH_POLICIES)
     for field in ("namespaceSelector", "objectSelector"):
         yield from structured_selectors.validate(criteria[field], path / field, kube)
     for field in ("resourceRules", "excludeResourceRules"):
@@ -133,7 +129,8 @@ def validate_mutating_operations(criteria: JsonObject, path: FieldPath) -> Itera
     """
     for rule in criteria.get("resourceRules") or ():
         for operation in rule.get("operations") or ():
-            yield from validate_enum(operation, MUTATING_OPERATIONS, path / "resourceRules" / "operations")
+            if operation not in MUTATING_OPERATIONS:
+                yield errors.not_supported(path / "resourceRules" / "operations", operation, MUTATING_OPERATIONS)
 
 
 def _validate_named_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:

@@ -14,6 +14,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
+from crdkit.resources.builtin.checks import SPEC, enum_field
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 
 _REASONS: Final = ("Forbidden", "Invalid", "RequestEntityTooLarge")
@@ -27,7 +28,6 @@ _RESERVED: Final = frozenset(
         *("if", "import", "let", "loop", "package", "namespace", "return", "var", "void", "while"),
     )
 )
-_SPEC: Final = ROOT / "spec"
 
 
 def default_policy(obj: JsonObject) -> None:
@@ -74,19 +74,19 @@ def validate_validating_policy(obj: JsonObject, old: JsonObject | None, kube: Ku
     validations, annotations = spec.get("validations") or (), spec.get("auditAnnotations") or ()
     if not validations and not annotations:
         detail = "validations or auditAnnotations must contain at least one item"
-        yield errors.required(_SPEC / "validations", detail)
-        yield errors.required(_SPEC / "auditAnnotations", detail)
+        yield errors.required(SPEC / "validations", detail)
+        yield errors.required(SPEC / "auditAnnotations", detail)
     for index, validation in enumerate(validations):
-        yield from _validate_validation(validation, (_SPEC / "validations").index(index), options)
+        yield from _validate_validation(validation, (SPEC / "validations").index(index), options)
     if len(annotations) > _MAX_AUDIT_ANNOTATIONS:
         yield errors.invalid(
-            _SPEC / "auditAnnotations",
+            SPEC / "auditAnnotations",
             annotations,
             f"must not have more than {_MAX_AUDIT_ANNOTATIONS} auditAnnotations",
         )
     seen: set[str] = set()
     for index, annotation in enumerate(annotations):
-        path = (_SPEC / "auditAnnotations").index(index)
+        path = (SPEC / "auditAnnotations").index(index)
         yield from _validate_annotation(annotation, obj["metadata"].get("name", ""), path, options)
         if annotation["key"] in seen:
             yield errors.duplicate(path / "key", annotation["key"])
@@ -95,14 +95,14 @@ def validate_validating_policy(obj: JsonObject, old: JsonObject | None, kube: Ku
 
 def _validate_common(spec: JsonObject, options: _Options) -> Iterator[FieldError]:
     kube = options.kube
-    yield from matching.validate_enum(spec["failurePolicy"], matching.FAILURE_POLICIES, _SPEC / "failurePolicy")
+    yield from enum_field(spec, SPEC, "failurePolicy", matching.FAILURE_POLICIES)
     if (param := spec.get("paramKind")) is not None:
-        yield from _validate_param_kind(param, _SPEC / "paramKind")
+        yield from _validate_param_kind(param, SPEC / "paramKind")
     constraints = spec.get("matchConstraints")
     if constraints is None:
-        yield errors.required(_SPEC / "matchConstraints")
+        yield errors.required(SPEC / "matchConstraints")
     else:
-        path = _SPEC / "matchConstraints"
+        path = SPEC / "matchConstraints"
         yield from matching.validate_match_resources(constraints, path, kube)
         if not constraints.get("resourceRules"):
             yield errors.required(path / "resourceRules")
@@ -110,7 +110,7 @@ def _validate_common(spec: JsonObject, options: _Options) -> Iterator[FieldError
             yield from matching.validate_mutating_operations(constraints, path)
     if not options.same_conditions:
         conditions = spec.get("matchConditions") or ()
-        yield from matching.validate_conditions(conditions, _SPEC / "matchConditions", kube, options.condition_compiler)
+        yield from matching.validate_conditions(conditions, SPEC / "matchConditions", kube, options.condition_compiler)
 
 
 def _validate_param_kind(param: JsonObject, path: FieldPath) -> Iterator[FieldError]:
@@ -137,7 +137,7 @@ def _validate_param_kind(param: JsonObject, path: FieldPath) -> Iterator[FieldEr
 
 def _validate_variables(spec: JsonObject, options: _Options) -> Iterator[FieldError]:
     for index, variable in enumerate(spec.get("variables") or ()):
-        path = (_SPEC / "variables").index(index)
+        path = (SPEC / "variables").index(index)
         name: str = variable["name"]
         if not name.strip():
             yield errors.required(path / "name", "name is not specified")
@@ -171,7 +171,7 @@ def _validate_validation(validation: JsonObject, path: FieldPath, options: _Opti
         yield errors.invalid(path / "message", message, f"{prefix}must be non-empty if specified")
     elif {"\n", "\r"} & set(message.strip()):
         yield errors.invalid(path / "message", message, f"{prefix}must not contain line breaks")
-    yield from matching.validate_enum(validation.get("reason"), _REASONS, path / "reason")
+    yield from enum_field(validation, path, "reason", _REASONS)
 
 
 def _validate_annotation(
@@ -216,14 +216,13 @@ def validate_mutating_policy(obj: JsonObject, old: JsonObject | None, kube: Kube
     yield from _validate_variables(spec, options)
     mutations = spec.get("mutations") or ()
     if not mutations:
-        yield errors.required(_SPEC / "mutations", "mutations must contain at least one item")
+        yield errors.required(SPEC / "mutations", "mutations must contain at least one item")
     for index, mutation in enumerate(mutations):
-        yield from _validate_mutation(mutation, (_SPEC / "mutations").index(index), options)
-    policy = spec.get("reinvocationPolicy", "")
-    if not policy:
-        yield errors.required(_SPEC / "reinvocationPolicy")
+        yield from _validate_mutation(mutation, (SPEC / "mutations").index(index), options)
+    if not spec.get("reinvocationPolicy"):
+        yield errors.required(SPEC / "reinvocationPolicy")
     else:
-        yield from matching.validate_enum(policy, matching.REINVOCATION_POLICIES, _SPEC / "reinvocationPolicy")
+        yield from enum_field(spec, SPEC, "reinvocationPolicy", matching.REINVOCATION_POLICIES)
 
 
 def _validate_mutation(mutation: JsonObject, path: FieldPath, options: _Options) -> Iterator[FieldError]:

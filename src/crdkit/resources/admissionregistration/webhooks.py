@@ -15,6 +15,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, webhook_client
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
+from crdkit.resources.builtin.checks import enum_field
 from crdkit.webhooks.documents import REVIEW_VERSIONS
 
 _NO_SIDE_EFFECTS: Final = ("None", "NoneOnDryRun")
@@ -113,12 +114,12 @@ def _validate_webhook(
     yield from _validate_name(webhook["name"], path / "name")
     for index, rule in enumerate(webhook.get("rules") or ()):
         yield from matching.validate_rule(rule, (path / "rules").index(index))
-    yield from matching.validate_enum(webhook["failurePolicy"], matching.FAILURE_POLICIES, path / "failurePolicy")
-    yield from matching.validate_enum(webhook["matchPolicy"], matching.MATCH_POLICIES, path / "matchPolicy")
+    yield from enum_field(webhook, path, "failurePolicy", matching.FAILURE_POLICIES)
+    yield from enum_field(webhook, path, "matchPolicy", matching.MATCH_POLICIES)
     allowed = _SIDE_EFFECTS if options.allow_side_effects else _NO_SIDE_EFFECTS
     if webhook["sideEffects"] is None:
         yield errors.required(path / "sideEffects", f"must specify one of {', '.join(allowed)}")
-    yield from matching.validate_enum(webhook["sideEffects"], allowed, path / "sideEffects")
+    yield from enum_field(webhook, path, "sideEffects", allowed)
     if not 1 <= webhook["timeoutSeconds"] <= _MAX_TIMEOUT_SECONDS:
         yield errors.invalid(
             path / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
@@ -127,9 +128,7 @@ def _validate_webhook(
         yield from structured_selectors.validate(
             webhook[field], path / field, kube, allow_invalid_values=options.allow_invalid_selectors
         )
-    yield from matching.validate_enum(
-        webhook.get("reinvocationPolicy"), matching.REINVOCATION_POLICIES, path / "reinvocationPolicy"
-    )
+    yield from enum_field(webhook, path, "reinvocationPolicy", matching.REINVOCATION_POLICIES)
     yield from _validate_client(webhook["clientConfig"], path / "clientConfig", kube)
     conditions = webhook.get("matchConditions") or ()
     if conditions and not options.same_conditions:

@@ -32,12 +32,12 @@ from crdkit.resources.batch.job_update import validate_job_changes
 from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
+from crdkit.resources.core.pod.validation.common import MAX_INT32
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
 from crdkit.scheme.error_values import error_value
 
 _UID_LABEL: Final = "batch.kubernetes.io/controller-uid"
-_MAX_INT32: Final = 2**31 - 1
 _STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarget", "SuccessCriteriaMet")
 """The values of the Status column besides Running, in order of precedence."""
 
@@ -59,7 +59,7 @@ class JobStrategy(WorkloadStrategy):
             set_missing(spec, parallelism=1, completions=1)
         set_missing(
             spec,
-            backoffLimit=_MAX_INT32 if "backoffLimitPerIndex" in spec else 6,
+            backoffLimit=MAX_INT32 if "backoffLimitPerIndex" in spec else 6,
             completionMode="NonIndexed",
             suspend=False,
             manualSelector=False,

@@ -13,6 +13,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.rules import one_of
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.error_values import error_value
 
@@ -28,9 +29,9 @@ def non_negative(struct: JsonObject, path: FieldPath, *names: str) -> Iterator[F
 
 
 def enum_field(struct: JsonObject, path: FieldPath, name: str, supported: Sequence[str]) -> Iterator[FieldError]:
-    """Yield an error if a struct has the named field and its value is not supported."""
-    if name in struct and struct[name] not in supported:
-        yield errors.not_supported(path / name, struct[name], supported)
+    """Yield an error if ``struct[name]`` is set to a value that is not one of ``supported``."""
+    if (value := struct.get(name)) is not None:
+        yield from one_of(*supported)(value, path / name, None)
 
 
 def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:

@@ -12,6 +12,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.checks import SPEC, STATUS
+from crdkit.resources.builtin.rules import repeated
 from crdkit.resources.certificates.pem_fields import certificate_error, request_organizations
 from crdkit.scheme.error_values import error_value
 
@@ -66,10 +67,8 @@ def _validate_usages(usages: list[str]) -> Iterator[FieldError]:
     for index, usage in enumerate(usages):
         if usage not in _USAGES:
             yield errors.not_supported(path.index(index), usage, _USAGES)
-    first_index: dict[str, int] = {}
-    for index, usage in enumerate(usages):
-        if first_index.setdefault(usage, index) != index:
-            yield errors.duplicate(path.index(index), usage)
+    for index, usage in repeated(usages):
+        yield errors.duplicate(path.index(index), usage)
 
 
 def _validate_signer_parts(signer: str, kube: KubeVersion) -> Iterator[FieldError]:

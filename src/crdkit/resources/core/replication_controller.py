@@ -14,7 +14,7 @@ from crdkit.registry.delete_options import ORPHAN
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, non_negative
+from crdkit.resources.builtin.checks import SPEC, non_negative, twice
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
 from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
@@ -54,7 +54,7 @@ class ReplicationControllerStrategy(WorkloadStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
-        return list(self.validate_spec(new, old)) * 2  # kube-apiserver lists each cause twice.
+        return twice(self.validate_spec(new, old))
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

@@ -24,6 +24,7 @@ from crdkit.resources.builtin.rules import (
     unique,
 )
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.pod.validation.projections import TOKEN_LIFETIME
 
 _DEFAULTS: Final = {
     "attachRequired": True,
@@ -33,13 +34,9 @@ _DEFAULTS: Final = {
     "requiresRepublish": False,
     "seLinuxMount": False,
 }
-_EXPIRATION: Final = all_of(
-    invalid_if(lambda seconds: seconds < 10 * 60, "may not specify a duration less than 10 minutes"),
-    invalid_if(lambda seconds: seconds > 2**32, "may not specify a duration larger than 2^32 seconds"),
-)
 _SPEC: Final = struct(
     fsGroupPolicy=one_of("File", "None", "ReadWriteOnceWithFSType"),
-    tokenRequests=all_of(unique("audience"), each(struct(expirationSeconds=_EXPIRATION))),
+    tokenRequests=all_of(unique("audience"), each(struct(expirationSeconds=TOKEN_LIFETIME))),
     volumeLifecycleModes=each(one_of("Persistent", "Ephemeral"), indexed=False),
     nodeAllocatableUpdatePeriodSeconds=invalid_if(
         lambda seconds: seconds < 10, "must be greater than or equal to 10 seconds"

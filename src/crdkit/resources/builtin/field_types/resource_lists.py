@@ -99,6 +99,11 @@ def is_extended(name: str) -> bool:
     return not (is_native(name) or name.startswith("requests.") or names.label_key(f"requests.{name}", DEFAULT))
 
 
+def can_overcommit(name: str) -> bool:
+    """Return whether a resource's request may be lower than its limit, unlike huge pages and extended resources."""
+    return is_native(name) and not name.startswith(HUGE_PAGES)
+
+
 def is_integer(name: str) -> bool:
     """Return whether a resource is counted in whole numbers."""
     return name in _OBJECT_COUNTS or is_extended(name)

@@ -9,11 +9,10 @@ from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.core.pod.compute import is_sidecar
-from crdkit.resources.core.pod.traversal import CONTAINER_LISTS, all_containers
+from crdkit.resources.core.pod.traversal import CONTAINER_LISTS, PROBES, all_containers
 
 _FILE_SOURCES: Final = ("configMap", "secret", "downwardAPI")
 _CREDENTIAL_SOURCES: Final = ("serviceAccountToken", "clusterTrustBundle", "podCertificate")
-_PROBES: Final = ("livenessProbe", "readinessProbe", "startupProbe")
 _SPEC_FIELDS: Final[Mapping[str, Feature | None]] = {
     "resources": Feature.POD_LEVEL_RESOURCES,
     "resourceClaims": Feature.POD_RESOURCE_CLAIMS,
@@ -37,8 +36,8 @@ _CONTAINER_FIELDS: Final[Mapping[str, Feature | None]] = {
     "env.valueFrom.fileKeyRef": Feature.ENV_FILES,
     "lifecycle.stopSignal": None,
     "volumeMounts.bindMountOptions": None,
-    **{f"{probe}.grpc.mode": None for probe in _PROBES},
-    **{f"{handler}.httpGet.protocol": None for handler in (*_PROBES, "lifecycle.postStart", "lifecycle.preStop")},
+    **{f"{probe}.grpc.mode": None for probe in PROBES},
+    **{f"{handler}.httpGet.protocol": None for handler in (*PROBES, "lifecycle.postStart", "lifecycle.preStop")},
 }
 _STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
     "observedGeneration": Feature.POD_OBSERVED_GENERATION,

@@ -18,9 +18,8 @@ from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.field_types.resource_lists import (
-    HUGE_PAGES,
+    can_overcommit,
     divide,
-    is_native,
     milli_value,
     quantity_struct,
     round_up,
@@ -142,8 +141,7 @@ def _contradictions(name: str, bounds: Mapping[str, str]) -> Iterator[tuple[str,
         ):
             yield _RATIO, ratio, f"ratio {ratio} is greater than max/min = {widest:f}"
     default, request = map(bounds.get, _DEFAULTS)
-    can_overcommit = is_native(name) and not name.startswith(HUGE_PAGES)
-    if default and request and not can_overcommit and milli["default"] != milli["defaultRequest"]:
+    if default and request and not can_overcommit(name) and milli["default"] != milli["defaultRequest"]:
         yield (
             "defaultRequest",
             request,

@@ -18,6 +18,7 @@ from crdkit.resources.builtin.field_types.resource_lists import (
     milli_value,
 )
 from crdkit.resources.core.pod.compute import pod_limits, pod_requests
+from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.resources.core.volumes.common import storage_class_name
 
 _COUNTED_BY_PLURAL: Final = ("configmaps", "replicationcontrollers", "resourcequotas", "secrets")
@@ -53,7 +54,7 @@ def usage_of(resource: str, obj: JsonObject) -> ResourceList:
 
 
 def _pod_usage(pod: JsonObject) -> ResourceList:
-    if pod["status"].get("phase") in ("Succeeded", "Failed"):
+    if is_finished(pod):
         return {}
     usage = {f"limits.{name}": value for name, value in pod_limits(pod["spec"]).items() if name in COMPUTE_RESOURCES}
     for name, value in pod_requests(pod["spec"]).items():

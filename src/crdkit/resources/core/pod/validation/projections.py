@@ -61,7 +61,7 @@ _MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), b
 _FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
 _KEYS: Final = each(struct(key=Required(), path=_FILE_PATH, mode=_MODE))
 _DOWNWARD_FILE: Final = struct(_validate_downward_source, path=_FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
-_TOKEN_LIFETIME: Final = all_of(
+TOKEN_LIFETIME: Final = all_of(
     invalid_if(lambda seconds: seconds < 600, "may not specify a duration less than 10 minutes"),
     invalid_if(lambda seconds: seconds > 2**32, "may not specify a duration larger than 2^32 seconds"),
 )
@@ -73,6 +73,6 @@ _PROJECTION: Final = struct(
     secret=struct(name=Required(), items=_KEYS),
     configMap=CONFIG_MAP,
     downwardAPI=DOWNWARD_API,
-    serviceAccountToken=struct(expirationSeconds=_TOKEN_LIFETIME),
+    serviceAccountToken=struct(expirationSeconds=TOKEN_LIFETIME),
 )
 PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, sources=each(_PROJECTION))

@@ -17,7 +17,7 @@ from crdkit.meta.validation import names
 from crdkit.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     ResourceList,
-    is_native,
+    can_overcommit,
     milli_value,
     quantity,
     validate_container_resource_name,
@@ -67,15 +67,14 @@ def _is_whole_pages(name: str, value: str) -> bool:
 def _validate_against_limits(resources: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     requests, limits = resources.get("requests", {}), resources.get("limits", {})
     for name, request in requests.items():
-        can_overcommit = is_native(name) and not name.startswith(HUGE_PAGES)
         if name in limits:
             order = quantity(request).compare(quantity(limits[name]))
-            if order > 0 or (order < 0 and not can_overcommit):
-                relation = "less than or equal" if can_overcommit else "equal"
+            if order > 0 or (order < 0 and not can_overcommit(name)):
+                relation = "less than or equal" if can_overcommit(name) else "equal"
                 yield errors.invalid(
                     path / "requests", request, f"must be {relation} to {name} limit of {limits[name]}"
                 )
-        elif not can_overcommit:
+        elif not can_overcommit(name):
             yield errors.required(path / "limits", "Limit must be set for non overcommitable resources")
     used = {*requests, *limits}
     if used.isdisjoint(CPU_AND_MEMORY) and any(name.startswith(HUGE_PAGES) for name in used):

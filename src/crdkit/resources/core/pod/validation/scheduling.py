@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
@@ -12,7 +12,6 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.field_types.node_selectors import validate_node_selector, validate_node_selector_term
 from crdkit.resources.builtin.rules import (
     DNS_LABEL,
@@ -37,11 +36,6 @@ from crdkit.resources.builtin.rules import (
 from crdkit.resources.core.pod.traversal import items
 
 _IN_SELECTOR: Final = "exists in both matchLabelKeys and labelSelector"
-
-
-def validate_tolerations(tolerations: list[JsonObject], path: FieldPath, kube: KubeVersion) -> Iterable[FieldError]:
-    """Validate the tolerations of a pod or a RuntimeClass."""
-    return TOLERATIONS(tolerations, path, Scope(kube))
 
 
 def _validate_operator(toleration: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
