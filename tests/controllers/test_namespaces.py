@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.controllers.namespaces import NamespaceController, RemainingContent, conditions, with_conditions
 from crdkit.resources.registry import Registry
-from tests.registry.conftest import Api, kiln, kube, registry
+from tests.registry.conftest import CRDS, Api, kiln, kiln_crd, kube, registry
 from tests.support.waiting import eventually
 
 NAMESPACES = ("", "v1", "namespaces")
@@ -92,3 +92,19 @@ async def test_system_namespaces_cannot_be_deleted(api: Api) -> None:
     )
     another = await api.request("delete", "default", {"preconditions": {"uid": "x"}}, of=NAMESPACES)
     assert another.code == 409
+
+
+async def test_crd_that_is_never_established_does_not_block_deletion(
+    api: Api, registry: Registry, controller: NamespaceController
+) -> None:
+    crd = kiln_crd()
+    client = {"url": "https://example.com/convert", "caBundle": "Cg=="}
+    webhook = {"clientConfig": client, "conversionReviewVersions": ["v1"]}
+    crd["spec"]["conversion"] = {"strategy": "Webhook", "webhook": webhook}
+    assert (await api.request("create", body=crd, of=CRDS)).code == 201
+    assert not registry.crds.all()[0].established
+    assert registry.find_kind("example.com/v1", "Kiln") is None
+    body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}
+    assert (await api.request("create", body=body, of=NAMESPACES)).code == 201
+    await api.request("delete", "n", of=NAMESPACES)
+    await eventually(lambda: registry.cache.get("/registry/namespaces/n") is None)

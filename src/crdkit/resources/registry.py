@@ -144,7 +144,7 @@ class Registry:
                 return self.resource_of(builtin)
         group, _, version = api_version.rpartition("/")
         for crd in self.crds.served():
-            if crd.group == group and crd.names.kind == kind:
+            if crd.group == group and crd.names.kind == kind and crd.established:
                 return self.crds.resource(group, version, crd.names.plural)
         return None
 
@@ -166,11 +166,11 @@ class Registry:
         return self._kinds
 
     def namespaced(self) -> list[Resource]:
-        """Return the namespaced resources. Each CRD is represented by one of its served versions."""
+        """Return the namespaced resources. Each established CRD is represented by one of its served versions."""
         custom = [
             self.crds.resource(crd.group, crd.served_versions[0].name, crd.names.plural)
             for crd in self.crds.served()
-            if crd.namespaced and crd.served_versions
+            if crd.established and crd.namespaced and crd.served_versions
         ]
         return [resource for resource in (*self.builtin(), *custom) if resource and resource.info.namespaced]
 

@@ -79,10 +79,7 @@ class Cluster:
 
     def find(self, manifest: JsonObject) -> Resource | None:
         """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
-        try:
-            return self._registry.find_kind(string_at(manifest, "apiVersion"), string_at(manifest, "kind"))
-        except StatusError:  # The CRD is not established; `crd_problems` has the reason.
-            return None
+        return self._registry.find_kind(string_at(manifest, "apiVersion"), string_at(manifest, "kind"))
 
     def crd_problems(self, name: str) -> list[str]:
         """Return the messages of the conditions that keep a stored CRD from being served."""
