@@ -42,7 +42,7 @@ class Authorizer(Protocol):
         """Decide whether a user may make a request."""
 
     def permissions(self, user: User, namespace: str) -> Permissions:
-        """Return the rules that apply to a user in a namespace."""
+        """Return everything that a user may do in a namespace, as RBAC-style rules."""
 
 
 class AlwaysAllow:

@@ -103,7 +103,11 @@ class CustomCodec(Codec):
         self._version.compiled.prune(obj)
 
     def _is_writable(self, field: str) -> bool:
-        """Return whether a write to this endpoint may change a top-level field. Metadata is not counted."""
+        """Return whether this endpoint takes a top-level field, such as ``spec``, from the client's object.
+
+        /status takes only ``status``. The main resource takes the other fields, and also ``status`` if the CRD has no
+        status subresource. The result is False for ``metadata``, which is handled separately.
+        """
         if self._subresource:
             return field == "status"
         return field != "metadata" and not (field == "status" and self._version.has_status)
