@@ -489,6 +489,6 @@ async def test_leadership_passes_to_another_server(settings: EtcdSettings) -> No
 def test_endpoint_parsing() -> None:
     parsed = [Endpoint.parse(address) for address in ("https://etcd:2380", "10.0.0.1", "http://[::1]:1")]
     assert parsed == [Endpoint("etcd:2380", True), Endpoint("10.0.0.1:2379", False), Endpoint("[::1]:1", False)]
-    for address in ("ftp://etcd", "https://", "http://etcd:x", "http://etcd/path"):
+    for address in ("ftp://etcd", "https://", "http://etcd:x", "http://etcd/path", "http://[::1"):
         with pytest.raises(BadEndpoint, match="is not a valid etcd endpoint"):
             Endpoint.parse(address)

@@ -28,8 +28,8 @@ class Endpoint:
     @classmethod
     def parse(cls, address: str) -> Endpoint:
         """Parse ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`."""
-        url = urlsplit(address if "://" in address else f"http://{address}")
         try:
+            url = urlsplit(address if "://" in address else f"http://{address}")
             port = url.port or _PORT
         except ValueError as error:
             raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: {error}") from error
