@@ -135,7 +135,9 @@ def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteO
     requested = options.fields.get("gracePeriodSeconds")
     if requested is not None and requested < 0:
         requested = 1
-    period, current = strategy.grace_period(obj, requested), meta.get("deletionGracePeriodSeconds")
+    period = strategy.grace_period(obj, requested)
+    # An object created by server-side apply can have either deletion field without the other.
+    current = (meta.get("deletionGracePeriodSeconds") or 0) if meta.get("deletionTimestamp") else None
     if period is None or current == 0:
         return None
     if current is None:

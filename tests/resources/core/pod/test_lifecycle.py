@@ -9,6 +9,7 @@ import pytest
 
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_33, V1_34
+from crdkit.registry.encoding.patch_types import APPLY_PATCH
 from tests.registry.conftest import Api, ApiResponse
 from tests.resources.core.pod.helpers import pod_spec
 
@@ -147,3 +148,30 @@ async def test_table_summarizes_containers(api: Api, status: Json, cells: list[s
     await create(api, "initContainers: [{name: init, image: a}]")
     await patch(api, "status", status=status)
     assert (await api.request("get", "a", form=("Table", "v1"), **PODS)).body["rows"][0]["cells"][1:4] == cells
+
+
+async def create_by_apply(api: Api, **metadata: Json) -> None:
+    """Create a scheduled Pod by server-side apply which, unlike POST, keeps deletion fields in the metadata."""
+    body = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "a", **metadata},
+        "spec": pod_spec("nodeName: node"),
+    }
+    response = await api.request("patch", "a", body, type=APPLY_PATCH, query="fieldManager=test", **PODS)
+    assert response.code == 201, response.body
+
+
+@pytest.mark.parametrize("seconds", [0, 3, 50])
+async def test_deletion_ignores_a_grace_period_without_a_timestamp(api: Api, seconds: int) -> None:
+    await create_by_apply(api, deletionGracePeriodSeconds=seconds)
+    await delete(api, gracePeriodSeconds=5)
+    metadata = (await api.request("get", "a", **PODS)).body["metadata"]
+    assert metadata["deletionTimestamp"]
+    assert metadata["deletionGracePeriodSeconds"] == 5
+
+
+async def test_terminating_pod_without_a_grace_period_is_removed_at_once(api: Api) -> None:
+    await create_by_apply(api, deletionTimestamp="2030-01-01T00:00:00Z")
+    await delete(api, gracePeriodSeconds=5)
+    assert (await api.request("get", "a", **PODS)).code == 404
