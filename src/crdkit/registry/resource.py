@@ -19,7 +19,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.label_cache import LabelCache
-from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH
+from crdkit.registry.encoding.patch_types import (
+    CUSTOM_PATCH_TYPES,
+)
 from crdkit.registry.encoding.serialization import Encoded, Serialization, SerializationCache
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.strategy import FieldGetter, Strategy
@@ -40,7 +42,7 @@ class Resource(ABC):
     It converts between the JSON bytes in storage and objects of this version, and caches the results.
     """
 
-    patch_types: Sequence[str] = (JSON_PATCH, MERGE_PATCH, APPLY_PATCH)
+    patch_types: Sequence[str] = CUSTOM_PATCH_TYPES
     uses_webhook = False
     """Whether `decode`, `encode` and `convert` may wait for a conversion webhook."""
 

@@ -12,13 +12,10 @@ from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.decode_errors import json_type_name
+from crdkit.scheme.decode_errors import TYPE_META, json_type_name
 
 REVIEW_VERSIONS: Final = ("v1", "v1beta1")
 _WHITESPACE: Final = b" \t\r\n"
-_TYPE_META_STRUCT: Final = (
-    'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
-)
 _INTERNAL: Final = "__internal"
 _UNVERSIONED: Final = frozenset({"Status", "APIVersions", "APIGroupList", "APIGroup", "APIResourceList"})
 """Kinds that are recognized under any apiVersion."""
@@ -62,7 +59,7 @@ def decode_document(data: bytes) -> Document:
     if value is None:
         value = {}
     if type(value) is not dict:
-        raise DocumentError(_type_error(value, f"value of type {_TYPE_META_STRUCT}"))
+        raise DocumentError(_type_error(value, f"value of type {TYPE_META}"))
     return Document(value, _string_field(value, "apiVersion"), _string_field(value, "kind"), raw)
 
 

@@ -16,7 +16,7 @@ from crdkit.registry.store import Store
 async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Return one object from the watch cache, first waiting for the requested resourceVersion if there is one."""
     resource = endpoint.resource
-    if "export" in request.query and flag(request.query, "export"):
+    if flag(request.query, "export"):
         raise bad_request("the export parameter, deprecated since v1.14, is no longer supported")
     metadata.check_path_segment(request.name)
     if request.query and (version := request.query.first("resourceVersion")):

@@ -16,7 +16,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.registry.encoding.codec import Codec
-from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
+from crdkit.registry.encoding.patch_types import (
+    BUILTIN_PATCH_TYPES,
+)
 from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.handlers.action import ActionEndpoint
 from crdkit.registry.handlers.virtual import VirtualEndpoint
@@ -38,7 +40,7 @@ class BuiltinResource(Resource):
     Creating it is cheap, because the kind's validation code and type definitions are loaded on first use.
     """
 
-    patch_types = (JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH, APPLY_PATCH)
+    patch_types = BUILTIN_PATCH_TYPES
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion, options: ClusterOptions = DEFAULT_OPTIONS) -> None:
         self._versions = {row.api_version: row for row in all_kinds(kube) if row.kind == kind.kind}

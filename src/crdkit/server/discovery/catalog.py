@@ -10,9 +10,9 @@ from typing import Final, NamedTuple, Protocol
 
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.crd.versions import sort_by_priority
+from crdkit.registry.info import ALL_VERBS
 from crdkit.scheme.kinds import BuiltinKind, Subresource, storage_version_hash
 
-_CUSTOM_VERBS: Final = ("delete", "deletecollection", "get", "list", "patch", "create", "update", "watch")
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
 _SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
@@ -92,7 +92,7 @@ def _custom_resource(version: CRDVersion) -> APIResource:
         crd.names.singular,
         crd.names.kind,
         crd.namespaced,
-        _TERMINATING_VERBS if crd.terminating else _CUSTOM_VERBS,
+        _TERMINATING_VERBS if crd.terminating else ALL_VERBS,
         crd.names.short_names,
         crd.names.categories,
         storage_version_hash(crd.group, storage.name, crd.spec_names.kind) if storage.served else "",

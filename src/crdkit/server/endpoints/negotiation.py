@@ -10,12 +10,11 @@ from typing import Final, NamedTuple
 
 from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.status import StatusError, failure
+from crdkit.registry.encoding.patch_types import CUSTOM_PATCH_TYPES
 from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, YAML
 
 OBJECT_TYPES: Final = (JSON, YAML, PROTOBUF)
-PATCH_TYPES: Final = ("application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml")
-BUILTIN_PATCH_TYPES: Final = (*PATCH_TYPES[:2], "application/strategic-merge-patch+json", PATCH_TYPES[2])
 STREAM_TYPES: Final = (f"{JSON};stream=watch", f"{PROTOBUF};stream=watch")
 BUILTIN_LIST_TYPES: Final = OBJECT_TYPES + STREAM_TYPES
 
@@ -199,7 +198,7 @@ def check_body_type(content_type: str) -> str:
     return media_type
 
 
-def check_patch_type(content_type: str, types: Sequence[str] = PATCH_TYPES) -> None:
+def check_patch_type(content_type: str, types: Sequence[str] = CUSTOM_PATCH_TYPES) -> None:
     """Raise `StatusError` (415) unless Content-Type is one of the given patch types."""
     if content_type.partition(";")[0] not in types:
         raise _unsupported_media_type(types)

@@ -9,6 +9,7 @@ from crdkit.meta.records import record
 from crdkit.meta.selectors import field_selectors
 from crdkit.meta.selectors.label_selectors import SelectorError
 from crdkit.meta.status import PlainTextError
+from crdkit.registry.options import flag
 from crdkit.registry.request import NO_QUERY, Query
 
 PATH_VERBS: Final = frozenset({"watch", "proxy"})
@@ -61,15 +62,10 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
     name = segments[1] if len(segments) > 1 else ""
     subresource = segments[2] if len(segments) > 2 and verb != "proxy" else ""
     if verb == "get" and not name:
-        verb, name = "watch" if _is_watch(query) else "list", _selected_name(query)
+        verb, name = "watch" if flag(query, "watch") else "list", _selected_name(query)
     elif verb == "delete" and not name:
         verb = "deletecollection"
     return RequestInfo(verb, path, True, group, version, namespace, segments[0], name, subresource, len(segments) > 1)
-
-
-def _is_watch(query: Query) -> bool:
-    watch = query.first("watch")
-    return watch is not None and watch.lower() not in ("false", "0")
 
 
 def _selected_name(query: Query) -> str:

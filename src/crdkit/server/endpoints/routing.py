@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
+from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.server.endpoints import negotiation
@@ -81,11 +82,11 @@ class Router:
 
         content_type = request.headers.get(b"content-type")
         if info.verb == "patch":
-            negotiation.check_route_consumes(content_type, negotiation.BUILTIN_PATCH_TYPES)
+            negotiation.check_route_consumes(content_type, BUILTIN_PATCH_TYPES)
         produced = negotiation.BUILTIN_LIST_TYPES if info.verb in _LIST_VERBS else negotiation.OBJECT_TYPES
         negotiation.check_route_produces(request.headers.get(b"accept"), produced)
         if info.verb == "patch":
-            negotiation.check_patch_type(content_type, negotiation.BUILTIN_PATCH_TYPES)
+            negotiation.check_patch_type(content_type, BUILTIN_PATCH_TYPES)
 
     def _route_custom(self, request: HttpRequest) -> None:
         info = request.info

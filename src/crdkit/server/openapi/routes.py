@@ -9,18 +9,15 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES, CUSTOM_PATCH_TYPES
 from crdkit.scheme.kinds import ALL_VERBS, STREAMING_SUBRESOURCES, BuiltinKind, Subresource
 from crdkit.scheme.openapi import META, group_version_kind
 from crdkit.scheme.types import to_openapi_name, type_name_for_kind
+from crdkit.server.endpoints.negotiation import BUILTIN_LIST_TYPES, OBJECT_TYPES
 from crdkit.server.openapi.crd_schemas import schema_name
 from crdkit.server.openapi.parameters import Parameter, parameters_for
 
 _MEDIA_TYPES: Final = ("application/json", "application/yaml")
-_PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
-_WATCH_TYPES: Final = ("application/json;stream=watch", f"{_PROTOBUF};stream=watch")
-_JSON_PATCHES: Final = ("application/json-patch+json", "application/merge-patch+json")
-_CRD_PATCHES: Final = (*_JSON_PATCHES, "application/apply-patch+yaml")
-_BUILTIN_PATCHES: Final = (*_JSON_PATCHES, "application/strategic-merge-patch+json", "application/apply-patch+yaml")
 _SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
 
@@ -182,7 +179,7 @@ class _Resource:
     def _response_types(self, action: Action) -> tuple[str, ...]:
         if not self.builtin:
             return _MEDIA_TYPES
-        return (*_MEDIA_TYPES, _PROTOBUF, *(_WATCH_TYPES if action.name == "list" else ()))
+        return BUILTIN_LIST_TYPES if action.name == "list" else OBJECT_TYPES
 
     def _noun(self, action: Action, path: str) -> str:
         """Return the part of an operation ID that names the objects, such as ``CollectionNamespacedPod``."""
@@ -193,7 +190,7 @@ class _Resource:
 
     def _request_body(self, action: Action, schema: str) -> RequestBody | None:
         if action.name == "patch":
-            return RequestBody(f"{META}Patch", _BUILTIN_PATCHES if self.builtin else _CRD_PATCHES)
+            return RequestBody(f"{META}Patch", BUILTIN_PATCH_TYPES if self.builtin else CUSTOM_PATCH_TYPES)
         if action.name == "delete" or (self.builtin and action.name == "deletecollection"):
             return RequestBody(f"{META}DeleteOptions", self._request_types, required=False)
         return RequestBody(schema, self._request_types) if action.name in ("post", "put") else None
