@@ -43,11 +43,14 @@ class FunctionConverter:
         self._kube = kube
 
     async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
-        """Convert each object in turn. Raises `ConversionFailed`."""
+        """Convert each object to ``api_version`` with the user's Python function. Raises `ConversionFailed`."""
         return [self.convert_one(obj, api_version) for obj in objects]
 
     def convert_one(self, obj: JsonObject, api_version: str) -> JsonObject:
-        """Convert a copy of one object. Raises `ConversionFailed`."""
+        """Call the user's conversion function on a copy of ``obj``, and return the object in ``api_version``.
+
+        Raises `ConversionFailed` if the function raises an exception or returns an object that a webhook could not.
+        """
         subject = f"conversion function for {obj['apiVersion']}, Kind={obj['kind']}"
         try:
             returned = self._function(json.decode(json.encode(obj)), api_version)

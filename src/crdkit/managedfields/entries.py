@@ -32,7 +32,10 @@ class ManagerId(NamedTuple):
     subresource: str
 
     def sort_key(self) -> str:
-        """Return the JSON identifier by which kube-apiserver sorts field managers."""
+        """Return a key that sorts field managers as kube-apiserver does, such as in conflict messages.
+
+        The key is this identity as a JSON string: ``{"manager":"kubectl","operation":"Apply"}``.
+        """
         parts = zip(("manager", "operation", "apiVersion", "subresource"), self, strict=True)
         return fmt.to_json(fmt.Ordered({name: value for name, value in parts if value}))
 

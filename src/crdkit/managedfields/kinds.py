@@ -25,7 +25,7 @@ INVALID_VERSION: Final = "request to convert CR to an invalid group/version: {}"
 
 
 async def set_api_version(obj: JsonObject, api_version: str) -> JsonObject:
-    """Convert an object with the ``None`` strategy, which changes only its apiVersion."""
+    """Return a copy of a custom resource with only its apiVersion changed, as for a CRD without a webhook."""
     return {**obj, "apiVersion": api_version}
 
 

@@ -1,4 +1,4 @@
-"""The name of a request's field manager."""
+"""Derives the name that managedFields records for a client from its fieldManager parameter or User-Agent."""
 
 from __future__ import annotations
 

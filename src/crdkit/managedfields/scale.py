@@ -1,4 +1,4 @@
-"""Field management for the scale subresource."""
+"""Keeps managedFields correct when an object's replicas are changed through its /scale subresource."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ class TypedObject(NamedTuple):
     api_version: str
 
     def with_value(self, value: JsonObject) -> TypedObject:
-        """Return another object of the same type and version."""
+        """Return ``value`` paired with this object's schema and API version, without validating it."""
         return TypedObject(value, self.type, self.api_version)
 
     async def convert(self, api_version: str, versions: Versions, error_prefix: str = "") -> TypedObject | None:

@@ -85,7 +85,7 @@ class ElectedControllers:
         )
 
     async def start(self) -> None:
-        """Start campaigning for leadership."""
+        """Join the leader election in the background. The controllers start if this server wins."""
         self._elector.start()
 
     async def stop(self) -> None:

@@ -24,7 +24,7 @@ class Corrupted(StorageError):
 
 
 class UnknownFormat(StorageError):
-    """The file was written by a newer crdkit."""
+    """A database or backup file was written by a newer crdkit, in a format that this version cannot read."""
 
 
 class Unavailable(StorageError):

@@ -175,7 +175,7 @@ class Watchers:
                 subscription.offer(event, size)
 
     def end(self) -> None:
-        """Close the current subscriptions."""
+        """End all open watches, while still allowing new ones."""
         for subscription in list(self._by_prefix):
             subscription.close()
 

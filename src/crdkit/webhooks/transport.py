@@ -142,7 +142,7 @@ async def _read_response(response: aiohttp.ClientResponse, url: str) -> WebhookR
 
 
 async def _describe(error: Exception, config: ClientConfig) -> str:
-    """Return Go's message for a failed request."""
+    """Describe a network or TLS error from a webhook call in the words of kube-apiserver's Go HTTP client."""
     match error:
         case aiohttp.ClientConnectorCertificateError():
             name = config.service.host if config.service else error.host

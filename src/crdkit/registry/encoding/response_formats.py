@@ -56,7 +56,7 @@ def include_object_policy(request: Request, kube: KubeVersion) -> str:
 
 
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:
-    """Render a stored object in the requested format."""
+    """Return a stored object as a JSON response body: in full, as a Table or as metadata, as the client asked."""
     if not request.response_format.kind:
         return await endpoint.render(entry)
     return render_object(endpoint, request, await endpoint.read(entry))

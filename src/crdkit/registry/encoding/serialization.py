@@ -147,7 +147,7 @@ class SerializationCache:
         return list(self._entries)
 
     def forget(self, key: str) -> None:
-        """Remove a key from the cache."""
+        """Drop the cached response encoding of the object at a storage key, if there is one."""
         if (removed := self._entries.pop(key, None)) is not None:
             self._bytes -= len(removed.data or b"")
 

@@ -1,4 +1,7 @@
-"""Server-side apply (https://kubernetes.io/docs/reference/using-api/server-side-apply/)."""
+"""Handles server-side apply: parses the applied configuration, merges it into the stored object and sets defaults.
+
+See https://kubernetes.io/docs/reference/using-api/server-side-apply/.
+"""
 
 from __future__ import annotations
 

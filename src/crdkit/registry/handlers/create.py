@@ -1,4 +1,4 @@
-"""The create verb (POST)."""
+"""Handles POST requests that create an object."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The get verb."""
+"""Handles GET requests for a single object or subresource."""
 
 from __future__ import annotations
 

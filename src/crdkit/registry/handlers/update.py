@@ -1,4 +1,4 @@
-"""The update verb (PUT)."""
+"""Handles PUT requests, which replace an object or subresource."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def _decode(endpoint: Endpoint, request: Request, options: WriteOptions) -> Json
 
 
 def _check_uid(ctx: WriteContext, view: JsonObject, old: JsonObject | None) -> None:
-    """Treat a UID in the body as a precondition. Raises `StatusError` (409)."""
+    """Raise `StatusError` (409) if ``view``, the object in a PUT, has a UID other than the stored object's."""
     expected, actual = view["metadata"].get("uid"), old["metadata"].get("uid", "") if old else ""
     if expected and expected != actual:
         raise storage_conflict(ctx.info, ctx.request.namespace, ctx.request.name, ("UID", expected, actual))

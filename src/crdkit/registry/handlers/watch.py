@@ -67,7 +67,7 @@ async def watch(store: Store, resource: Resource, request: Request) -> WatchResp
 
 
 async def _no_events() -> AsyncIterator[bytes]:
-    """Yield no events."""
+    """Produce an empty event stream, for a watch that ends as soon as it starts."""
     return
     yield b""
 

@@ -35,5 +35,5 @@ def column(name: str, description: str, cell: Cell, *, cell_type: str = "string"
 
 
 def build_table(*columns: TableColumn) -> Table:
-    """Return the table that has the given columns."""
+    """Return a kind's ``kubectl get`` table, given each column's header and the function that computes its value."""
     return Table([definition for definition, _ in columns], lambda obj: [cell(obj) for _, cell in columns])

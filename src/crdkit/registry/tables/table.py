@@ -19,7 +19,7 @@ NAME_DESCRIPTION: Final = (
 
 @record
 class Column:
-    """The header of one column."""
+    """The name, type and description of one column in ``kubectl get`` output."""
 
     name: str
     type: str

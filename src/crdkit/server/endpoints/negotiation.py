@@ -31,7 +31,7 @@ _PARAMETER: Final = re.compile(rf';\s*+({_TOKEN})\s*+=\s*+(?:{_TOKEN}|"(?:[^"\\]
 
 
 class Clause(NamedTuple):
-    """One media range of an Accept header."""
+    """One comma-separated entry of an Accept header, such as ``application/json;as=Table;q=0.9``."""
 
     type: str
     subtype: str
@@ -39,7 +39,7 @@ class Clause(NamedTuple):
     parameters: Mapping[str, str]
 
     def matches(self, media_type: str) -> bool:
-        """Return whether the range includes a media type."""
+        """Return whether this Accept entry, which may have wildcards such as ``*/*``, covers a media type."""
         main_type, _, subtype = media_type.partition("/")
         if self.type == "*":
             return self.subtype == "*"

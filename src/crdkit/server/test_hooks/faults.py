@@ -85,7 +85,7 @@ class FaultInjector:
         self._watches: WeakKeyDictionary[WatchStream, tuple[RequestInfo, str]] = WeakKeyDictionary()
 
     def add(self, fault: Fault) -> Fault:
-        """Activate a fault and return it. Raises `ValueError` if too many are active."""
+        """Start injecting a fault into matching requests, and return it. Raises `ValueError` if too many are active."""
         if len(self.faults) >= MAX_FAULTS:
             self.faults = [other for other in self.faults if other.active]
         if len(self.faults) >= MAX_FAULTS:

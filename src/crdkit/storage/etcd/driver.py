@@ -184,7 +184,10 @@ class EtcdDriver(SharedDriver):
         return await self._commit(key, None, expected, preconditions)
 
     async def claim(self, key: str, value: bytes, *, lease: int) -> Revision:
-        """Create a key attached to a lease. Raises `Conflict` if it exists."""
+        """Create a key that etcd deletes when ``lease`` expires, for leader election.
+
+        Raises `Conflict` if it exists.
+        """
         return await self._commit(key, value, ABSENT, (), lease=lease)
 
     @override

@@ -55,11 +55,11 @@ class LeaderElector:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        """Start campaigning in the background."""
+        """Start a background task that keeps trying to become the leader."""
         self._task = asyncio.create_task(self._run(), name="leader election")
 
     async def stop(self) -> None:
-        """Stop campaigning and give up leadership."""
+        """Leave the election, giving up leadership if this server holds it."""
         if self._task is not None:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)

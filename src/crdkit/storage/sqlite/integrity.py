@@ -22,7 +22,10 @@ class IntegrityCheck:
         self._stopped = False
 
     def run(self) -> None:
-        """Check the file. Raises `Corrupted`, `StorageClosed` if stopped, or another `StorageError`."""
+        """Scan the SQLite file and raise `Corrupted` if it is damaged.
+
+        Raises `StorageClosed` if `stop` interrupts the scan, or another `StorageError` if the file cannot be read.
+        """
         with translated(self._path), contextlib.closing(connect(self._path)) as connection:
             with self._lock:
                 self._connection = connection

@@ -72,7 +72,10 @@ Row = tuple[Revision, str, Revision, bool, bytes, int, float]
 
 
 def migrate(connection: sqlite3.Connection) -> int:
-    """Create or upgrade the schema and return its version, which exceeds `FORMAT` for a newer crdkit's file."""
+    """Create the database tables or upgrade them to the current format, and return the file's format version.
+
+    A file written by a newer crdkit is left alone. The result is then above `FORMAT`, and the caller must reject it.
+    """
     version = _number(connection, "PRAGMA user_version")
     if version == 0:
         connection.executescript(_SCHEMA)
