@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
+from crdkit.crd.schemas import nodes, version_schema
+from crdkit.gocompat.numeric import canonical
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme import decoding
 from crdkit.scheme.decode_errors import DecodeError
@@ -12,7 +16,8 @@ from crdkit.scheme.decoding import Decoded
 
 __all__ = ["DecodeError", "Decoded", "decode", "normalize"]
 
-_TYPE = "apiextensions.v1.CustomResourceDefinition"
+_TYPE: Final = "apiextensions.v1.CustomResourceDefinition"
+_EMPTY: Final[tuple[Json, ...]] = ([], {})
 
 
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
@@ -26,10 +31,37 @@ def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> 
 
 
 def normalize(crd: JsonObject, *, kube: KubeVersion) -> JsonObject:
-    """Return a CRD as it is stored and served: in Go's field order and without empty optional fields."""
+    """Return a decoded CRD as it is stored and served: in Go's field order and without empty optional fields.
+
+    Schemas make up nearly all of a CRD. If they need no changes, the result shares them with the input.
+    """
+    versions = crd["spec"].get("versions") or []
+    shared = versions if _is_normalized([version_schema(version) for version in versions]) else []
+    if shared:
+        crd = {**crd, "spec": {**crd["spec"], "versions": [_without_schema(version) for version in versions]}}
     result: JsonObject = decoding.decode(_TYPE, crd, kube=kube).value
+    for version, original in zip(result["spec"]["versions"] or (), shared, strict=False):
+        if "schema" in version:
+            version["schema"] = original["schema"]
     _drop_empty_webhook(result["spec"].get("conversion") or {})
     return result
+
+
+def _without_schema(version: JsonObject) -> JsonObject:
+    return {**version, "schema": {}} if version.get("schema") else version
+
+
+def _is_normalized(schemas: list[JsonObject | None]) -> bool:
+    """Return whether decoded schemas are free of empty lists and maps, scalar ``items`` and numbers such as ``1.0``."""
+    for node in nodes(schemas):
+        for keyword, value in node.items():
+            if type(value) is str:
+                continue
+            if keyword in ("default", "enum", "example") and not deep_equal(value, canonical(value)):
+                return False
+            if (value in _EMPTY and keyword != "default") or (value is True and keyword == "items"):
+                return False
+    return True
 
 
 def _drop_empty_webhook(conversion: JsonObject) -> None:

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.meta.types import Json, JsonObject
-from crdkit.schema.structural import is_unconstrained_scalar
 
 _SCHEMA_KEYWORDS: Final = ("items", "not", "additionalProperties", "additionalItems", "allOf", "anyOf", "oneOf")
 _MAP_KEYWORDS: Final = ("properties", "patternProperties", "definitions", "dependencies")
+_NESTING_KEYWORDS: Final = frozenset((*_SCHEMA_KEYWORDS, *_MAP_KEYWORDS))
+_VISITING_ORDER: Final = (*_SCHEMA_KEYWORDS, *_MAP_KEYWORDS).index
 
 
 def version_schema(version: JsonObject) -> JsonObject | None:
@@ -27,12 +28,11 @@ def nodes(schema: Json) -> Iterator[JsonObject]:
     pending = [schema]
     while pending:
         node = pending.pop()
-        if isinstance(node, list):
-            pending += reversed(node)
-        elif isinstance(node, dict):
+        if isinstance(node, dict):
             yield node
-            if is_unconstrained_scalar(node):
-                continue
-            children = [node[keyword] for keyword in _SCHEMA_KEYWORDS if keyword in node]
-            children += [list(node[keyword].values()) for keyword in _MAP_KEYWORDS if node.get(keyword)]
-            pending += reversed(children)
+            if nesting := _NESTING_KEYWORDS.intersection(node):
+                for keyword in nesting if len(nesting) == 1 else sorted(nesting, key=_VISITING_ORDER, reverse=True):
+                    child = node[keyword]
+                    pending += reversed((child or {}).values()) if keyword in _MAP_KEYWORDS else (child,)
+        elif isinstance(node, list):
+            pending += reversed(node)

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 from crdkit.meta.errors import ErrorKind, FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.schema import pruning
 from crdkit.schema.correlation import Correlated
@@ -21,7 +20,6 @@ from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.list_types import UniqueLists
 from crdkit.schema.metadata import decode_metadata
 from crdkit.schema.structural import NotStructural, Structural, build
-from crdkit.schema.traversal import NodeFilter
 from crdkit.schema.validation.validator import Validator
 
 if TYPE_CHECKING:
@@ -94,8 +92,9 @@ class CompiledSchema:
     def coerce_applied(self, obj: JsonObject) -> None:
         """Normalize all metadata after a server-side apply, dropping top-level metadata fields of the wrong type."""
         self.coerce_metadata(obj, drop_invalid=True)
-        with contextlib.suppress(CoercionError):  # Validation reports malformed embedded resources.
-            self._embedded.coerce(obj)
+        if self.has_embedded:
+            with contextlib.suppress(CoercionError):  # Validation reports malformed embedded resources.
+                self._embedded.coerce(obj)
 
     def prune(self, obj: JsonObject) -> list[str]:
         """Remove the fields that the schema does not specify and return their paths."""
@@ -107,7 +106,8 @@ class CompiledSchema:
 
     def apply_defaults(self, obj: JsonObject) -> None:
         """Set defaults for missing fields. Raises `StatusError` (413) if they make the object far too large."""
-        self._defaulter.apply(obj)
+        if self.structural.contains_defaults:
+            self._defaulter.apply(obj)
 
     @property
     def default_growth(self) -> int:
@@ -117,7 +117,7 @@ class CompiledSchema:
     @cached_property
     def has_embedded(self) -> bool:
         """Whether the schema uses ``x-kubernetes-embedded-resource``."""
-        return bool(self._embedded.nodes)
+        return self.structural.contains_embedded
 
     @cached_property
     def _embedded(self) -> EmbeddedResources:
@@ -155,19 +155,15 @@ class CompiledSchema:
         validator = self._status_validator
         correlated = None if old is None else Correlated(validator.schema, obj["status"], old.get("status"))
         errors = validator.validate(obj["status"], ROOT / "status", correlated, inline=inline)
-        return errors + self._duplicates(obj, old, inline=inline)
+        return errors + self._duplicates(obj if old is None else {"status": obj["status"]}, old, inline=inline)
 
     def _duplicates(self, obj: JsonObject, old: JsonObject | None, *, inline: bool) -> list[FieldError]:
         """Report duplicate items in lists whose ``x-kubernetes-list-type`` is ``set`` or ``map``.
 
         Nothing is reported if ``old``, the stored object, already has a duplicate in any such list.
         """
-        if old is not None:
-            obj = {
-                name: value
-                for name, value in obj.items()
-                if name != "metadata" and not deep_equal(value, old.get(name))
-            }
+        if not self.structural.contains_unique_lists:
+            return []
         errors = limit_errors(self._unique_lists.validate(obj), self.kube, inline=inline)
         return [] if errors and any(self._unique_lists.validate(old)) else errors
 
@@ -188,7 +184,7 @@ class CompiledSchema:
     @cached_property
     def has_rules(self) -> bool:
         """Whether the schema uses ``x-kubernetes-validations``."""
-        return bool(NodeFilter(self.structural, lambda node: bool(node.validations)))
+        return self.structural.contains_rules
 
     @cached_property
     def rules(self) -> SchemaRules | None:

@@ -44,7 +44,8 @@ def _prunable_defaults(node: Structural, steps: Steps) -> Iterator[tuple[Structu
     if isinstance(node.default, dict | list) or (node.has_default and not RESOURCE_FIELDS.isdisjoint(steps)):
         yield node, steps
     for name, child in node.properties.items():
-        yield from _prunable_defaults(child, (*steps, name))
+        if child.contains_defaults:
+            yield from _prunable_defaults(child, (*steps, name))
     if node.items is not None:
         yield from _prunable_defaults(node.items, (*steps, 0))
     if node.values is not None:

@@ -39,7 +39,7 @@ class Defaulter:
 
     @staticmethod
     def _child(schema: Structural | None) -> Defaulter | None:
-        if schema is None or schema.unconstrained:
+        if schema is None or not schema.contains_defaults:
             return None
         child = Defaulter(schema)
         return child if schema.has_default or child._has_nested else None

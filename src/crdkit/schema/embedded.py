@@ -34,11 +34,11 @@ class EmbeddedResources:
     """Normalizes and validates the parts of an object that its schema marks ``x-kubernetes-embedded-resource``."""
 
     def __init__(self, schema: Structural, kube: KubeVersion) -> None:
-        self.nodes = NodeFilter(schema, lambda node: node.embedded_resource)
+        self._nodes = NodeFilter(schema, lambda node: node.embedded_resource, lambda node: node.contains_embedded)
         self._kube = kube
 
     def _find(self, value: Json, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:
-        return ((resource, path) for _, resource, path in self.nodes.find(value, at) if isinstance(resource, dict))
+        return ((resource, path) for _, resource, path in self._nodes.find(value, at) if isinstance(resource, dict))
 
     def coerce(self, value: Json, at: FieldPath = ROOT, *, drop_invalid: bool = False) -> list[str]:
         """Normalize the metadata of each embedded resource in place and return the paths of unknown fields.

@@ -17,7 +17,9 @@ class UniqueLists:
     """Finds duplicate items in the lists that a schema marks as ``x-kubernetes-list-type`` ``set`` or ``map``."""
 
     def __init__(self, schema: Structural) -> None:
-        self._nodes = NodeFilter(schema, lambda node: node.list_type in ("set", "map"))
+        self._nodes = NodeFilter(
+            schema, lambda node: node.list_type in ("set", "map"), lambda node: node.contains_unique_lists
+        )
 
     def validate(self, obj: Json) -> Iterator[FieldError]:
         """Report the second occurrence of each duplicated item or key."""
@@ -52,7 +54,9 @@ def _key_part(value: Json) -> object:
 
     kube-apiserver compares such composite keys as JSON, so 1 and 1.0 give the same result.
     """
-    return value if type(value) is str or value is ABSENT else (fmt.to_json(value),)
+    if type(value) is str or value is ABSENT:
+        return value
+    return (str(value) if type(value) is int else fmt.to_json(value),)
 
 
 def duplicate_indexes(items: Iterable[Json]) -> list[int]:

@@ -75,6 +75,8 @@ class _Pruner:
                 if not preserve and name not in implicit:
                     dropped.append(name)
                     self.removed.append((at, name))
+            elif type(value) is str:
+                continue
             elif type(value) is dict or type(value) is list:
                 if name not in implicit:
                     self.visit(child, value, (at, name))

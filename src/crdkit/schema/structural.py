@@ -79,19 +79,39 @@ class Structural:
 
     empty_keywords: frozenset[str] = frozenset()
     """Keywords set to an empty list or map, which kube-apiserver distinguishes from unset ones."""
-    unconstrained: bool = field(default=False, compare=False)
+    unconstrained: bool = field(default=False, init=False, compare=False)
     """Whether the node has nothing but a scalar type, a format and a description, so that most checks can skip it."""
+
+    values: Structural | None = field(init=False, compare=False, repr=False)
+    """The schema of a map's values, or None if additionalProperties is unset or a boolean."""
+
+    # Whether this node, or a property, item or map value below it, has the feature. Walks skip subtrees that do not.
+    contains_defaults: bool = field(init=False, compare=False)
+    contains_rules: bool = field(init=False, compare=False)
+    contains_embedded: bool = field(init=False, compare=False)
+    contains_unique_lists: bool = field(init=False, compare=False)
+
+    def __post_init__(self) -> None:
+        self.values = self.additional_properties if type(self.additional_properties) is Structural else None
+        self.contains_defaults = self.default is not ABSENT
+        self.contains_rules = bool(self.validations)
+        self.contains_embedded = self.embedded_resource
+        self.contains_unique_lists = self.list_type in ("set", "map")
+        for child in (self.items, self.values, *self.properties.values()):
+            if child is not None:
+                self.contains_defaults |= child.contains_defaults
+                self.contains_rules |= child.contains_rules
+                self.contains_embedded |= child.contains_embedded
+                self.contains_unique_lists |= child.contains_unique_lists
 
     @property
     def has_default(self) -> bool:
         """Whether the node has a default."""
         return self.default is not ABSENT
 
-    @property
-    def values(self) -> Structural | None:
-        """The schema of a map's values, or None if additionalProperties is unset or a boolean."""
-        return self.additional_properties if isinstance(self.additional_properties, Structural) else None
 
+INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
+"""The anyOf branches that spell out ``x-kubernetes-int-or-string``."""
 
 _VERBATIM: Final = {
     "type": "type",
@@ -148,8 +168,19 @@ def build(schema: JsonObject) -> Structural:
 
     Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied.
     """
+    if is_unconstrained_scalar(schema):
+        node = Structural(
+            schema["type"], description=schema.get("description") or "", format=schema.get("format") or ""
+        )
+        node.unconstrained = True
+        return node
     _reject_unsupported(schema)
-    fields: dict[str, Json] = {"unconstrained": is_unconstrained_scalar(schema)}
+    return Structural(**_convert_keywords(schema))
+
+
+def _convert_keywords(schema: JsonObject) -> dict[str, Json]:
+    """Return the `Structural` fields that correspond to the keywords of one schema node."""
+    fields: dict[str, Json] = {}
     for keyword, value in schema.items():
         if value is None:
             continue
@@ -169,7 +200,7 @@ def build(schema: JsonObject) -> Structural:
             fields["not_"] = build(value)
         if not value and keyword in _EMPTY_IS_SET:
             fields["empty_keywords"] = fields.get("empty_keywords", frozenset()) | {keyword}
-    return Structural(**fields)
+    return fields
 
 
 def _reject_unsupported(schema: JsonObject) -> None:

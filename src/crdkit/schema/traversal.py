@@ -12,22 +12,22 @@ from crdkit.schema.structural import Structural
 class NodeFilter:
     """Finds the values in an object whose schema node satisfies ``predicate``.
 
-    It keeps only the branches of the schema that lead to such nodes. The filter is falsy if the schema has none.
+    It visits only the branches of the schema for which ``may_contain`` is true.
     """
 
     __slots__ = ("_items", "_matches", "_properties", "_schema", "_values")
 
-    def __init__(self, schema: Structural, predicate: Callable[[Structural], bool]) -> None:
+    def __init__(
+        self, schema: Structural, predicate: Callable[[Structural], bool], may_contain: Callable[[Structural], bool]
+    ) -> None:
+        def child_filter(node: Structural | None) -> NodeFilter | None:
+            return NodeFilter(node, predicate, may_contain) if node is not None and may_contain(node) else None
+
         self._schema = schema
         self._matches = predicate(schema)
-        self._properties = {
-            name: child for name, node in schema.properties.items() if (child := NodeFilter(node, predicate))
-        }
-        self._items = (NodeFilter(schema.items, predicate) or None) if schema.items else None
-        self._values = (NodeFilter(schema.values, predicate) or None) if schema.values else None
-
-    def __bool__(self) -> bool:
-        return self._matches or bool(self._properties) or self._items is not None or self._values is not None
+        self._properties = {name: child for name, node in schema.properties.items() if (child := child_filter(node))}
+        self._items = child_filter(schema.items)
+        self._values = child_filter(schema.values)
 
     def find(self, value: Json, at: FieldPath) -> Iterator[tuple[Structural, Json, FieldPath]]:
         """Yield ``(schema node, value, path)`` for each part of ``value`` whose schema satisfies the filter.

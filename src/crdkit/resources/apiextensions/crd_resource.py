@@ -7,7 +7,7 @@ absent ones. They are dropped (*normalized*) for storage and for clients.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from typing_extensions import override
 
@@ -38,6 +38,14 @@ def decode_crd(raw: JsonObject, kube: KubeVersion) -> JsonObject:
     return crd
 
 
+class _Written(NamedTuple):
+    """A CRD as it was last encoded for storage: the stored bytes, the object, and the position of its spec in them."""
+
+    data: bytes
+    crd: JsonObject
+    spec_range: slice
+
+
 class CRDResource(BuiltinResource):
     """The customresourcedefinitions resource.
 
@@ -46,13 +54,13 @@ class CRDResource(BuiltinResource):
 
     def __init__(self, kube: KubeVersion) -> None:
         super().__init__(CUSTOM_RESOURCE_DEFINITION, kube)
-        self._recent: LRUCache[str, tuple[bytes, JsonObject]] = LRUCache(_CACHED_BYTES)
+        self._recent: LRUCache[str, _Written] = LRUCache(_CACHED_BYTES)
 
     def decode_shared(self, entry: Entry) -> JsonObject:
         """Return the CRD in a storage entry. The result is shared and must not be modified."""
         recent = self._recent.get(entry.key)
-        if recent is not None and recent[0] == entry.value:
-            return recent[1]
+        if recent is not None and recent.data == entry.value:
+            return recent.crd
         return decode_crd(json.decode(entry.value), self.info.kube)
 
     def normalize(self, crd: JsonObject) -> JsonObject:
@@ -60,10 +68,14 @@ class CRDResource(BuiltinResource):
 
         If its spec is the very object cached from the last write, the spec is already in that form and is skipped.
         """
-        recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
-        if recent is not None and recent[1]["spec"] is crd["spec"]:
+        if self._written_with_spec_of(crd) is not None:
             return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
         return decoding.normalize(crd, kube=self.info.kube)
+
+    def _written_with_spec_of(self, crd: JsonObject) -> _Written | None:
+        """Return the cached last write of a CRD if it has the very same spec object, as in a status change."""
+        recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
+        return recent if recent is not None and recent.crd["spec"] is crd["spec"] else None
 
     @override
     def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:
@@ -86,12 +98,16 @@ class CRDResource(BuiltinResource):
 
     @override
     async def encode(self, obj: JsonObject) -> Encoded:
-        crd = self.normalize(obj)
-        encoded = self.serializations.encode(crd)
+        crd, recent = self.normalize(obj), self._written_with_spec_of(obj)
+        spec = recent.data[recent.spec_range] if recent else json.encode(crd["spec"])
+        metadata = self.serializations.encode({"metadata": crd["metadata"]})
+        head = metadata.data.removesuffix(b"}") + b',"spec":'
+        data = b"".join((head, spec, b',"status":', json.encode(crd["status"]), b"}"))
         crd["metadata"].pop("resourceVersion", None)
         defaulting.set_defaults(crd)
-        self._recent.put(self.info.key("", crd["metadata"]["name"]), (encoded.data, crd), len(encoded.data))
-        return encoded
+        written = _Written(data, crd, slice(len(head), len(head) + len(spec)))
+        self._recent.put(self.info.key("", crd["metadata"]["name"]), written, len(data))
+        return Encoded(data, metadata.offset)
 
     @override
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from typing_extensions import override
 
 from crdkit.crd.model import CRDVersion, empty_schema
@@ -18,7 +20,9 @@ from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, type_of
 from crdkit.registry.metadata import metadata_of
 from crdkit.registry.options import IGNORE, WriteOptions
 from crdkit.registry.request import Request
-from crdkit.schema.compiled import CompiledSchema
+
+if TYPE_CHECKING:
+    from crdkit.schema.compiled import CompiledSchema
 
 
 class CustomCodec(Codec):

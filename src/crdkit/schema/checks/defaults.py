@@ -50,7 +50,7 @@ class _DefaultChecker:
         if node.items is not None:
             yield from self.visit(node.items, at / "items", (*steps, 0))
         for name, child in node.properties.items():
-            if not child.unconstrained:
+            if child.contains_defaults:
                 yield from self.visit(child, (at / "properties").key(name), (*steps, name))
 
     def _check_default(self, node: Structural, at: FieldPath, steps: Steps) -> Iterator[FieldError]:
@@ -73,6 +73,8 @@ class _DefaultChecker:
         return self._rules.run_on_default(node, node.default, at, is_root=node.embedded_resource)
 
     def _resource_errors(self, node: Structural, value: Json, at: FieldPath) -> list[FieldError]:
+        if not node.contains_embedded:
+            return []
         embedded = EmbeddedResources(node, self._kube)
         try:
             embedded.coerce(value, at)

@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from crdkit.gocompat.regexp import compile_error
 from crdkit.meta.errors import FieldError, forbidden, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.documentation import without_ignored_documentation
-from crdkit.schema.structural import Structural
-
-_INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
+from crdkit.schema.structural import INT_OR_STRING, Structural
 
 
 def check_value_validation(node: Structural, at: FieldPath, *, kube: KubeVersion) -> Iterator[FieldError]:
@@ -46,8 +43,7 @@ def _check_junctors(
 
 def _is_int_or_string(branches: Sequence[Structural], kube: KubeVersion) -> bool:
     return (
-        len(branches) == len(_INT_OR_STRING)
-        and tuple(_normalize(branch, kube) for branch in branches) == _INT_OR_STRING
+        len(branches) == len(INT_OR_STRING) and tuple(_normalize(branch, kube) for branch in branches) == INT_OR_STRING
     )
 
 

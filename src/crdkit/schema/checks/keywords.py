@@ -27,6 +27,7 @@ _UNSUPPORTED: Final = {
     "$ref": True,
 }
 """The unsupported keywords, and whether each is rejected even if it is empty."""
+_OTHER_SCHEMAS: Final = frozenset(("not", "allOf", "oneOf", "anyOf", "definitions", "dependencies"))
 
 
 @record
@@ -42,7 +43,7 @@ class _Context:
     uncorrelatable: FieldPath | None = None
 
     def within_uncorrelatable(self, at: FieldPath) -> _Context:
-        return self if self.uncorrelatable else dataclasses.replace(self, uncorrelatable=at)
+        return self if self.uncorrelatable else _Context(self.forbidden_defaults, self.inside_metadata, at)
 
 
 class KeywordChecks:
@@ -57,33 +58,39 @@ class KeywordChecks:
         self.sites: list[RuleSite] = []
         self._kube = kube
         root = RuleSite(structural, at, Step.ROOT, None, None) if structural else None
-        self.errors = limit_errors(self._visit(schema, at, _Context(), root, is_root=True), kube)
+        self.errors = limit_errors(map(self._count, self._visit(schema, at, _Context(), root, is_root=True)), kube)
 
-    def _count(self, errors: Iterator[FieldError]) -> Iterator[FieldError]:
-        for error in errors:
-            self._error_count += 1
-            yield error
+    def _count(self, error: FieldError) -> FieldError:
+        self._error_count += 1
+        return error
 
     def _visit(
         self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None, *, is_root: bool = False
     ) -> Iterator[FieldError]:
         errors_before = self._error_count
-        yield from self._count(_check_keywords(schema, at, context))
-        yield from self._visit_values(schema, at, context, site)
-        yield from self._visit_properties(schema, at, context, site, is_root=is_root)
-        yield from self._visit_items(schema, at, context, site)
-        for child, child_at in _other_schemas(schema, at):
-            yield from self._visit(child, child_at, context, None)
-        yield from self._count(check_list_and_map_types(schema, at))
-        yield from self._count(check_rule_fields(schema, site.node if site else None, at, kube=self._kube))
-        if site is not None and site.node.validations and self._error_count == errors_before:
-            self.sites.append(site)
+        if site is not None and not site.node.contains_rules:
+            site = None
+        yield from _check_keywords(schema, at, context)
+        if "additionalProperties" in schema:
+            yield from self._visit_values(schema, at, context, site)
+        if "properties" in schema:
+            yield from self._visit_properties(schema, at, context, site, is_root=is_root)
+        if "items" in schema:
+            yield from self._visit_items(schema, at, context, site)
+        if not _OTHER_SCHEMAS.isdisjoint(schema):
+            for child, child_at in _other_schemas(schema, at):
+                yield from self._visit(child, child_at, context, None)
+        yield from check_list_and_map_types(schema, at)
+        if "x-kubernetes-validations" in schema:
+            yield from check_rule_fields(schema, site.node if site else None, at, kube=self._kube)
+            if site is not None and site.node.validations and self._error_count == errors_before:
+                self.sites.append(site)
 
     def _visit_values(
         self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None
     ) -> Iterator[FieldError]:
         values = schema.get("additionalProperties")
-        if not isinstance(values, dict):
+        if not isinstance(values, dict) or is_unconstrained_scalar(values):
             return
         if context.inside_metadata:  # Pruning such a default would be ambiguous.
             context = dataclasses.replace(
@@ -115,7 +122,7 @@ class KeywordChecks:
         self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None
     ) -> Iterator[FieldError]:
         items = schema.get("items")
-        if items is None:
+        if items is None or (isinstance(items, dict) and is_unconstrained_scalar(items)):
             return
         if schema.get("x-kubernetes-list-type") != "map":
             context = context.within_uncorrelatable(at)
@@ -155,7 +162,8 @@ def _check_keywords(schema: JsonObject, at: FieldPath, context: _Context) -> Ite
         yield forbidden(at / "type", "type cannot be set to null, use nullable as an alternative")
     if context.forbidden_defaults and schema.get("default") is not None:
         yield forbidden(at / "default", f"must not be set {context.forbidden_defaults}")
-    yield from _check_unsupported(schema, at)
+    if not _UNSUPPORTED.keys().isdisjoint(schema):
+        yield from _check_unsupported(schema, at)
     if isinstance(schema.get("items"), list) and schema["items"]:
         yield forbidden(at / "items", "items must be a schema object and not an array")
     if context.inside_metadata and schema.get("x-kubernetes-embedded-resource"):
@@ -171,8 +179,6 @@ def _check_keywords(schema: JsonObject, at: FieldPath, context: _Context) -> Ite
 
 
 def _check_unsupported(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    if _UNSUPPORTED.keys().isdisjoint(schema):
-        return
     for keyword, even_empty in _UNSUPPORTED.items():
         value = schema.get(keyword)
         if value or (even_empty and value is not None):

@@ -35,10 +35,14 @@ def check_structure(root: Structural, at: FieldPath, *, kube: KubeVersion) -> li
 
 def _check_node(node: Structural, level: Level, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     yield from _check_children(node, level, at, kube)
-    yield from _check_extensions(node, at)
-    yield from junctors.check_value_validation(node, at, kube=kube)
-    yield from _check_type(node, level, at)
-    yield from metadata.check_metadata(node, at, is_root=level is Level.ROOT, kube=kube)
+    if node.int_or_string:
+        yield from _check_int_or_string(node, at)
+    if node.pattern or node.any_of or node.all_of or node.one_of or node.not_:
+        yield from junctors.check_value_validation(node, at, kube=kube)
+    is_root = level is Level.ROOT
+    if is_root or node.embedded_resource or not node.type:
+        yield from _check_type(node, level, at)
+        yield from metadata.check_metadata(node, at, is_root=is_root, kube=kube)
     if node.embedded_resource:
         yield from _check_embedded(node, at)
 
@@ -57,9 +61,7 @@ def _check_children(node: Structural, level: Level, at: FieldPath, kube: KubeVer
         yield from _check_node(node.values, Level.FIELD, at / "additionalProperties", kube)
 
 
-def _check_extensions(node: Structural, at: FieldPath) -> Iterator[FieldError]:
-    if not node.int_or_string:
-        return
+def _check_int_or_string(node: Structural, at: FieldPath) -> Iterator[FieldError]:
     if node.preserve_unknown_fields:
         yield invalid(at / "x-kubernetes-preserve-unknown-fields", True, _WITHOUT_INT_OR_STRING)
     if node.embedded_resource:

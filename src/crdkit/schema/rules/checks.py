@@ -66,7 +66,9 @@ class RuleChecker:
         elif compiled.expression is not None:
             limits = (bound.current for bound in costs.enclosing_bounds(site))
             cardinality = costs.cardinality(limits, types.declared.min_size)
-            cost = min(compiled.expression.estimate(types.provider).high * cardinality, MAX_COST)
+            if compiled.max_cost is None:
+                compiled.max_cost = compiled.expression.estimate(types.provider).high
+            cost = min(compiled.max_cost * cardinality, MAX_COST)
             yield from self._add_cost(at, "rule", cost)
         if compiled.message_error:
             yield invalid(at / "messageExpression", rule_struct(rule), compiled.message_error)

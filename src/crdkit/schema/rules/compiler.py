@@ -49,6 +49,8 @@ class CompiledRule:
     message: Program | None = None
     message_error: str = ""
     field_path: str = ""
+    max_cost: int | None = None
+    """The estimated cost of one evaluation of ``expression``, once CRD validation has computed it."""
 
 
 class _RuleKey(NamedTuple):

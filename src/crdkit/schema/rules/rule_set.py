@@ -33,6 +33,8 @@ class SchemaRules:
         ``is_root`` means that the schema describes a whole resource, so rules can read its apiVersion, kind and
         name.
         """
+        if not schema.contains_rules:
+            return None
         root = RuleNode(schema, schema if is_visible(schema) else None, kube, is_root=is_root)
         return cls(root, kube) if root.has_rules else None
 

@@ -60,13 +60,15 @@ class RuleNode:
         self.properties: dict[str, RuleNode] = {}
         fields = self.view.properties if self.view and self.view.type == "object" else {}
         for name, child in schema.properties.items():
+            if not child.contains_rules:
+                continue
             # Rules on a field that is hidden from its parent's type are not run.
             child_view = child if escape(name) is None else fields.get(name)
             if child_view and is_visible(child_view) and (node := self._child(child, child_view)):
                 self.properties[name] = node
 
     def _child(self, schema: Structural | None, view: Structural | None) -> RuleNode | None:
-        node = schema and RuleNode(schema, view, self._kube)
+        node = RuleNode(schema, view, self._kube) if schema and schema.contains_rules else None
         return node if node and node.has_rules else None
 
     @property

@@ -24,7 +24,7 @@ class EnumConstraint:
 
         As in kube-apiserver, a number is first converted to each entry's type, so 1.5 matches 1 and 65 matches "A".
         """
-        if _key(value) in self._keys:
+        if (value if type(value) is str else _key(value)) in self._keys:
             return True
         if type(value) is int:
             return _key(float(value)) in self._keys or _rune(value) in self._keys

@@ -129,7 +129,7 @@ class _Function:
 
         Valid strings, integers and booleans are recognized directly. Other values go to the node's own function.
         """
-        kinds = () if node.has_junctors else node.types.classes
+        kinds = [kind for kind in node.types.classes if not node.has_junctors or kind in node.junctors_accept]
         inline = [" and ".join(self._scalar_tests(node, kind)) for kind in kinds if kind in (str, int, bool)]
         return " or ".join([*inline, f"{self._lazy_predicate(node)}(child)"])
 

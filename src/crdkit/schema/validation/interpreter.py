@@ -14,7 +14,7 @@ from crdkit.schema.correlation import Correlated
 from crdkit.schema.formats.recognized import string_format
 from crdkit.schema.list_types import duplicate_indexes
 from crdkit.schema.patterns import CachedMatcher, compile_pattern
-from crdkit.schema.structural import TYPE_FIELDS, Structural
+from crdkit.schema.structural import INT_OR_STRING, TYPE_FIELDS, Structural
 from crdkit.schema.validation.enums import EnumConstraint
 from crdkit.schema.validation.junctors import validate_junctors
 from crdkit.schema.validation.numbers import NumberConstraint
@@ -22,6 +22,9 @@ from crdkit.schema.validation.report import Location, Report, ReportFull
 from crdkit.schema.validation.types import TypeConstraint
 
 _MATCH_STEPS_PER_VISIT: Final = 1000
+# What a value adds to `Report.score` for the checks that all nodes share, with and without a declared type or format.
+_TYPED_SCORE: Final = 6
+_UNTYPED_SCORE: Final = 4
 
 
 class NodeValidator:
@@ -37,8 +40,9 @@ class NodeValidator:
         self.format = CachedMatcher(has_format) if has_format else None
         self.required = tuple(dict.fromkeys(schema.required))
         self.has_junctors = bool(schema.any_of or schema.one_of or schema.all_of or schema.not_)
-        self._base_score = 6 if self.types.names or self.types.format else 4
-        self._values = schema.values
+        self.junctors_accept = (int, str) if self.has_junctors and _only_allows_int_or_string(schema) else ()
+        """The Python types whose values are known to satisfy the node's junctors."""
+        self._base_score = _TYPED_SCORE if self.types.names or self.types.format else _UNTYPED_SCORE
         self._for_default = for_default
         self._children: dict[int, NodeValidator] = {}
 
@@ -81,7 +85,7 @@ class NodeValidator:
         if kind not in self.types.classes and (mismatch := self.types.mismatch(value)):
             report.score -= 1
             report.add_wrong_type(location, *mismatch)
-        if self.has_junctors and value is not None:
+        if self.has_junctors and value is not None and kind not in self.junctors_accept:
             self._validate_junctors(value, location, report)
         if kind is str:
             self._validate_string(value, location, report)
@@ -145,16 +149,21 @@ class NodeValidator:
         schema = self.schema
         report.score += 1
         report.count_visits(len(obj))
-        self._validate_size(len(obj), schema.min_properties, schema.max_properties, "properties", location, report)
-        properties, values = schema.properties, self._values
+        if schema.min_properties is not None or schema.max_properties is not None:
+            self._validate_size(len(obj), schema.min_properties, schema.max_properties, "properties", location, report)
+        properties, values = schema.properties, schema.values
         for name, value in obj.items():
-            if (child := properties.get(name, values)) is not None:
+            child = properties.get(name, values)
+            if child is None:
+                if schema.additional_properties is False:
+                    report.add(location, partial(_forbidden_property, name))
+            elif type(value) is str and child.unconstrained and child.type == "string" and not child.format:
+                report.score += _TYPED_SCORE + 1  # The most common field cannot fail, so it needs no validator.
+            else:
                 old = correlated.child(name) if correlated and (location or name not in TYPE_FIELDS) else None
                 # kube-openapi writes a dot before a map key even at the root.
                 step = name if location or name in properties else f".{name}"
                 (self._children.get(id(child)) or self.child(child)).validate(value, (location, step), old, report)
-            elif schema.additional_properties is False:
-                report.add(location, partial(_forbidden_property, name))
         for name in self.required:
             if name not in obj:
                 report.add((location, name), lambda at, _: errors.required(at))
@@ -170,3 +179,10 @@ class NodeValidator:
 
 def _forbidden_property(key: str, at: FieldPath, name: str) -> FieldError:
     return errors.invalid(at, key, f"{name}.{key} in body is a forbidden property")
+
+
+def _only_allows_int_or_string(schema: Structural) -> bool:
+    """Return whether a node's only junctor is the anyOf that usually accompanies ``x-kubernetes-int-or-string``."""
+    return (
+        schema.int_or_string and schema.any_of == INT_OR_STRING and not (schema.one_of or schema.all_of or schema.not_)
+    )

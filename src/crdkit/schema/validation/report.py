@@ -47,7 +47,7 @@ class Report:
         self.score = 0
         self.visits = 0
         self.inline = inline
-        self._budget = ErrorBudget(inline=inline)
+        self._budget: ErrorBudget | None = None
 
     def count_visits(self, count: int) -> None:
         """Add to the number of values validated so far.
@@ -65,6 +65,7 @@ class Report:
         violations raise `ReportFull`, or `BudgetExceeded` on the event loop.
         """
         self.violations.append(_Violation(location, build, at_root))
+        self._budget = self._budget or ErrorBudget(inline=self.inline)
         if not self._budget.spend():
             raise ReportFull
 

@@ -48,4 +48,4 @@ class Validator:
         if self._interpreted_runs_left < 0 and (run_inline(self._is_valid, value) if inline else self._is_valid(value)):
             return []
         report = self._root.run(value, None, correlated, inline=inline)
-        return limit_errors(report.errors(at), self._root.kube, inline=inline)
+        return limit_errors(report.errors(at), self._root.kube, inline=inline) if report.violations else []
