@@ -197,3 +197,22 @@ def test_malformed_items_survive_until_normalization(items):
 )
 def test_newer_versions_know_the_observed_generation(kube, problems):
     assert decoding.decode(widget() | {"status": {"observedGeneration": 3}}, kube=kube).strict_errors == problems
+
+
+def test_normalize_shares_a_schema_that_needs_no_changes():
+    decoded = decoding.decode(with_schema(v={"type": "object", "default": {}, "minProperties": 0}), kube=V1_36).value
+    assert spec_field(decoding.normalize(decoded, kube=V1_36)) is spec_field(decoded)
+
+
+@pytest.mark.parametrize(
+    ("sent", "stored"),
+    [
+        ({"enum": [1.0]}, {"enum": [1]}),
+        ({"example": 2.0}, {"example": 2}),
+        ({"anyOf": [{"enum": []}]}, {"anyOf": [{}]}),
+        ({"additionalProperties": {"properties": {}}}, {"additionalProperties": {}}),
+    ],
+)
+def test_normalize_reaches_every_subschema(sent, stored):
+    decoded = decoding.decode(with_schema(v=sent), kube=V1_36).value
+    assert repr(spec_field(decoding.normalize(decoded, kube=V1_36))) == repr(stored)

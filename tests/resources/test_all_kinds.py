@@ -27,10 +27,10 @@ async def test_every_kind_handles_an_empty_object_and_has_its_subresources(api: 
         assert [each.name for each in kind.subresources if resource.endpoint(each.name) is None] == []
 
 
-def test_start_up_loads_no_workload_kinds_and_no_token_library() -> None:
+def test_start_up_loads_no_workload_kinds_and_no_token_or_pattern_library() -> None:
     script = "import sys, crdkit.testing\nwith crdkit.testing.Server(): print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", script], text=True).split()
-    lazy = ("jwt", *(f"crdkit.resources.{name}." for name in ("apps", "batch", "certificates", "flowcontrol")))
+    lazy = ("jwt", "re2", *(f"crdkit.resources.{name}." for name in ("apps", "batch", "certificates", "flowcontrol")))
     assert [module for module in modules if module.startswith(lazy)] == []
 
 

@@ -60,11 +60,11 @@ def test_results_and_costs_agree_on_random_objects(schema: Any, new: Any, old: A
     assert run("never", build(schema), new, old, kube) == run("always", build(schema), new, old, kube)
 
 
-@pytest.mark.parametrize(("mode", "cost"), [("always", 2), ("auto", None), ("never", None)])
-def test_the_setting_decides_whether_generated_code_runs(mode, cost, monkeypatch) -> None:
+@pytest.mark.parametrize(("mode", "outcome"), [("always", (2, [])), ("auto", None), ("never", None)])
+def test_the_setting_decides_whether_generated_code_runs(mode, outcome, monkeypatch) -> None:
     monkeypatch.setenv("CRDKIT_CODEGEN", mode)
     schema = build(with_rules(STRING, "self == 'y'"))
-    assert RuleNode(schema, schema, V1_36).run_generated("y", None) == cost
+    assert RuleNode(schema, schema, V1_36).run_generated("y", None) == outcome
 
 
 @pytest.mark.usefixtures("codegen_mode")

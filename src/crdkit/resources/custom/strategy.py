@@ -132,7 +132,12 @@ class CustomStrategy(Strategy):
             raise BudgetExceeded
         if schema.rules is None:
             return []
-        results = schema.rules.validate(new, old, inline_budget=INLINE_COST_BUDGET if ctx.on_event_loop else None)
+        results = schema.rules.validate(
+            new,
+            old,
+            inline_budget=INLINE_COST_BUDGET if ctx.on_event_loop else None,
+            uid="" if ctx.options.dry_run else (old or new)["metadata"].get("uid", ""),
+        )
         ctx.request.warnings += [error.text(self.kube) for error in results.warnings]
         return results.errors
 

@@ -12,8 +12,10 @@ from crdkit.cel.values import NONE, Optional, Value
 from crdkit.meta.types import Json
 from crdkit.schema.rules.compiler import OLD_SELF, SELF, CompiledRule
 
-GeneratedRules: TypeAlias = Callable[[Json, Json], int | None]
-"""Takes a value and its old value and returns the cost if all rules pass, or None if the interpreter must decide."""
+Outcome: TypeAlias = tuple[int, list[int]]
+"""The CEL cost of a node's rules, and the indexes of those that evaluated to false."""
+GeneratedRules: TypeAlias = Callable[[Json, Json], Outcome | None]
+"""Runs a node's rules on a value and its old value. Returns None if the interpreter must decide."""
 
 _MAX_COST: Final = 20_000
 """A few milliseconds. More expensive runs are left to the interpreter, which enforces the budgets."""
@@ -22,8 +24,8 @@ _MAX_COST: Final = 20_000
 def generate_rules(rules: Sequence[CompiledRule], to_cel: Callable[[Json], Value]) -> GeneratedRules | None:
     """Translate a schema node's CEL rules into one Python function, or return None if that is not possible.
 
-    The function takes a new and an old JSON value. It returns the CEL cost if all rules pass, and otherwise None,
-    which leaves the decision to the interpreter. ``to_cel`` converts a JSON value to a CEL value.
+    The function takes a new and an old JSON value. It returns None, which leaves the decision to the interpreter, if
+    a rule raises an error or a messageExpression must be evaluated. ``to_cel`` converts a JSON value to a CEL value.
     """
     conditions = []
     for index, rule in enumerate(rules):
@@ -52,12 +54,14 @@ def generate_rules(rules: Sequence[CompiledRule], to_cel: Callable[[Json], Value
     except RecursionError:
         return None
 
-    def run(new: Json, old: Json) -> int | None:
+    def run(new: Json, old: Json) -> Outcome | None:
         failed: list[int] = []
         try:
             cost = evaluate(new, old, failed)
         except (Fallback, CelError, LookupError, RecursionError):
             return None
-        return None if failed or cost > _MAX_COST else cost
+        if cost > _MAX_COST or (failed and any(rules[index].message for index in failed)):
+            return None
+        return cost, failed
 
     return run

@@ -39,8 +39,8 @@ _MAX_MESSAGE_BYTES: Final = 5 * 1024
 _OUT_OF_BUDGET: Final = "failed due to running out of cost budget, no further validation rules will be run"
 _OVER_CALL_LIMIT: Final = "no further validation rules will be run due to call cost exceeds limit"
 
-_passed: Final[LRUCache[tuple[int, bytes], int]] = LRUCache(2 << 20)
-"""Remembers top-level fields, such as ``spec``, that recently passed their rules: (node, input digest) -> CEL cost."""
+_passed: Final[LRUCache[tuple[int, str], tuple[bytes, int]]] = LRUCache(2 << 20)
+"""The last value of an object's top-level field that passed its rules: (node, object UID) -> (digest, CEL cost)."""
 
 
 class _Stop(Exception):
@@ -133,11 +133,16 @@ class RuleRunner:
 
     ``budget`` limits the total CEL cost. ``inline_budget`` is a lower limit for callers on the event loop: exceeding
     it raises `BudgetExceeded`, so that they can retry in a worker thread. ``observer`` is told whether each rule
-    passed.
+    passed. With the object's ``uid``, results are remembered for its next update.
     """
 
     def __init__(
-        self, kube: KubeVersion, budget: int, inline_budget: int | None = None, observer: RuleObserver | None = None
+        self,
+        kube: KubeVersion,
+        budget: int,
+        inline_budget: int | None = None,
+        observer: RuleObserver | None = None,
+        uid: str = "",
     ) -> None:
         self._kube = kube
         self._observer = observer
@@ -149,6 +154,7 @@ class RuleRunner:
         self._error_budget = ErrorBudget(inline=self._inline)
         self._warning_budget = ErrorBudget(inline=self._inline)
         self._wants_warnings = True
+        self._uid = uid
 
     def run(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> RuleResults:
         """Check a value against the CEL rules of a schema node and then of its descendants.
@@ -170,7 +176,7 @@ class RuleRunner:
             for index, item in enumerate(value):
                 self._visit(node.items, item, at.index(index), correlation.child(index))
         elif type(value) is dict and (node.properties or node.values):
-            visit = self._visit_cached if at is ROOT else self._visit
+            visit = self._visit_cached if self._uid and at is ROOT else self._visit
             for name, item in value.items():
                 if name in node.properties:
                     visit(node.properties[name], item, at / name, correlation.child(name))
@@ -178,21 +184,26 @@ class RuleRunner:
                     self._visit(node.values, item, at.key(name), correlation.child(name))
 
     def _visit_cached(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
-        """Run the CEL rules under a top-level field, such as ``spec``, unless they recently passed on the same input.
+        """Run the CEL rules under a top-level field, such as ``spec``, unless they passed in an earlier write.
 
         Most updates leave the spec alone. On a cache hit, the remembered cost still counts toward the object's
         limit.
         """
-        results = self._results
-        inputs = fingerprint([value, correlation.old if node.may_use_old_self else None])
-        key = (node.serial, blake2b(inputs, digest_size=20).digest()) if inputs else None
-        if key and (cost := _passed.get(key)) is not None and cost < results.budget:
+        old = correlation.old if node.may_use_old_self else None
+        # Rules that read oldSelf will see the same input again only if this write does not change the value either.
+        inputs = None if node.may_use_old_self and value != old else fingerprint([value, old])
+        if inputs is None:
+            self._visit(node, value, at, correlation)
+            return
+        results, budget = self._results, self._results.budget
+        key, digest = (node.serial, self._uid), blake2b(inputs, digest_size=20).digest()
+        passed_digest, cost = _passed.get(key) or (None, 0)
+        if passed_digest == digest and cost < budget:
             results.budget -= cost
             return
-        budget = results.budget
         self._visit(node, value, at, correlation)
-        if key and not results.errors and not results.warnings:
-            _passed.put(key, budget - results.budget, 0)
+        if not results.errors and not results.warnings:
+            _passed.put(key, (digest, budget - results.budget), len(self._uid) + len(digest))
 
     def _run_node(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
         if node.view is None:
@@ -205,9 +216,12 @@ class RuleRunner:
             self._timer.check()
             if node.needs_compiling:
                 raise BudgetExceeded
-        cost = None if self._observer else node.run_generated(value, correlation.old)
-        if cost is not None and cost <= self._results.budget - self._reserve:
+        outcome = None if self._observer else node.run_generated(value, correlation.old)
+        if outcome is not None and outcome[0] <= self._results.budget - self._reserve:
+            cost, failed = outcome
             self._results.budget -= cost
+            for index in failed:
+                self._report_violation(node.rules[index], _Subject(node, value, at, correlation))
             return
         subject = _Subject(node, value, at, correlation)
         for rule in node.rules:

@@ -38,15 +38,17 @@ class SchemaRules:
         root = RuleNode(schema, schema if is_visible(schema) else None, kube, is_root=is_root)
         return cls(root, kube) if root.has_rules else None
 
-    def validate(self, new: Json, old: Json = None, *, inline_budget: int | None = None) -> RuleResults:
+    def validate(self, new: Json, old: Json = None, *, inline_budget: int | None = None, uid: str = "") -> RuleResults:
         """Run the CEL rules on an object. On update, failures in values unchanged from ``old`` become warnings.
 
         Callers on the event loop pass ``inline_budget``, a CEL cost, and retry in a worker thread on
         `BudgetExceeded`. That is raised if the rules cost more, take too long, have to be compiled first, or report
         very many errors.
+
+        Pass the ``uid`` of an object that will be stored, so that its updates can skip the rules of unchanged fields.
         """
         correlation = Correlation(self._correlate(new, old), ratchets=True)
-        return RuleRunner(self._kube, BUDGET, inline_budget, self.observer).run(self._root, new, ROOT, correlation)
+        return RuleRunner(self._kube, BUDGET, inline_budget, self.observer, uid).run(self._root, new, ROOT, correlation)
 
     def validate_value(self, value: Json, old: Json, at: FieldPath, *, budget: int = BUDGET) -> RuleResults:
         """Run the CEL rules on a single value, such as a default, and report failures even if it equals ``old``.

@@ -18,13 +18,13 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.rules.cel_schema import as_resource, element_schema, is_visible, to_cel_schema
 from crdkit.schema.rules.compiler import OLD_SELF, CompiledRule, compile_rule, types_of
-from crdkit.schema.rules.generator import GeneratedRules, generate_rules
+from crdkit.schema.rules.generator import GeneratedRules, Outcome, generate_rules
 from crdkit.schema.structural import Structural
 
-_GENERATE_AFTER: Final = 500
+_GENERATE_AFTER: Final = 100
 """The number of interpreted runs before a node's rules are translated to Python.
 
-It is lower than the threshold for a single CEL program, so that code for a rule is not generated twice.
+For the rules of public CRDs, translating takes as long as 20 to 150 interpreted runs.
 """
 
 _serials: Final = itertools.count()
@@ -116,8 +116,8 @@ class RuleNode:
     def _generated(self) -> GeneratedRules | None:
         return generate_rules([rule.compiled for rule in self.rules], self.to_cel)
 
-    def run_generated(self, value: Json, old: Json) -> int | None:
-        """Run this node's rules as generated Python code, and return their CEL cost if all of them pass.
+    def run_generated(self, value: Json, old: Json) -> Outcome | None:
+        """Run this node's rules as generated Python code, and return their CEL cost and the failed rules.
 
         None means that the caller must run the rules in the interpreter.
         """
