@@ -62,7 +62,10 @@ class Resource(ABC):
 
     @abstractmethod
     def create_endpoints(self) -> Iterable[Endpoint]:
-        """Create the endpoints of the resource and its subresources. Called once, on first use."""
+        """Create an `Endpoint` for each URL path of this resource: the objects themselves, /status and so on.
+
+        Each one decodes and validates the requests to its path. This is called once, on first use.
+        """
 
     @cached_property
     def _endpoints(self) -> dict[str, Endpoint]:
@@ -245,7 +248,10 @@ class Endpoint:
         return self.resource.main.strategy.table()
 
     def view(self, obj: JsonObject) -> JsonObject:
-        """Return a stored object as this endpoint presents it, such as a Scale for /scale. Values may be shared."""
+        """Return a stored object as clients see it at this URL path, such as a Scale for /scale.
+
+        The result may share nested values with ``obj``, or be ``obj`` itself.
+        """
         return self.codec.to_external(obj)
 
     def view_for_update(self, old: JsonObject) -> JsonObject:

@@ -129,7 +129,10 @@ class Client:
         return messages.read_lease((await self.call(LEASE_GRANT, messages.lease_grant(seconds))).body).id
 
     async def keep_alive(self, request: bytes, *, seconds: float) -> messages.LeaseResponse:
-        """Renew a lease once. Raises `StorageError`."""
+        """Send an encoded LeaseKeepAliveRequest to renew an etcd lease, and return the lease's new time to live.
+
+        ``seconds`` is the timeout of the call. Raises `StorageError`.
+        """
         async with contextlib.aclosing(self._stream(_LEASE_KEEP_ALIVE, request, seconds)) as stream:
             async for response in stream:
                 return messages.read_lease(response)
