@@ -58,7 +58,7 @@ class Target(Protocol):
 
     becomes_unstructured: bool
     """Whether the first webhook patch triggers reinvocation even if it changes nothing.
-    
+
     This happens where kube-apiserver decodes the patched object into a different Go type.
     """
 

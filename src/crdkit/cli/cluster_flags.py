@@ -1,4 +1,4 @@
-"""The options of ``crdkit serve`` that it shares with kube-apiserver and that configure built-in kinds."""
+"""The options of ``crdkit serve`` for admission plugins, Service ranges and tokens, named as in kube-apiserver."""
 
 from __future__ import annotations
 
@@ -87,7 +87,10 @@ _OPTIONS: Final = (
 
 
 def cluster_flags(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options to a command, which receives them as one `ClusterOptions` named ``cluster``."""
+    """Add kube-apiserver options such as ``--service-cluster-ip-range`` to a click command.
+
+    The command receives them together, in the keyword argument ``cluster``.
+    """
 
     @functools.wraps(command)
     def wrapper(**values: Any) -> Any:

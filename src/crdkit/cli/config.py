@@ -14,7 +14,10 @@ _Command = TypeVar("_Command", bound=Callable[..., Any])
 
 
 def option(command: _Command) -> _Command:
-    """Add ``--config`` to a command. The keys in its section are the names of its long options and arguments."""
+    """Add ``--config`` to a command, which reads defaults for its other options from a YAML file.
+
+    The file has a section for each command, keyed by long option names: ``lint: {fail-on: error}``.
+    """
     return click.option(
         "--config",
         type=click.Path(exists=True, dir_okay=False, path_type=Path),

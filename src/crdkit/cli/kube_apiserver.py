@@ -1,4 +1,4 @@
-"""The ``kube-apiserver`` stand-in of ``crdkit envtest``: ``crdkit serve`` with kube-apiserver's command line."""
+"""The program that envtest starts as ``kube-apiserver``. It translates the flags and runs ``crdkit serve``."""
 
 from __future__ import annotations
 

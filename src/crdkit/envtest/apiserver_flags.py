@@ -43,7 +43,10 @@ _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
 
 
 def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator[str]:
-    """Yield the equivalent options, and call ``on_unsupported`` with each ``--flag=value`` that has none."""
+    """Translate kube-apiserver flags into ``crdkit serve`` options.
+
+    ``on_unsupported`` is called with each ``--flag=value`` that has no equivalent and might matter to a test.
+    """
     flags = _DEFAULTS | flags
     yield from _certificate_options(flags.pop("cert-dir", []))
     yield _authorization_option(split_lists(flags.pop("authorization-mode")), on_unsupported)
@@ -69,7 +72,7 @@ def _is_supported(name: str, value: str) -> bool:
 
 
 def _certificate_options(cert_dirs: list[str]) -> Iterator[str]:
-    """Yield options for the key pair in --cert-dir. An explicit --tls-cert-file comes later and overrides them."""
+    """Yield the TLS options for ``crdkit serve`` if kube-apiserver's ``--cert-dir`` contains a serving certificate."""
     if cert_dirs and (certificate := Path(cert_dirs[-1], "apiserver.crt")).exists():
         yield f"--tls-cert-file={certificate}"
         yield f"--tls-private-key-file={certificate.with_suffix('.key')}"

@@ -1,4 +1,4 @@
-"""The directory of programs that envtest calls its assets, and the variables that point test frameworks at it."""
+"""Writes the fake ``kube-apiserver``, ``etcd`` and ``kubectl`` programs that ``KUBEBUILDER_ASSETS`` points to."""
 
 from __future__ import annotations
 
@@ -32,7 +32,11 @@ class Assets:
     """Options of ``crdkit serve``, with absolute paths."""
 
     def write(self, directory: Path, log: Path | None = None) -> None:
-        """Write the programs to a directory, and link them into ``k8s/VERSION-OS-ARCH`` below it for fabric8."""
+        """Write the ``kube-apiserver``, ``etcd`` and ``kubectl`` scripts to a directory.
+
+        They are also linked into ``k8s/VERSION-OS-ARCH`` below it, where fabric8's Java tests look for them. ``log``
+        is the file to which they append their messages for the user.
+        """
         versioned = directory / "k8s" / self._versioned_name()
         versioned.mkdir(parents=True)
         for name, script in self._scripts(log).items():
@@ -41,9 +45,10 @@ class Assets:
             (versioned / name).symlink_to(f"../../{name}")
 
     def install(self, cache: Path) -> Path:
-        """Return a lasting directory with the programs, creating it atomically in ``cache`` on first use.
+        """Return a permanent directory for ``KUBEBUILDER_ASSETS``, creating it atomically in ``cache`` on first use.
 
-        Its name depends on the configuration and on crdkit's version, so Go's test cache never mixes them up.
+        Its name depends on the options and on crdkit's version, so changing either invalidates Go's cached test
+        results.
         """
         identity = repr((self._scripts(None), self._versioned_name(), metadata.version("crdkit")))
         directory = cache / hashlib.sha256(identity.encode()).hexdigest()[:16]
@@ -76,7 +81,11 @@ class Assets:
 
 
 def _script(log: Path | None, module: str, *arguments: str) -> str:
-    """Return a script that execs a Python module. It handles --help itself, since envtest runs that at every start."""
+    """Return a shell script that runs a Python module with the given arguments, followed by its own.
+
+    It handles ``--help`` without starting Python, since envtest runs that at every start. ``log`` is the file to
+    which the module appends its messages for the user.
+    """
     return f"""#!/bin/sh
 case "$1" in -h | --help)
     echo "This program is a stand-in for tests. See: crdkit envtest --help"

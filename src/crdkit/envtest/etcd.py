@@ -1,7 +1,7 @@
-"""The ``etcd`` stand-in, which passes health checks and lends its data directory to the API server.
+"""A fake ``etcd`` program for envtest, which only responds to health checks.
 
-The API server keeps its database there, so objects last as long as they would in etcd and the test framework removes
-them afterwards.
+The response names its data directory, and crdkit keeps its own database there. Objects thus last as long as they
+would in etcd, and the test framework removes them afterwards.
 """
 
 from __future__ import annotations
@@ -28,9 +28,10 @@ _MAX_BYTES: Final = 65536
 
 
 def find_data_directory(url: str) -> Path | None:
-    """Return the data directory of the stand-in at a URL, or None if a real etcd listens there.
+    """Ask crdkit's fake etcd at a URL for its data directory. Return None if a real etcd listens there.
 
-    Waits for it to listen, because fabric8 starts both programs at once. Raises `OSError` or `ValueError`.
+    Waits for it to listen, because some frameworks start etcd and the API server at once. Raises `OSError` if it is
+    unreachable, or `ValueError` for an invalid response.
     """
     if not url.startswith("http://"):
         return None
@@ -74,7 +75,7 @@ class _HealthServer(ThreadingTCPServer):
 
 
 class _HealthHandler(StreamRequestHandler):
-    """Handles one request. Importing `http.server` for this would delay the start of every suite."""
+    """Responds to etcd's ``GET /health``. It does without `http.server`, whose import would slow every test suite."""
 
     server: _HealthServer
 
@@ -91,7 +92,7 @@ class _HealthHandler(StreamRequestHandler):
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Serve until a signal ends the process. Flags other than the client URL and the data directory are ignored."""
+    """Run the fake etcd until it is killed. Only ``--listen-client-urls`` and ``--data-dir`` have an effect."""
     stand_in = StandIn("etcd")
     flags, _ = go_flags.parse(arguments)
     url = flags.get("listen-client-urls", ["http://localhost"])[-1].partition(",")[0]

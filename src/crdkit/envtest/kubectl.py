@@ -1,4 +1,4 @@
-"""The ``kubectl`` stand-in for machines without kubectl. It supports only fabric8's readiness check."""
+"""A fake ``kubectl`` for machines that lack one, with which fabric8's Java tests can see that the server is ready."""
 
 from __future__ import annotations
 

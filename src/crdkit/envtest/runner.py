@@ -1,4 +1,4 @@
-"""Runs a test command with the stand-ins, relays their messages and waits for them to exit."""
+"""Runs the command of ``crdkit envtest -- COMMAND`` with crdkit standing in for kube-apiserver and etcd."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _UNUSED: Final = (
 
 
 def run(command: Sequence[str], assets: Assets, report: Callable[[str], object]) -> int:
-    """Run a command and return its exit status as a shell would. Raises `OSError` if it cannot be started."""
+    """Run a test command with crdkit in place of envtest's servers, and return its exit status as a shell would.
+
+    ``report`` is called with each message from those servers. Raises `OSError` if the command cannot be started.
+    """
     with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary:
         directory = Path(temporary)
         log_path = directory / "log"
@@ -41,21 +44,24 @@ def run(command: Sequence[str], assets: Assets, report: Callable[[str], object])
 
 
 class _RunLog:
-    """The reading side of the file that `StandIn` locks and appends to."""
+    """Follows the log file to which the fake kube-apiserver and etcd processes write messages for the user.
+
+    Each of them holds a shared lock on the file while it runs, and exits when the file is deleted.
+    """
 
     def __init__(self, file: TextIO, report: Callable[[str], object]) -> None:
         self._file, self._report = file, report
         self._seen: set[str] = set()
 
     def relay_until(self, done: Callable[[], bool]) -> None:
-        """Report new messages until ``done`` is true. Skips duplicates, since each Go package starts its own server."""
+        """Show the user new log lines until ``done()`` is true. Lines that several servers repeat appear once."""
         while not done():
             self._relay()
             time.sleep(POLL_SECONDS)
         self._relay()
 
     def finish(self) -> None:
-        """Stop the stand-ins that are still running, and warn if none was ever started."""
+        """Stop any fake kube-apiserver and etcd processes still running, and warn if the tests never started one."""
         Path(self._file.name).unlink(missing_ok=True)
         deadline = time.monotonic() + STOP_TIMEOUT_SECONDS
         self.relay_until(lambda: self._try_lock() or time.monotonic() > deadline)

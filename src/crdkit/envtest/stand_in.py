@@ -1,4 +1,4 @@
-"""Ties a stand-in process to its test run.
+"""Lets the fake kube-apiserver and etcd processes show messages to the user, and makes them exit with the tests.
 
 envtest discards the output of its servers, and leaves them running if the test process crashes or is interrupted.
 """
@@ -23,7 +23,10 @@ POLL_SECONDS: Final = 0.1
 
 
 class StandIn:
-    """The current process in the role of ``program``. It receives SIGTERM when the test process or the run ends."""
+    """Connects a process that impersonates ``program``, such as etcd, to the test run that started it.
+
+    Creating one starts a watchdog, which sends this process SIGTERM when the tests end.
+    """
 
     def __init__(self, program: str) -> None:
         self._program = program
@@ -37,7 +40,11 @@ class StandIn:
         threading.Thread(target=self._terminate_after_run, name="envtest-watchdog", daemon=True).start()
 
     def report(self, message: str) -> None:
-        """Show a message to the user: in the run log, on the terminal, or on the test's standard error (Linux)."""
+        """Show a message to the user, even though envtest discards this process's output.
+
+        It goes to the log that ``crdkit envtest`` follows, or else to the terminal or the test process's standard
+        error.
+        """
         line = f"crdkit envtest: {self._program}: {message}\n"
         sys.stderr.write(line)
         if self._log is not None:

@@ -84,9 +84,10 @@ def _resolve_paths(fields: JsonObject, directory: Path) -> JsonObject:
 
 
 def _adapt_exec(plugin: JsonObject, cluster: JsonObject) -> JsonObject:
-    """Add what lightkube lacks for credential plugins: ``KUBERNETES_EXEC_INFO`` and the v1 API.
+    """Rewrite a kubeconfig's ``exec`` credential plugin entry so that the lightkube client library can run it.
 
-    A v1 plugin returns its token in the same field as a v1beta1 plugin, so only the plugin needs the real version.
+    lightkube neither sets ``KUBERNETES_EXEC_INFO`` nor knows the v1 API. The entry therefore sets that variable
+    itself, and presents a v1 plugin as v1beta1, which returns its token in the same way.
     """
     version = plugin.get("apiVersion")
     spec: JsonObject = {"interactive": False}

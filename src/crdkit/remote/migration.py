@@ -27,7 +27,10 @@ _THREADS: Final = 8
 
 @record(frozen=False)
 class MigrationResult:
-    """The result of migrating one CRD. Without ``failures``, its storedVersions lists only the storage version."""
+    """The counts and errors from rewriting one CRD's objects in its storage version.
+
+    If there are no ``failures``, the old versions have been removed from the CRD's ``status.storedVersions``.
+    """
 
     written: int = 0
     skipped: int = 0
@@ -84,9 +87,10 @@ def predict_losses(crd: JsonObject) -> list[str]:
 
 
 def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
-    """List all objects of a CRD, calling ``advance`` for each. Raises `ApiError` if no version can be listed.
+    """List the names and resourceVersions of a CRD's objects, calling ``advance`` for each to show progress.
 
-    One object that cannot be converted fails the whole list, so the old stored versions are tried first.
+    One object that cannot be converted fails a whole list, so every served version is tried, starting with the old
+    stored ones. Raises `ApiError` if all fail.
     """
     stored, target = _stored_versions(crd), storage_version(crd)
     errors = []
@@ -109,9 +113,10 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
 def migrate(
     client: Client, crd: JsonObject, objects: Sequence[ObjectReference], advance: Callable[[], None]
 ) -> MigrationResult:
-    """Rewrite the objects, calling ``advance`` for each, then reduce the CRD's storedVersions to the storage version.
+    """Save a CRD's objects again in its storage version, then drop the other versions from ``storedVersions``.
 
-    storedVersions is left unchanged if an object could not be written or the CRD was modified in the meantime.
+    That list is left unchanged if an object could not be written or the CRD was modified in the meantime.
+    ``advance`` is called after each object, to show progress.
     """
     version = _write_version(crd)
     if version is None:
@@ -151,7 +156,7 @@ def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
 
 
 def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectReference) -> ApiError | None:
-    """Send an empty patch for an object and return the server's error, if any."""
+    """Make the server save an object again, in the storage version, with an empty patch. Return the error, if any."""
     path = f"{_collection_path(crd, version, reference.namespace)}/{reference.name}"
     patch = {"metadata": {"resourceVersion": reference.resource_version}}
     try:

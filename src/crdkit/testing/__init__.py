@@ -1,4 +1,8 @@
-"""An in-process API server for tests. The pytest fixtures are in `crdkit.testing.plugin`."""
+"""An in-process Kubernetes API server for testing operators and CRDs.
+
+With pytest, use the ``apiserver`` fixture, which is available wherever crdkit is installed. With other test
+frameworks, use `Server` as a context manager.
+"""
 
 from __future__ import annotations
 

@@ -44,7 +44,10 @@ class _Checkpoint(NamedTuple):
 
 
 class Backend:
-    """A running server and the state that a reset restores. Its coroutines must be passed to `run`."""
+    """The API server behind `crdkit.testing.Server`, running in its own thread, and the state that a reset restores.
+
+    Its ``async`` methods belong to that thread, so call them through `run`.
+    """
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
@@ -81,7 +84,7 @@ class Backend:
         return self.run(call())
 
     async def request(self, method: str, path: str, content: bytes, content_type: str) -> Response:
-        """Pass an administrator's request to the handler chain. Raises `ValueError` for a watch."""
+        """Handle a request as the administrator, without going through the network. Raises `ValueError` for a watch."""
         headers = [
             (b"authorization", f"Bearer {self.address.token}".encode()),
             (b"content-type", content_type.encode()),
@@ -116,7 +119,10 @@ class Backend:
         self.recorder.clear()
 
     async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
-        """Let `reset` cancel the request, so that a slow write of one test cannot be committed during the next."""
+        """Handle a request in such a way that a reset of the server cancels it with a 503.
+
+        Otherwise a slow write from one test could be committed during the next.
+        """
         timeout = asyncio.timeout(None)
         self._in_flight.add(timeout)
         try:

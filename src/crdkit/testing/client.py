@@ -34,7 +34,13 @@ _PATCH_TYPES: Final = {
 
 
 class Match(TypedDict, total=False):
-    """Selects requests. ``verb`` is a Kubernetes verb or ``write``; ``subresource=""`` excludes subresources."""
+    """The keyword arguments that select requests, for injecting faults or searching the recorded requests.
+
+    A request must match all that are given. ``verb`` is ``get``, ``list``, ``watch``, ``create``, ``update``,
+    ``patch``, ``delete`` or ``deletecollection``, or ``write`` for any of the last five. ``kind`` is any name that
+    kubectl accepts. ``subresource=""`` excludes subresources. ``user`` is a user name, such as
+    ``system:serviceaccount:default:operator``.
+    """
 
     verb: str
     kind: str
@@ -45,19 +51,18 @@ class Match(TypedDict, total=False):
 
 
 class Client:
-    """The object methods of `crdkit.testing.Server`. All except `request` raise `Rejected` for an error response.
-
-    ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The namespace is
-    ignored for cluster-scoped kinds. ``timeout`` is the default number of seconds to wait.
-    """
+    """The methods of `crdkit.testing.Server` that read, write and wait for objects as an administrator."""
 
     _backend: Backend
     timeout: float
 
     def request(self, method: str, path: str, body: Any = None, *, content_type: str | None = None) -> Response:
-        """Send a request with bytes or a JSON value as its body. Raises `ValueError` for a watch.
+        """Send any API request as the administrator, and return its HTTP status ``code`` and decoded ``body``.
 
-        By default, the body of a PATCH is a JSON Patch if it is a list, and otherwise a merge patch.
+        Unlike the other methods, this does not raise for an error response. ``path`` may include a query, as in
+        ``/api/v1/pods?limit=1``. The request's ``body`` is bytes or a value to encode as JSON. Without
+        ``content_type``, a PATCH is a JSON Patch if its body is a list, and otherwise a merge patch. Raises
+        `ValueError` for a watch.
         """
         if content_type is None:
             content_type = _PATCH_TYPES["json" if isinstance(body, list) else "merge"] if method == "PATCH" else JSON
@@ -67,11 +72,15 @@ class Client:
     def apply(
         self, manifest: Manifest, *, namespace: str = "default", strict: bool = True
     ) -> builtins.list[JsonObject]:
-        """Create or update objects like ``kubectl apply``, keeping the fields that others set, and return them.
+        """Create or update objects like ``kubectl apply``, and return them as stored, in the order applied.
 
-        The manifest is a dictionary, YAML or JSON, a file, a directory tree, a glob pattern, or an iterable of these.
-        CRDs come first and are established on return; namespaces come next. ``namespace`` is for objects without one,
-        and ``strict`` rejects unknown and duplicate fields. Raises `ManifestError` before anything is applied.
+        ``manifest`` is a dictionary, YAML or JSON text, the path of a file or directory tree, a glob pattern, or an
+        iterable of these. CRDs are applied first and are established on return; namespaces come next. An update
+        keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
+        unknown and duplicate fields.
+
+        Raises `ManifestError` for unreadable input, before anything is applied. Raises `Rejected` at the first
+        object that the server rejects; earlier objects stay applied.
         """
         applied = []
         for obj, origin in manifests.read(manifest, strict=strict):
@@ -86,13 +95,22 @@ class Client:
         return applied
 
     def get(self, kind: str, name: str, *, namespace: str = "default", subresource: str = "") -> JsonObject:
-        """Return an object."""
+        """Return an object, or a ``subresource`` of it such as ``scale``, as a dictionary.
+
+        ``kind`` is any name that kubectl accepts, such as ``Deployment`` or ``deploy``. Raises `Rejected` with code
+        404 if the object does not exist.
+        """
         return _checked(self.request("GET", self._object_path(kind, namespace, name, subresource)))
 
     def list(
         self, kind: str, *, namespace: str | None = "default", labels: str | Mapping[str, str] = "", fields: str = ""
     ) -> builtins.list[JsonObject]:
-        """Return the objects that match a label and a field selector. ``namespace=None`` lists all namespaces."""
+        """Return the objects of a kind in a namespace, or in all namespaces if ``namespace`` is None.
+
+        ``labels`` is a label selector such as ``tier in (web,api)``, or a dictionary of required labels. ``fields``
+        is a field selector such as ``status.phase=Running``. Raises `Rejected` for an unknown kind or an invalid
+        selector.
+        """
         mapping = self.resolve(kind)
         selector = labels if isinstance(labels, str) else ",".join(f"{key}={value}" for key, value in labels.items())
         query = urlencode({"labelSelector": selector, "fieldSelector": fields})
@@ -110,7 +128,12 @@ class Client:
         patch_type: Literal["merge", "json", "strategic", "apply"] | None = None,
         strict: bool = True,
     ) -> JsonObject:
-        """Patch an object and return it. By default, a dictionary is a merge patch and a list is a JSON Patch."""
+        """Patch an object, or a ``subresource`` of it such as ``status``, and return the result.
+
+        By default, a dictionary is a merge patch and a list is a JSON Patch. ``patch_type`` can also select a
+        strategic merge patch or server-side apply. The field manager is ``crdkit-patch``, and ``strict`` rejects
+        unknown fields. Raises `Rejected` if the server rejects the patch.
+        """
         path = self._object_path(kind, namespace, name, subresource) + _field_validation(strict)
         content_type = _PATCH_TYPES[patch_type] if patch_type else None
         return _checked(self.request("PATCH", f"{path}&fieldManager=crdkit-patch", patch, content_type=content_type))
@@ -123,7 +146,11 @@ class Client:
         namespace: str = "default",
         propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
     ) -> None:
-        """Request the deletion of an object. Use `wait_for_deletion` to wait for its finalizers."""
+        """Delete an object, without waiting for its finalizers; use `wait_for_deletion` for that.
+
+        ``propagation`` says whether the objects that it owns are deleted after it (Background), before it
+        (Foreground) or not at all (Orphan). Raises `Rejected`, with code 404 if the object does not exist.
+        """
         _checked(self.request("DELETE", f"{self._object_path(kind, namespace, name)}?propagationPolicy={propagation}"))
 
     def wait_for(
@@ -135,10 +162,13 @@ class Client:
         namespace: str = "default",
         timeout: float | None = None,
     ) -> JsonObject:
-        """Return an object once it exists and meets a condition. Raises `WaitTimeout` with its state and events.
+        """Wait until an object exists and meets ``condition``, if one is given, and return the object.
 
-        The condition is a status condition such as ``Ready`` or ``Ready=False``, or a predicate on the object.
-        A predicate that raises `KeyError` or `IndexError` counts as false.
+        The condition is a status condition such as ``Ready`` or ``Ready=False``, which does not count if its
+        observedGeneration is out of date. It can also be a predicate on the object, where raising `KeyError` or
+        `IndexError` counts as false.
+
+        Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
         """
         path = self._object_path(kind, namespace, name)
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
@@ -150,7 +180,10 @@ class Client:
     def wait_for_deletion(
         self, kind: str, name: str, *, namespace: str = "default", timeout: float | None = None
     ) -> None:
-        """Wait until an object does not exist. Raises `WaitTimeout` with its state and events."""
+        """Wait until an object no longer exists.
+
+        Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
+        """
         path = self._object_path(kind, namespace, name)
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if (obj := self._find(path)) is None:
@@ -158,7 +191,10 @@ class Client:
         raise WaitTimeout(f"timed out waiting for the deletion of {kind} {name}\n{self._describe(obj, name)}")
 
     def resolve(self, kind: str) -> RESTMapping:
-        """Return the group, version and resource that a kind or resource name refers to."""
+        """Look up a name that kubectl accepts, such as ``deploy``, and return its API group, version and resource.
+
+        Raises `Rejected` if the name is unknown or ambiguous.
+        """
         try:
             return self._backend.call(kinds.by_name, self._backend.server.registry, kind)
         except Rejected as error:

@@ -1,4 +1,7 @@
-"""Blocks connections to the developer's clusters, for client objects that were configured before the test began."""
+"""Keeps tests away from the developer's real clusters, by blocking connections to them.
+
+This catches Kubernetes clients that were configured before the test began and so cannot be redirected.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ DEFAULT_KUBECONFIG: Final = "~/.kube/config"
 
 
 class WrongCluster(RuntimeError):
-    """A test tried to connect to another cluster. This is not an `OSError`, which clients would retry."""
+    """Raised when a test tries to connect to a real cluster. It is not an `OSError`, which clients would retry."""
 
 
 def address_of(url: str) -> tuple[str, str]:

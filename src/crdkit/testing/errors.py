@@ -8,7 +8,11 @@ from crdkit.meta.types import JsonObject
 
 
 class Cause(NamedTuple):
-    """One reason for a rejection, such as ``FieldValueInvalid`` for the field ``spec.size``."""
+    """One item of `Rejected.causes`: a problem that the server found in a request.
+
+    ``field`` is a path such as ``spec.size``, ``reason`` a type such as ``FieldValueInvalid``, and ``message`` the
+    explanation. Each is empty if the server left it out.
+    """
 
     field: str
     reason: str
@@ -16,7 +20,11 @@ class Cause(NamedTuple):
 
 
 class Rejected(AssertionError):
-    """The server rejected a request. ``code``, ``reason``, ``causes`` and the message come from its ``status``."""
+    """Raised when the test server rejects a request. ``str()`` gives the server's message.
+
+    ``code`` is the HTTP status, such as 422, and ``reason`` its name, such as ``Invalid``. ``causes`` has a `Cause`
+    for each field error. ``status`` is the whole Status object.
+    """
 
     def __init__(self, status: JsonObject) -> None:
         super().__init__(status)
@@ -31,12 +39,12 @@ class Rejected(AssertionError):
 
 
 class WaitTimeout(AssertionError):
-    """A condition did not become true in time."""
+    """Raised when a wait method of the test server times out. The message describes the last state that it saw."""
 
 
 class ManifestError(ValueError):
-    """A manifest is missing, is malformed or contains no objects."""
+    """Raised by `Server.apply` for a manifest that is missing, is malformed or contains no objects."""
 
 
 class Denied(Exception):
-    """Raised by an admission webhook function to deny the request with this message."""
+    """Raise this in an admission webhook function to deny the request. The client gets the message in a 403."""

@@ -12,34 +12,54 @@ from crdkit.testing.client import Match
 
 
 class Faults:
-    """Disrupts the requests of clients. The test server's own methods and the built-in controllers are not affected.
+    """Injects errors, delays and broken connections, to test how an operator recovers. Use it as ``server.faults``.
 
-    A fault affects the next ``times`` matching requests, or all of them if None, and counts them in ``hits``.
+    Keyword arguments select the requests, as in ``faults.fail(409, verb="update", kind="Widget")``; see `Match`. If
+    several faults match, the oldest applies. The test server's own methods and the built-in controllers are never
+    affected. A reset removes all faults.
     """
 
     def __init__(self, backend: Backend, matcher: Callable[[Match], RequestMatcher]) -> None:
         self._call, self._injector, self._matcher = backend.call, backend.injector, matcher
 
     def fail(self, code: int, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
-        """Respond with an error such as 409, 429 or 500 instead of handling the request."""
+        """Fail the next ``times`` matching requests (None for all) with an HTTP error, without handling them.
+
+        ``code`` is 401, 403, 404, 409, 410, 429, 500, 503 or 504; any other raises `ValueError`. The ``hits`` of the
+        returned fault counts the requests affected.
+        """
         return self._call(self._injector.add, Fault(self._matcher(match), times, code=code))
 
     def delay(self, seconds: float, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
-        """Wait before handling the request."""
+        """Hold the next ``times`` matching requests (None for all) for ``seconds`` before handling them.
+
+        The ``hits`` of the returned fault counts the requests affected. Raises `ValueError` unless the delay is
+        positive and at most an hour.
+        """
         return self._call(self._injector.add, Fault(self._matcher(match), times, delay=seconds))
 
     def drop_response(self, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
-        """Close the connection after a request has succeeded, without a response. ``verb`` defaults to ``write``."""
+        """Let the next ``times`` matching requests (None for all) succeed, but disconnect instead of responding.
+
+        The client then cannot know whether its change was stored. ``verb`` defaults to ``write``, and rejected
+        requests are not affected. The ``hits`` of the returned fault counts the responses dropped.
+        """
         return self._call(self._injector.add, Fault(self._matcher({"verb": "write", **match}), times, drop=True))
 
     def close_watches(self, **match: Unpack[Match]) -> int:
-        """End the open watches as a timeout would, and return their number. Clients should resume them."""
+        """Close the matching open watches, as a server-side timeout would, and return how many there were.
+
+        A correct client resumes from the last resourceVersion that it saw.
+        """
         return self._call(self._injector.end_watches, self._matcher(match), expire=False)
 
     def expire_watches(self, **match: Unpack[Match]) -> int:
-        """End the open watches with 410 Expired, and return their number. Clients should list again."""
+        """End the matching open watches with a 410 Expired error, and return how many there were.
+
+        A correct client lists the objects again before it starts a new watch.
+        """
         return self._call(self._injector.end_watches, self._matcher(match), expire=True)
 
     def clear(self) -> None:
-        """Remove all faults."""
+        """Remove all injected faults, so that requests are handled normally again."""
         self._call(self._injector.clear)

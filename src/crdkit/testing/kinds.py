@@ -24,7 +24,7 @@ class RESTMapping(NamedTuple):
         return f"{self.group}/{self.version}".lstrip("/")
 
     def path(self, namespace: str | None, *segments: str) -> str:
-        """Return the URL path of the collection followed by ``segments``. None stands for all namespaces."""
+        """Return the resource's URL path in a namespace (None for all), plus ``segments`` such as an object name."""
         scope = ("namespaces", namespace) if namespace and self.resource.namespaced else ()
         parts = ("apis" if self.group else "api", self.group, self.version, *scope, self.resource.plural, *segments)
         return "".join(f"/{quote(str(part), safe='')}" for part in parts if part)
@@ -37,7 +37,10 @@ class RESTMapping(NamedTuple):
 
 
 def by_name(registry: Registry, name: str) -> RESTMapping:
-    """Return the preferred version of a resource; built-in ones win. Raises `Rejected` if unknown or ambiguous."""
+    """Find the resource for a name that kubectl accepts, such as ``deploy``, in its preferred version by default.
+
+    A built-in resource takes precedence over a CRD. Raises `Rejected` if the name is unknown or ambiguous.
+    """
     matches = [mapping for mapping in _mappings(registry) if mapping.has_name(name)]
     if not matches:
         raise Rejected(failure(400, "BadRequest", f'the server doesn\'t have a resource type "{name}"'))

@@ -48,13 +48,21 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(scope="session")
 def apiserver_session(pytestconfig: pytest.Config) -> Server:
-    """Provide the session's server without resetting it. Call `checkpoint` to make changes survive resets."""
+    """Provide the API server that all tests of the session share, without resetting it.
+
+    Use it in session- or module-scoped fixtures. Call its `checkpoint` method to make their changes survive the
+    reset that `apiserver` performs before each test.
+    """
     return _session_server(pytestconfig)
 
 
 @pytest.fixture
 def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Server:
-    """Provide a Kubernetes API server that holds only `crdkit_crds`, and point Kubernetes clients at it."""
+    """Provide a Kubernetes API server in a clean state, and point Kubernetes clients at it during the test.
+
+    It holds the default objects, the manifests in the ``crdkit_crds`` ini option, and anything saved with
+    `checkpoint`. The ini options ``crdkit_kube_version``, ``crdkit_simulate`` and ``crdkit_timeout`` configure it.
+    """
     apiserver_session.reset()
     if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
         _redirect(request.node, apiserver_session)
@@ -62,7 +70,7 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Redirect clients before any fixture of the test runs, since one of them may start an operator."""
+    """Point Kubernetes clients at the test server before any fixture runs, since one may start an operator."""
     if "apiserver_session" in getattr(item, "fixturenames", ()):
         _redirect(item, _session_server(item.config))
 
@@ -86,7 +94,7 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
-    """Undo the redirection after the test's fixtures have finished."""
+    """Restore the configuration of Kubernetes clients after the test's fixtures have been torn down."""
     with item.stash.get(_REDIRECTION, ExitStack()):
         return (yield)
 

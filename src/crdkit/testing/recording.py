@@ -18,10 +18,16 @@ _SHOWN_REQUESTS: Final = 20
 
 
 class RecordingClient(Client):
-    """Queries recorded requests, which exclude discovery, the built-in controllers and the test's own calls."""
+    """The methods of `crdkit.testing.Server` that inspect the requests which an operator or other client has sent."""
 
     def requests(self, **match: Unpack[Match]) -> list[RecordedRequest]:
-        """Return the matching requests since the last reset or `clear_requests`, oldest first."""
+        """Return the requests that clients have sent since the last reset or `clear_requests`, oldest first.
+
+        Keyword arguments filter them, as in ``requests(verb="write", kind="Pod")``; see `Match`. Each result has a
+        ``user``, a response ``code``, the ``body`` that was sent, and ``info`` with its verb, resource, namespace
+        and name. Discovery, the built-in controllers and calls of this server's own methods are left out. Raises
+        `RuntimeError` if the recording has outgrown 32 MiB.
+        """
         return self._backend.call(self._backend.recorder.select, self._matcher(match))
 
     def clear_requests(self) -> None:
@@ -31,16 +37,22 @@ class RecordingClient(Client):
     def wait_for_request(
         self, *, count: int = 1, timeout: float | None = None, **match: Unpack[Match]
     ) -> RecordedRequest:
-        """Wait until ``count`` matching requests have been recorded, and return the last. Raises `WaitTimeout`."""
+        """Wait until clients have sent ``count`` matching requests, and return the one that reached the count.
+
+        Requests are selected as by `requests`, so those sent before this call count too. Raises `WaitTimeout` after
+        ``timeout`` seconds (by default the server's).
+        """
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if len(requests := self.requests(**match)) >= count:
                 return requests[count - 1]
         raise WaitTimeout(f"timed out with {len(requests)} of {count} requests that match {match}")
 
     def wait_until_idle(self, quiet: float = 1.0, *, timeout: float | None = None, **match: Unpack[Match]) -> None:
-        """Wait for ``quiet`` seconds without a write. Raises `WaitTimeout` if writes continue after the timeout.
+        """Wait until clients have sent no write for ``quiet`` seconds, which shows that an operator has settled.
 
-        Rejected and no-op writes count. Leases, which leader election renews forever, count only if ``kind`` is given.
+        Keyword arguments narrow the requests that count; see `Match`. Rejected and no-op writes count. Leases, which
+        leader election renews forever, count only if ``kind`` is given. Raises `WaitTimeout` if writes continue for
+        more than ``timeout`` seconds (by default the server's).
         """
         seen, last_write = 0, time.monotonic()
         criteria: Match = {"verb": "write", **match}
@@ -53,9 +65,10 @@ class RecordingClient(Client):
         raise WaitTimeout(f"clients did not stop writing for {quiet:g}s\n{_section('writes', writes)}")
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator") -> str:
-        """Return YAML with the smallest ClusterRole and Roles that allow a user's requests, even the forbidden ones.
+        """Return YAML for the smallest ClusterRole and Roles that allow the recorded requests, even forbidden ones.
 
-        By default, all users are included. Raises `LookupError` if there are no such requests.
+        ``user`` selects the requests of one user name instead of all, and ``name`` names the roles. Raises
+        `LookupError` if there are no such requests.
         """
         requests = self.requests() if user is None else self.requests(user=user)
         if not requests:
@@ -63,7 +76,10 @@ class RecordingClient(Client):
         return minimal_roles(requests, name)
 
     def request_log(self) -> str:
-        """Format the last requests and rejections, including the test's own writes, for a failure report."""
+        """Return a readable list of the last 20 requests and the last 20 rejections, including the test's own writes.
+
+        The pytest plugin adds it to the report of a failed test.
+        """
         recent = self._backend.recorder.recent.copy()  # atomic, and possible even if the server is stuck or stopped
         requests = [request for request in recent if request.info.is_resource or request.code >= 400]
         rejections = [request for request in requests if request.code >= 400]

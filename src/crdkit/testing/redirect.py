@@ -90,9 +90,9 @@ def _refresh_kopf_login() -> None:
 
 @contextmanager
 def _replace(owner: str, attribute: str, value: object, *, initial: object) -> Iterator[None]:
-    """Replace an attribute of ``module`` or ``module:Class`` without importing it.
+    """Temporarily set an attribute of ``owner`` (``module`` or ``module:Class``), if that is already imported.
 
-    If the module is first imported inside the block, the attribute is left as ``initial``.
+    If it is first imported inside the ``with`` block, there is no old value to restore, so ``initial`` is used.
     """
     if target := _imported(owner):
         initial = getattr(target, attribute, initial)

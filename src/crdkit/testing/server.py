@@ -1,4 +1,4 @@
-"""The test server: its life cycle and credentials, and the awaitable form of its methods."""
+"""`Server`, the in-process API server that tests start, reset and connect their clients to."""
 
 from __future__ import annotations
 
@@ -87,7 +87,10 @@ class Server(RecordingClient):
         )
 
     def start(self) -> Self:
-        """Start the server and return once it accepts requests."""
+        """Start the server and return it once it accepts requests. Raises `OSError` if the port is in use.
+
+        Call `stop` afterwards, or use a ``with`` block, which does both.
+        """
         with ExitStack() as cleanup:
             directory = Path(tempfile.mkdtemp(prefix="crdkit-"))
             cleanup.callback(shutil.rmtree, directory, ignore_errors=True)
@@ -110,7 +113,7 @@ class Server(RecordingClient):
         return self
 
     def stop(self) -> None:
-        """Stop the server and remove its temporary files."""
+        """Stop the server, discarding its objects, and remove its temporary files. Calling this again does nothing."""
         self._cleanup.close()
 
     def __enter__(self) -> Self:
@@ -120,7 +123,7 @@ class Server(RecordingClient):
         self.stop()
 
     def checkpoint(self) -> None:
-        """Make the current objects and webhooks the state that `reset` returns to."""
+        """Save the current objects and webhooks as the state that `reset` returns to, so that tests can share setup."""
         self._backend.run(self._backend.checkpoint())
 
     def reset(self) -> None:
@@ -131,7 +134,10 @@ class Server(RecordingClient):
         self._backend.run(self._backend.reset())
 
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
-        """Return the path of a kubeconfig with a token for an existing ServiceAccount. Raises `Rejected`."""
+        """Write a kubeconfig that authenticates as a ServiceAccount, and return its path.
+
+        Run an operator with it to test its RBAC rules. Raises `Rejected` if the ServiceAccount does not exist.
+        """
         response = self.request("POST", self._object_path("ServiceAccount", namespace, service_account, "token"), {})
         if response.code != 201:
             raise Rejected(response.body)
@@ -148,9 +154,10 @@ class Server(RecordingClient):
         return str(path)
 
     def redirect_clients(self, kubeconfig: str | None = None) -> AbstractContextManager[None]:
-        """Return a context in which client libraries and subprocesses connect to this server by default.
+        """Return a context manager in which client libraries and subprocesses connect to this server by default.
 
-        They act as the administrator, or with a ``kubeconfig`` from `kubeconfig_for`.
+        They act as the administrator, or with a ``kubeconfig`` from `kubeconfig_for`. Connections from this process
+        to the clusters in your own kubeconfig raise `RuntimeError`. The ``apiserver`` fixture does this for you.
         """
         path = Path(kubeconfig or self.kubeconfig)
         token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"]
@@ -166,7 +173,12 @@ def _awaitable(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:
 
 
 class AsyncMethods:
-    """Awaitable forms of the `Server` methods that may wait for a webhook or an operator on the test's event loop."""
+    """Awaitable versions of the blocking `Server` methods, as in ``await server.aio.wait_for("Pod", "web")``.
+
+    Use them when an operator or a webhook runs on the test's own event loop, which a blocking call would stall. They
+    take the same arguments: ``request``, ``apply``, ``get``, ``list``, ``patch``, ``delete``, ``kubeconfig_for``,
+    ``wait_for``, ``wait_for_deletion``, ``wait_for_request`` and ``wait_until_idle``.
+    """
 
     def __init__(self, server: Server) -> None:
         self.request = _awaitable(server.request)

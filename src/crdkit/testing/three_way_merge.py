@@ -16,7 +16,11 @@ _UNIONS: Final = ("spec.strategy",)
 
 
 def merge(live: Json, last_applied: Json, desired: Json, keys: MergeKeys, path: str = "") -> Json:
-    """Return ``live`` with the desired fields set, and without those that were last applied but are now omitted."""
+    """Return ``live`` with the desired fields set, and without those that were last applied but are now omitted.
+
+    ``keys`` maps the paths of lists that are merged item by item to the field that identifies an item, as in
+    ``{"spec.containers": "name"}``. Other lists are replaced. ``path`` is where these values are in the object.
+    """
     if type(desired) is dict and type(live) is dict and path not in keys:
         return _merge_map(live, last_applied if type(last_applied) is dict else {}, desired, keys, path)
     if type(desired) is list and type(live) is list and path in keys:
@@ -44,7 +48,10 @@ def _merge_map(live: JsonObject, last: JsonObject, desired: JsonObject, keys: Me
 
 
 def _by_merge_key(items: list[Json], key: str) -> dict[tuple[str, int], Json]:
-    """Index list items by merge key and occurrence, because a key can repeat: a port may be both TCP and UDP."""
+    """Index list items by the value of their field ``key`` and by how many earlier items had the same value.
+
+    Values can repeat: a port number may be listed for both TCP and UDP.
+    """
     seen: Counter[str] = Counter()
     indexed = {}
     for item in items:

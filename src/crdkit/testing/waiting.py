@@ -1,4 +1,4 @@
-"""Polling, conditions on objects, and the description of an object that a wait timed out on."""
+"""Helpers for the test server's wait methods: polling, checking conditions and formatting timeout messages."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ def unmet_reason(condition: Condition | None, obj: JsonObject) -> str | None:
 
 
 def _has_status_condition(obj: JsonObject, condition: str) -> bool:
-    """Check ``Type`` or ``Type=Status`` as ``kubectl wait`` does, which ignores the status of older generations."""
+    """Return whether an object has a status condition given as ``Ready`` or ``Ready=False``.
+
+    As with ``kubectl wait``, a condition whose observedGeneration is out of date does not count.
+    """
     name, _, value = condition.lower().partition("=")
     status, generation = obj.get("status") or {}, obj["metadata"].get("generation", 0)
     return any(

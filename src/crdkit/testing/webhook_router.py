@@ -22,13 +22,19 @@ Route: TypeAlias = ReviewFunction | ClientConfig
 
 
 class WebhookRouter:
-    """A `Caller` that looks up the webhook's host name in ``routes`` before it uses the network."""
+    """Intercepts the test server's webhook calls, to send them to Python functions or local ports.
+
+    ``routes`` maps a webhook's host name to its replacement. Calls to other hosts go out through ``network``.
+    """
 
     def __init__(self, routes: Mapping[str, Route], network: Caller) -> None:
         self._routes, self._network = routes, network
 
     async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
-        """Post a review. Functions run in a thread, so that they can call the server. Raises `CallFailed`."""
+        """Deliver an AdmissionReview or ConversionReview to a webhook and return its response. Raises `CallFailed`.
+
+        A Python function runs in a separate thread, so that it can make requests to the server itself.
+        """
         route = self._routes.get(config.service.host if config.service else config.host, config)
         if isinstance(route, ClientConfig):
             return await self._network.post(replace(route, path=config.path), body, timeout_seconds=timeout_seconds)

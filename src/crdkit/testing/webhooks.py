@@ -27,7 +27,12 @@ from crdkit.webhooks.client_config import ClientConfig, Service
 
 @dataclass
 class AdmissionRequest:
-    """The argument of an admission function. ``object`` is empty for DELETE, and ``old_object`` is None for CREATE."""
+    """The request passed to a function registered with ``server.webhooks.validate`` or ``server.webhooks.mutate``.
+
+    ``operation`` is CREATE, UPDATE or DELETE. ``object`` is the new object, which is empty for DELETE, and
+    ``old_object`` the stored one, which is None for CREATE. ``user`` is the name of the requesting user. ``dry_run``
+    is true if the change will not be stored.
+    """
 
     operation: str
     object: JsonObject
@@ -43,7 +48,11 @@ AdmissionFunction: TypeAlias = Callable[[AdmissionRequest], Any]
 
 @dataclass(frozen=True)
 class WebhookEndpoint:
-    """The address that a local webhook server must listen on, and its certificate."""
+    """Where to run your own webhook server in a test, as returned by ``server.webhooks.service``.
+
+    Listen on ``host`` and ``port``, and serve TLS with the PEM files ``cert_file`` and ``key_file``. ``ca_file``
+    holds the CA certificate that signed them.
+    """
 
     host: str
     port: int
@@ -53,13 +62,16 @@ class WebhookEndpoint:
     ca_file: Path
 
     def ssl_context(self) -> ssl.SSLContext:
-        """Return a server-side TLS context with the certificate."""
+        """Return a TLS context for a Python webhook server, loaded with the certificate that the API server trusts."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.cert_file, self.key_file)
         return context
 
     def wait_until_listening(self, timeout: float = 30.0) -> None:
-        """Wait until a server in another thread or process accepts connections. Raises `WaitTimeout`."""
+        """Wait up to ``timeout`` seconds for the webhook server to accept connections, or raise `WaitTimeout`.
+
+        This blocks, so the webhook server must run in another thread or process.
+        """
         for _ in waiting.attempts(timeout):
             with socket.socket() as probe:
                 if probe.connect_ex((self.host, self.port)) == 0:
@@ -68,7 +80,11 @@ class WebhookEndpoint:
 
 
 class Webhooks:
-    """Adds webhooks until the next reset. Functions run in a worker thread, and may be ``async``."""
+    """Registers Python functions or local servers as webhooks of the test server. Use it as ``server.webhooks``.
+
+    They last until the next reset, unless a checkpoint saves them. Functions run in a worker thread, and may be
+    ``async``. An unexpected exception in one is logged and fails the request.
+    """
 
     def __init__(self, client: Client, routes: dict[str, Route], certificates: Path) -> None:
         self._client, self._routes, self._certificates = client, routes, certificates
@@ -76,17 +92,31 @@ class Webhooks:
     def validate(
         self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
     ) -> None:
-        """Register a validating webhook. The function returns None or raises `Denied`."""
+        """Register a function as a validating admission webhook for a kind, named as in kubectl.
+
+        It receives an `AdmissionRequest` for each of the ``operations`` (CREATE, UPDATE or DELETE). It returns None
+        to allow the request, or raises `Denied`. Raises `Rejected` if the kind is unknown.
+        """
         self._add_admission("Validating", kind, function, operations)
 
     def mutate(
         self, kind: str, function: AdmissionFunction, *, operations: Sequence[str] = ("CREATE", "UPDATE")
     ) -> None:
-        """Register a mutating webhook. The function modifies ``request.object`` in place or raises `Denied`."""
+        """Register a function as a mutating admission webhook for a kind, named as in kubectl.
+
+        It receives an `AdmissionRequest` for each of the ``operations``. It modifies ``request.object`` in place and
+        returns None, or raises `Denied`. Functions run in the order of registration. Raises `Rejected` if the kind
+        is unknown.
+        """
         self._add_admission("Mutating", kind, function, operations)
 
     def convert(self, kind: str, function: Callable[[JsonObject, str], Any]) -> None:
-        """Replace a CRD's conversion with a function from an object and an apiVersion to the converted object."""
+        """Register a function as the conversion webhook of a custom kind, replacing its CRD's ``spec.conversion``.
+
+        ``function(obj, api_version)`` must return the object converted to that apiVersion, such as
+        ``example.com/v2``, with its ``apiVersion`` field set accordingly. Raises `Rejected` if no CRD defines the
+        kind.
+        """
         mapping = self._client.resolve(kind)
         host = self._add_route(partial(_convert, function))
         webhook = {"clientConfig": {"url": f"https://{host}"}, "conversionReviewVersions": ["v1"]}
@@ -94,7 +124,11 @@ class Webhooks:
         self._client.patch("crd", f"{mapping.resource.plural}.{mapping.group}", [operation])
 
     def service(self, name: str, *, namespace: str = "default", port: int = 0) -> WebhookEndpoint:
-        """Send calls for a ``clientConfig.service`` to a local port, whatever its caBundle. Port 0 picks a free one."""
+        """Route webhook calls for the Service ``name`` to a local port, and return where and how to listen.
+
+        This lets you test a real webhook server with its unmodified configuration: the ``caBundle`` next to a
+        matching ``clientConfig.service`` is ignored. ``port`` is the local port, and 0 picks a free one.
+        """
         if not port:
             with socket.create_server((LOOPBACK, 0)) as probe:
                 port = probe.getsockname()[1]

@@ -32,7 +32,7 @@ _INLINE_VALUE: Final = re.compile(r"""\s*[{\["']|(true|false|null|-?\d+(\.\d+)?(
 
 
 class _Inputs(TypedDict):
-    """The options that define the variables."""
+    """The options of ``crdkit cel`` that give ``self``, ``oldSelf`` and other variables their values and types."""
 
     new: str | None
     old: str | None
@@ -82,7 +82,10 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
 
 
 def _run(expression: str, variables: expressions.Variables, kube: KubeVersion) -> JsonObject:
-    """Compile an expression, and evaluate it unless it needs values and only a schema was given."""
+    """Compile and evaluate a CEL expression, and return its ``value``, ``type``, ``cost`` and cost ``estimate``.
+
+    If the user gave a schema but none of the values that the expression needs, ``value`` and ``cost`` are None.
+    """
     compiled = expressions.CompiledExpression(expression, variables, kube)
     result: JsonObject = {"value": None, "type": compiled.type, "cost": None, "estimate": compiled.estimate}
     if variables.field is None or variables.values or not compiled.expression.variables:
@@ -136,7 +139,10 @@ def _read_assignment(assignment: str) -> tuple[str, Json]:
 
 
 def _read_value(source: str) -> Json:
-    """Read an inline value or a file. A bare word is a file name, so that a misspelled one is an error."""
+    """Decode a command-line value that is either inline JSON or the name of a YAML or JSON file.
+
+    An unquoted word is taken for a file name, not a string, so that a misspelled file name is an error.
+    """
     try:
         return yaml.decode(os.fsencode(source) if _INLINE_VALUE.match(source) else documents.read_bytes(source))[0]
     except OSError as error:

@@ -23,7 +23,7 @@ _SET_BY_SUITE: Final = frozenset(
 
 
 class _WrapperCommand(click.Command):
-    """A command that receives everything after ``--`` as ``command``."""
+    """A click command that passes all arguments after ``--``, unparsed, to its function's ``command`` parameter."""
 
     ignore_unknown_options = True
 

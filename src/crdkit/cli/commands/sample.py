@@ -35,9 +35,10 @@ def sample(
     output: str,
     kube_version: KubeVersion,
 ) -> None:
-    """Print a custom resource for each CRD that passes its schema and CEL rules.
+    """Print a valid custom resource for each CRD: one that passes its schema and CEL rules.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input. Fields
+    that --full has to leave out are listed on standard error.
 
     Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
     contains no CRD.

@@ -79,7 +79,7 @@ def _report_v1beta1(file: str, result: Upgraded) -> None:
 
 
 def _report_notes(file: str, result: Upgraded) -> bool:
-    """Print a file's notes and return whether any requires action."""
+    """Print the messages about a file's upgraded CRDs, and return whether any problem must be fixed by hand."""
     for crd in result.rewritten:
         for note in crd.notes:
             label = "action required" if note.needs_action else "note"

@@ -63,9 +63,7 @@ class Generator:
         return fields
 
     def full(self, node: Node) -> Json:
-        """Generate a value for a schema with as many fields as can be valid together, and an element in each
-        collection.
-        """
+        """Generate a value for a schema with as many fields as can be valid together, and non-empty lists and maps."""
         value = self.minimal(node)
         implicit = RESOURCE_FIELDS if node.schema.embedded_resource else ()
         children = {step: self.full(child) for step, child in node.children.items() if step not in implicit}
@@ -84,7 +82,7 @@ class Generator:
         return value
 
     def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
-        """Generate a small value for the schema ``node`` that contains ``value`` at ``path``, which must be declared."""
+        """Generate a small value for the schema ``node`` that contains ``value`` at the declared field ``path``."""
         if not path:
             return value
         child = node.child(path[0])
@@ -143,7 +141,7 @@ class Generator:
         return value
 
     def _edits(self, node: Node, value: Json, hints: Hints) -> Iterator[Json]:
-        """Yield copies of ``value`` with one change each, such as a field added, drawing on the constants in ``hints``."""
+        """Yield copies of ``value`` with one change each, using the field names and constants in ``hints``."""
         if isinstance(value, dict):
             names = [name for name in node.properties if name in hints.fields]
             edits = [self._field_edits(node, value, name, hints) for name in names]

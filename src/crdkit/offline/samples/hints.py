@@ -26,7 +26,7 @@ class Hints:
 
     @classmethod
     def of(cls, *schemas: Structural) -> Hints:
-        """Collect the field names, constants and regexes in schemas' keywords and CEL rules, but not in their fields'."""
+        """Collect the field names, constants and regexes that schemas mention, without visiting nested schemas."""
         hints = cls()
         for schema in schemas:
             hints._add_keywords(schema)

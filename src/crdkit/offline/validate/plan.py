@@ -110,7 +110,7 @@ class Plan:
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
     def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[Input]:
-        """Fetch from ``library`` the CRDs that the manifests need but do not include, plus any parse errors on the way."""
+        """Look up in ``library`` the CRDs that the manifests need but lack. The result includes any parse errors."""
         used = {group_kind(value, *path) for value in _values(items) for path in ((), ("spec", "paramKind"))}
         missing = sorted(kind for kind in used - self.kinds.keys() if "." in kind.group)
         found = list({id(item): item for kind in missing for item in library.find(kind)}.values())
