@@ -55,6 +55,7 @@ class Client:
 
     _backend: Backend
     timeout: float
+    """The number of seconds that the wait methods wait by default."""
 
     def request(self, method: str, path: str, body: Any = None, *, content_type: str | None = None) -> Response:
         """Send any API request as the administrator, and return its HTTP status ``code`` and decoded ``body``.

@@ -43,19 +43,30 @@ class Server(RecordingClient):
 
     ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
     version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
-    workloads get pods and become ready. ``tokens`` maps additional bearer tokens to users. Port 0 selects a free port.
-    ``timeout`` is the default for waits, in seconds.
+    workloads get pods and become ready. ``tokens`` maps additional bearer tokens to users, each a
+    ``crdkit.auth.user.User(name, groups)``. ``port`` is the loopback port to listen on, and 0 selects a free one.
+    ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version, or for
+    ``simulate`` without ``controllers``.
+
+    The methods act as an administrator, take and return objects as dictionaries, and raise `Rejected` for an error
+    response. A ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The
+    ``namespace`` is ignored for cluster-scoped kinds. The server must be started before it is used.
     """
 
     url: str
+    """The address of the server, such as ``https://127.0.0.1:41234``."""
     token: str
     """The bearer token of an administrator."""
     kubeconfig: str
     """The path of the administrator's kubeconfig. It is a string because the official client rejects a `Path`."""
     certificate_authority: Path
-    """The CA certificate that verifies the server."""
+    """The path of the PEM CA certificate that verifies the server."""
     faults: Faults
+    """Injects errors, delays and broken connections into clients' requests."""
     webhooks: Webhooks
+    """Registers Python functions and local servers as admission and conversion webhooks."""
+    aio: AsyncMethods
+    """Awaitable versions of the blocking methods, for ``async`` tests."""
 
     def __init__(
         self,

@@ -1,4 +1,4 @@
-"""The merge of client-side apply.
+"""Merges a manifest into a live object as client-side ``kubectl apply`` does.
 
 See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-config/#merge-patch-calculation.
 """
